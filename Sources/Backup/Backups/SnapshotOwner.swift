@@ -19,6 +19,8 @@ public struct SnapshotOwner: Sendable, Hashable {
     public var claimsStore = false
     /// The uid of a lost cluster whose latest backup this one was created from, and whose snapshots it takes over.
     package var predecessorUID: String?
+    /// Whether its last snapshot was written to this store, so that an empty one is not a new one.
+    package var hasUsedStore = false
 
     /// The mark of its snapshots.
     public var uid: String { self.writer.uid }

@@ -31,6 +31,8 @@ public enum OwnershipConflict: Sendable, Hashable, CustomStringConvertible {
     case original
     /// The store's owners cannot be read, for this reason.
     case unknown(String)
+    /// The cluster has written snapshots here, and no trace of them is left: the volume may not be mounted.
+    case missing
 
     public var description: String {
         switch self {
@@ -40,6 +42,7 @@ public enum OwnershipConflict: Sendable, Hashable, CustomStringConvertible {
             "the backup store has the backups of another cluster of the same name (uid \(uid)), which was never deleted"
         case .original: "this cluster was recovered from a copy, and the backup store belongs to the original cluster"
         case .unknown(let reason): "the owner of the backup store is unknown: \(reason)"
+        case .missing: "the backup store has lost all that this cluster wrote to it"
         }
     }
 }
@@ -86,6 +89,10 @@ public struct StoreOwners: Sendable, Hashable {
             return .claim(self.claimed(by: writer, superseding: known.supersededBy == nil ? [] : self.entries))
         }
         let predecessors = self.predecessors(of: owner, records: records, snapshots: snapshots)
+        // A cluster that has released its store still finds its snapshots there.
+        if owner.hasUsedStore, predecessors.isEmpty, !snapshots.contains(where: { $0.labels.cluster == owner.name }) {
+            return .conflict(.missing)
+        }
         switch owner.succession {
         case .shares: return .claim(self.claimed(by: writer, superseding: []))
         case .supersedesAny: break

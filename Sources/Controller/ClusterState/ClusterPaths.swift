@@ -29,11 +29,9 @@ public struct ClusterPaths: Sendable, Hashable {
 
     /// Where the archives of the cluster's log are read: beside the snapshots.
     package var archives: String { "\(self.backups.path)/archive" }
-    /// The directory in which they are written. From there they are sent to a store that is elsewhere.
-    public var spool: String {
-        "\(self.isMirrored && !self.backups.isInBucket ? self.privateSpool : self.backupDirectory)/archive"
-    }
-    /// Has the spool of a directory store whose backups are encoded. The spool is plaintext, so it stays out of the store.
+    /// The directory in which they are written, and from which they are uploaded to the store.
+    public var spool: String { "\(self.backups.isInBucket ? self.backupDirectory : self.privateSpool)/archive" }
+    /// Has the spool of a directory store. The spool is plaintext and is appended to, so it stays out of the store.
     package var privateSpool: String { "\(self.cluster.dataDirectory)/.spool" }
     /// Where earlier versions had a bucket's spool, which is also the default directory store. Nil if the spool has not moved.
     package let formerSpool: String?
@@ -136,6 +134,7 @@ extension SnapshotOwner {
         self.writer.term = place.term ?? 0
         self.writer.replacesEarlierTerm = RecoveredStore(cluster)?.isAt(store) != false || spec.backup?.supersedes == place.uid
         guard let backup = spec.backup else { return }
+        self.hasUsedStore = EmptyStoreAcceptance.isRequired(for: cluster, at: store)
         // Whoever gave the cluster its data has already chosen what becomes of a lost cluster of this name.
         // With a bootstrap mode, the conflict tells which cluster was lost.
         let hasChosenData =

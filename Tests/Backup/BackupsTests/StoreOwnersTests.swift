@@ -38,6 +38,23 @@ struct StoreOwnersTests {
         try await self.store.tend(owner).conflict
     }
 
+    @Test("A store that a cluster has used is not claimed again once it is empty")
+    func missing() async throws {
+        var owner = Self.owner("u1")
+        try await self.take(1, as: owner)
+        owner.hasUsedStore = true
+        try self.disk.rename("/backups", to: "/unmounted")
+        #expect(try await self.conflict(owner) == .missing)
+        await #expect(throws: BackupError.self) { try await self.take(2, as: owner) }
+        #expect(try self.disk.stat("/backups") == nil)
+
+        try self.disk.rename("/unmounted", to: "/backups")
+        try self.disk.remove("/backups/.owners.json")
+        #expect(try await self.conflict(owner) == nil, "the snapshots show that it is the same store")
+        try await self.store.release(owner)
+        #expect(try await self.conflict(owner) == nil)
+    }
+
     @Test("A later term takes the store, and the earlier one changes nothing more, not even what it had begun")
     func terms() async throws {
         let (former, next) = (Self.owner("u1"), Self.owner("u1", term: 7))

@@ -13,6 +13,39 @@ import Testing
 
 @Suite("The archive of an external cluster, against real etcd", .enabled(if: EtcdVersion.enabled.contains(.v35)))
 struct RevisionArchiveTests {
+    @Test("An archive that was appended to continues through a spool, without a gap", arguments: [0, 3])
+    func appendedArchive(writes: Int) async throws {
+        try await WatchedEtcd.with { etcd in
+            try await etcd.archive()
+            try await etcd.takeSnapshot()
+            for key in 0..<writes { try await etcd.put("before\(key)") }
+            try await etcd.archive()
+            try await etcd.put("between")
+            try etcd.useSpool()
+            try await etcd.put("after")
+            try await etcd.archive()
+            let expected = try await etcd.hash()
+            let request = RestoreRequest(from: [etcd.store], to: etcd.scratch(), target: .latest)
+            let (file, report) = try Restore.materialize(request, disk: RealDisk())
+            #expect(report.revision == expected.revision)
+            #expect(try KeyHash.compute(file.path, at: expected.revision, compactedTo: 0, disk: RealDisk()) == expected.hash)
+        }
+    }
+
+    @Test("A cluster that was replaced during the move to a spool does not continue the archive")
+    func replacedDuringHandover() async throws {
+        try await WatchedEtcd.with { etcd in
+            try await etcd.archive()
+            try await etcd.put("a", "b")
+            try await etcd.archive()
+            try await etcd.replaceMember()
+            try await etcd.put("c", "d", "e")
+            try etcd.useSpool()
+            let end = await #expect(throws: TimelineEnd.self) { try await etcd.archive() }
+            #expect(end?.isRollback == true)
+        }
+    }
+
     @Test("Every revision restores with etcd's HashKV", arguments: [UInt64(1), 2])
     func randomHistory(seed: UInt64) async throws {
         try await WatchedEtcd.with { etcd in

@@ -20,6 +20,8 @@ final class WatchedEtcd {
     private var reader = RevisionReader()
     private var archiver: LogArchiver?
     private var count = 0
+    /// Set once the archive goes through a spool.
+    private var mirror: ArchiveMirror?
 
     var store: String { "\(self.directory.path)/store" }
     var client: any EtcdConnection { self.connector.connect(to: [self.member.clientURL], timeout: hangTimeout) }
@@ -54,11 +56,22 @@ final class WatchedEtcd {
         self.reader = RevisionReader()
     }
 
+    /// From now on, archives through a spool. Until then the store is appended to, as earlier versions did.
+    func useSpool() throws {
+        self.restartArchiver()
+        let files = PiecedFiles(DirectoryFiles(path: self.store, disk: RealDisk()))
+        self.mirror = ArchiveMirror(spool: self.root(hasSpool: true), files: files, cluster: "c", disk: RealDisk())
+        _ = try self.mirror?.prepare(Self.timeline, now: SystemClock().now())
+    }
+
+    private func root(hasSpool: Bool) -> String { hasSpool ? "\(self.directory.path)/spool" : "\(self.store)/archive" }
+
     func archive() async throws {
         var settings = LogArchiver.Settings()
         settings.segmentBytes = 2000
         let archiver =
-            self.archiver ?? LogArchiver(root: "\(self.store)/archive", cluster: "c", disk: RealDisk(), settings: settings)
+            self.archiver
+            ?? LogArchiver(root: self.root(hasSpool: self.mirror != nil), cluster: "c", disk: RealDisk(), settings: settings)
         self.archiver = archiver
         let (clock, connector, credentials) = (SystemClock(), self.connector, self.credentials)
         var progress: LogArchiver.Progress?
@@ -70,6 +83,7 @@ final class WatchedEtcd {
             }
             progress = try archiver.append(batch, now: clock.now())
         }
+        if let spooled = archiver.spooled { _ = try self.mirror?.send(spooled, isLast: true, now: clock.now()) }
     }
 
     func hash() async throws -> MemberHash {

@@ -23,33 +23,40 @@ private final class Workers: Sendable {
     let holds = BackupStoreHolds()
     let follower: LogArchiveFollower
     private let clock = TestClock(now: Timestamp(seconds: 1_795_000_000))
-    private let sender: ArchiveSender?
+    private let sender: ArchiveSender
     private let housekeeper: HousekeepingWorker
     private let source: LogArchives.Source
     private let last = Mutex<UInt64>(0)
 
-    var storePath: String { self.source.route.storePath }
+    var storePath: String { self.source.store.path }
+
+    private var files: any BackupFiles {
+        self.source.store.isInBucket ? self.bucket.memory : DirectoryFiles(path: "/backups", disk: self.disk)
+    }
 
     /// Archives twelve entries, over more than an hour.
     init(isBucket: Bool) async throws {
         let location = BackupLocation.s3(S3Location(bucket: "etcd", prefix: "orders"))
         let source = LogArchives.Source(
-            cluster: "default/orders/u1", root: "/backups/archive", bucket: isBucket ? location : nil, log: "/m/wal",
+            cluster: "default/orders/u1", root: "/spool", store: isBucket ? location : .directory("/backups"), log: "/m/wal",
             endpoints: [], maxLag: .seconds(5), writer: StoreWriter(cluster: "default/orders", uid: "u1"))
         let disk = BackupDisk(self.disk, stores: self.bucket, scratch: "/scratch")
         self.source = source
         self.follower = LogArchiveFollower(source, disk: disk, on: WorkerThread(named: "archives"))
-        self.sender =
-            isBucket
-            ? ArchiveSender(source.route, to: location, in: self.bucket, disk: disk, on: WorkerThread(named: "send")) : nil
+        self.sender = ArchiveSender(source.route, in: self.bucket, disk: disk, on: WorkerThread(named: "send"))
         self.housekeeper = HousekeepingWorker(
             source.route, in: self.bucket, holds: self.holds, disk: disk, on: WorkerThread(named: "retain"))
+        try self.files.recordOwner()
         try self.disk.makeDirectory("/m")
         try WriteAheadLog.create("/m/wal", metadata: WALMetadata(nodeID: 7, clusterID: 0xabc).encoded(), disk: self.disk)
             .close()
-        _ = await self.sender?.turn(with: self.follower, self.clock)
+        _ = await self.sender.turn(with: self.follower, self.clock)
         _ = await self.follower.round(now: self.clock.now())
         for _ in 0..<12 { try await self.write() }
+        guard !isBucket else { return }
+        // A simulated disk's file times are no clock, so the age of pieces is counted from when they are first seen.
+        _ = await self.housekeeper.turn(with: self.follower, self.clock)
+        self.clock.advance(by: .seconds(3600))
     }
 
     /// Commits an entry ten minutes after the last one, archives it and uploads it.
@@ -64,7 +71,7 @@ private final class Workers: Sendable {
         self.clock.advance(by: .seconds(600))
         self.bucket.memory.advance(by: .seconds(600))
         _ = await self.follower.round(now: self.clock.now())
-        _ = await self.sender?.turn(with: self.follower, self.clock)
+        _ = await self.sender.turn(with: self.follower, self.clock)
     }
 
     /// One turn of housekeeping, when the oldest kept snapshot ends with entry 3.
@@ -79,7 +86,7 @@ private final class Workers: Sendable {
     var hasFirstSegment: Bool {
         get throws {
             let name = "archive/abc-0000000000000000/\(SegmentName(sequence: 0, index: 0))"
-            return try self.sender == nil ? self.disk.stat("/backups/\(name)") != nil : self.bucket.memory.stat(name) != nil
+            return try self.files.stat(name) != nil
         }
     }
 }

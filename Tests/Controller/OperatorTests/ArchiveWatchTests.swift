@@ -76,7 +76,8 @@ struct ArchiveWatchTests {
                 isWritten = true
             }
             let source = LogArchives.Source(
-                cluster: "orders", root: "/backups/archive", log: Self.log, endpoints: ["http://127.0.0.1:1"],
+                cluster: "orders", root: "/spool", store: .directory("/backups"), log: Self.log,
+                endpoints: ["http://127.0.0.1:1"],
                 commit: .init(index: isWritten ? 9 : 1, at: clock.now()), maxLag: .seconds(1))
             observation = await archives.follow("orders", source, connector) ?? observation
             if let observation, isDone(observation, asked.withLock { $0.last ?? 0 }, clock.now()) { break }

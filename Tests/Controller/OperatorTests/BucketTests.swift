@@ -41,7 +41,7 @@ struct BucketTests {
         #expect(places.spool == "/srv/backups/.spool/orders/archive")
         let local = Self.places("orders", nil)
         #expect(local.backups == .directory("/srv/backups/orders") && local.archives == "/srv/backups/orders/archive")
-        #expect(local.spool == local.archives)
+        #expect(local.spool == "\(local.cluster.dataDirectory)/.spool/archive")
     }
 
     @Test("An earlier version's spool is moved, and removed with the data; a store's archive is not", arguments: [false, true])

@@ -59,6 +59,7 @@ private final class Machine {
 
     init(_ bucket: OneBucket, _ clock: TestClock = TestClock(now: Timestamp(seconds: 1_795_000_000))) throws {
         (self.bucket, self.clock) = (bucket, clock)
+        try bucket.memory.recordOwner()
         try self.disk.makeDirectory("/m/member")
         self.log = try WriteAheadLog.create(
             "/m/member/wal", metadata: WALMetadata(nodeID: 7, clusterID: 0xabc).encoded(), disk: self.disk)
@@ -69,15 +70,13 @@ private final class Machine {
         _ bucket: OneBucket, _ disk: SimulatedDisk, _ source: LogArchives.Source
     ) -> (LogArchiveFollower, ArchiveSender) {
         let everywhere = BackupDisk(disk, stores: bucket, scratch: "/scratch")
-        let sender = ArchiveSender(
-            source.route, to: .s3(S3Location(bucket: "etcd", prefix: "orders")), in: bucket, disk: everywhere,
-            on: WorkerThread(named: "archives.send"))
+        let sender = ArchiveSender(source.route, in: bucket, disk: everywhere, on: WorkerThread(named: "archives.send"))
         return (LogArchiveFollower(source, disk: everywhere, on: WorkerThread(named: "archives")), sender)
     }
 
     static func source(_ commit: LogArchiver.Commit?) -> LogArchives.Source {
         LogArchives.Source(
-            cluster: "default/orders/u1", root: Self.spool, bucket: .s3(S3Location(bucket: "etcd", prefix: "orders")),
+            cluster: "default/orders/u1", root: Self.spool, store: .s3(S3Location(bucket: "etcd", prefix: "orders")),
             log: "/m/member/wal", endpoints: [], commit: commit, maxLag: .seconds(5),
             writer: StoreWriter(cluster: "default/orders", uid: "u1"))
     }
@@ -397,7 +396,6 @@ struct SentArchiveTests {
     @Test("An upload takes one read to check ownership")
     func ownershipCost() async throws {
         let bucket = OneBucket()
-        try bucket.memory.put(".owners.json", Array(#"{"owners":[]}"#.utf8), if: .always)
         let machine = try Machine(bucket)
         try machine.write(through: 3)
         await machine.begin()
@@ -409,23 +407,6 @@ struct SentArchiveTests {
             machine.clock.advance(by: .seconds(3))
         }
         #expect(bucket.memory.takeCalls() == [.read: 1, .put: 1])
-    }
-
-    @Test("Nothing is archived in a directory that another controller has taken over")
-    func lostDirectoryOwnership() async throws {
-        let machine = try Machine(OneBucket())
-        var source = Machine.source(nil)
-        source.bucket = nil
-        let follower = LogArchiveFollower(source, disk: machine.disk, on: WorkerThread(named: "archives"))
-        for index: UInt64 in [3, 9] {
-            try machine.write(through: index)
-            source.commit = .init(index: index, at: machine.clock.now())
-            _ = await follower.redirect(to: source)
-            _ = await follower.round(now: machine.clock.now())
-            try machine.disk.replace("/backups/.owners.json", with: Self.laterTerm)
-        }
-        let seen = try #require(await follower.observation)
-        #expect(seen.position.index == 3 && seen.failure?.contains("another controller took over") == true)
     }
 
     // MARK: Reading it

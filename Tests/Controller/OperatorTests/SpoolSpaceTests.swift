@@ -54,7 +54,7 @@ private final class SpoolHost {
 
     private var source: LogArchives.Source {
         var source = LogArchives.Source(
-            cluster: "default/orders/u1", root: "/spool", bucket: .s3(S3Location(bucket: "etcd", prefix: "orders")),
+            cluster: "default/orders/u1", root: "/spool", store: .s3(S3Location(bucket: "etcd", prefix: "orders")),
             log: "/m/wal", endpoints: [], commit: .init(index: self.last, at: self.clock.now()), maxLag: .seconds(5))
         source.spoolLimit = self.limit
         return source
@@ -66,9 +66,7 @@ private final class SpoolHost {
         await self.workers?.follower.close()
         self.workers = (
             LogArchiveFollower(self.source, disk: self.disk, on: WorkerThread(named: "archives"), reserve: self.reserve),
-            ArchiveSender(
-                self.source.route, to: .s3(S3Location(bucket: "etcd", prefix: "orders")), in: self.bucket, disk: self.disk,
-                on: WorkerThread(named: "send"))
+            ArchiveSender(self.source.route, in: self.bucket, disk: self.disk, on: WorkerThread(named: "send"))
         )
     }
 

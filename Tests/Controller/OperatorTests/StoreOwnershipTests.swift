@@ -71,6 +71,50 @@ struct StoreOwnershipTests {
         #expect(ClusterPaths(cluster).snapshotOwner.claimsStore)
     }
 
+    @Test("A store that has lost all its files is not used until the user accepts that loss")
+    func missing() throws {
+        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        #expect(!ClusterPaths(play.input.cluster).snapshotOwner.hasUsedStore)
+        play.requestSnapshot("a")
+        #expect(play.run { $0.isSettled && $0.requests.snapshots.isEmpty })
+        var input = play.input
+        input.cluster.status.backup.lastSnapshot?.uri = "file:///backups/orders/a.snapshot"
+        #expect(ClusterPaths(input.cluster).snapshotOwner.hasUsedStore)
+        input.observed.snapshots?.snapshots = []
+        input.observed.snapshots?.conflict = .missing
+        let decision = decide(input)
+        let ready = try #require(Self.condition("BackupReady", decision))
+        #expect(ready.status == .false && ready.reason == "StoreMissing" && ready.message.contains("--accept-empty-store"))
+        #expect(decision.action == nil && decision.events.map(\.reason) == ["StoreMissing"])
+
+        var cluster = input.cluster
+        for (accepted, isUsed) in [("older.snapshot", true), ("a.snapshot", false)] {
+            cluster.metadata.annotations[EmptyStoreAcceptance.annotation] = accepted
+            #expect(ClusterPaths(cluster).snapshotOwner.hasUsedStore == isUsed)
+        }
+        cluster = input.cluster
+        cluster.spec.backup?.store.directory = DirectoryStoreSpec(path: "/elsewhere")
+        #expect(!ClusterPaths(cluster).snapshotOwner.hasUsedStore)
+    }
+
+    @Test("A bucket of the same name at another endpoint is a new store, unless the old one was reported missing")
+    func movedBucket() {
+        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        play.requestSnapshot("a")
+        #expect(play.run { $0.isSettled && $0.requests.snapshots.isEmpty })
+        var input = play.input
+        input.cluster.spec.backup?.store.s3 = S3StoreSpec(bucket: "etcd")
+        let store = ClusterPaths(input.cluster).backups.path
+        input.cluster.status.backup.lastSnapshot?.uri = "\(store)/a.snapshot"
+        #expect(ClusterPaths(input.cluster).snapshotOwner.hasUsedStore)
+        var edited = input.cluster
+        edited.metadata.generation += 1
+        #expect(!ClusterPaths(edited).snapshotOwner.hasUsedStore)
+        input.observed.snapshots?.conflict = .missing
+        edited.status.conditions = decide(input).status.conditions
+        #expect(ClusterPaths(edited).snapshotOwner.hasUsedStore)
+    }
+
     @Test("A controller that has lost the store takes and removes no snapshot, and says so")
     func lost() {
         func request(_ name: String) -> EtcdSnapshot {

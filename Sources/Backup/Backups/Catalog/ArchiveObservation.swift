@@ -42,12 +42,16 @@ public struct ArchiveObservation: Sendable, Hashable {
     public var disagreementRevision = Int64.max
     /// Since when the first entry waits that this machine has and the archive lacks; nil where there is none.
     public var lacksSince: Timestamp?
-    /// Where the archive is in a bucket: what this machine has of the log. Restores read both.
+    /// What the spool has. The controller's restores read it as well as the store.
     public var spool: SpooledLog?
     /// What was archived, and is gone.
     public var loss: LostLog?
     /// How many uncompressed bytes of WAL a restore would replay on the newest snapshot; nil if that is not known.
     package var bytesSinceSnapshot: Int64?
+    /// Rises whenever files in the store are found to have changed, or were repaired. An earlier listing is then out of date.
+    package var storeChanges = 0
+    /// The paths of the files in the store that no longer have the size that they were written with.
+    package var resizedFiles: Set<String> = []
     package var timelineEnd: TimelineEnd?
     /// Nil for a managed cluster, and until a member of an external one has responded.
     package var sources: ArchiveSources?

@@ -4,8 +4,17 @@ extension StoreWriter {
     /// Checks that the store was not taken from this writer. Blocks.
     /// - Throws: ``BackupError/Code/refused`` if it was.
     public func requireOwnership(of files: any BackupFiles) throws(BackupError) {
-        guard let conflict = try StoreOwners(reading: files)[self.uid]?.conflict(with: self) else { return }
-        throw BackupError(conflict, in: files.uri)
+        try self.requireOwnership(of: files, isClaimRequired: false)
+    }
+
+    /// - Parameter isClaimRequired: Whether a store that does not list this writer is refused too, such as an empty mount point.
+    package func requireOwnership(of files: any BackupFiles, isClaimRequired: Bool) throws(BackupError) {
+        guard let entry = try StoreOwners(reading: files)[self.uid] else {
+            guard isClaimRequired else { return }
+            throw BackupError(
+                .refused, "\(files.uri): not written, because its \(StoreOwners.fileName) does not list this cluster")
+        }
+        if let conflict = entry.conflict(with: self) { throw BackupError(conflict, in: files.uri) }
     }
 }
 
@@ -20,10 +29,12 @@ extension BackupError {
 package struct FencedFiles: BackupFiles {
     let files: any BackupFiles
     let writer: StoreWriter
+    let isClaimRequired: Bool
 
-    package init(files: any BackupFiles, writer: StoreWriter) {
+    package init(files: any BackupFiles, writer: StoreWriter, isClaimRequired: Bool = false) {
         self.files = files
         self.writer = writer
+        self.isClaimRequired = isClaimRequired
     }
 
     package var uri: String { self.files.uri }
@@ -63,7 +74,7 @@ package struct FencedFiles: BackupFiles {
     }
 
     fileprivate func owned() throws(BackupError) -> any BackupFiles {
-        try self.writer.requireOwnership(of: self.files)
+        try self.writer.requireOwnership(of: self.files, isClaimRequired: self.isClaimRequired)
         return self.files
     }
 }

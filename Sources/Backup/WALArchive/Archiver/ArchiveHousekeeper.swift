@@ -57,7 +57,7 @@ final class ArchiveHousekeeper {
     /// - Parameters:
     ///   - root: The archives in the backup store.
     ///   - cluster: What the cluster's manifests are marked with.
-    ///   - mirror: Nil if the archiver writes to the store itself.
+    ///   - mirror: Nil for a directory that an archiver writes to itself.
     init(root: ArchiveRoot, cluster: String, disk: any Disk, mirror: Mirror? = nil) {
         self.root = root
         self.cluster = cluster
@@ -120,6 +120,11 @@ final class ArchiveHousekeeper {
     }
 
     // MARK: The periodic check
+
+    /// Makes the check due at once, unless it was retention that removed the segment which begins with this entry.
+    func suspectLoss(at entry: UInt64) {
+        if self.findings?.start.map({ entry > $0.index }) ?? true { self.checkedAt = nil }
+    }
 
     /// Removes spent pieces and looks for lost segments, if that is due. It takes one listing of each archive.
     /// - Parameter kept: Nil if that is not known, or nothing may be removed now.

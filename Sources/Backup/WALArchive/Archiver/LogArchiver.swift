@@ -357,14 +357,22 @@ extension LogArchiver {
         if self.archive?.clusterID == timeline, let tail { return tail }
         self.close()
         let elsewhere = ArchivesElsewhere(root: self.root, disk: self.disk)
-        let isHandedOver = try elsewhere.handover(of: timeline) != nil
+        let handover = try elsewhere.handover(of: timeline)
         let location = try self.archives.locations().filter { $0.clusterID == timeline }.max { $0.base < $1.base }
-        if location == nil, !isHandedOver, try !elsewhere.all().contains(where: { $0.clusterID == timeline }) { return nil }
+        if location == nil, try !elsewhere.all().contains(where: { $0.clusterID == timeline }) { return nil }
         let unknown = TimelineEnd(timeline, "this host has no archived revision that it could compare with the cluster")
-        guard let location, !isHandedOver, try !self.archives.directory(location).isMirrored() else { throw unknown }
+        let handedOver = handover.flatMap { try? RevisionRecord(decoding: $0.lastRecord) }?.events.last
+        if let handover, location.map({ $0.base < handover.location.base }) ?? true {
+            guard handedOver != nil || handover.end == handover.location.base else { throw unknown }
+            self.archive = try self.beginRevisions(of: timeline, after: handover.end, now)
+            self.tail = RevisionTail(revision: Int64(clamping: handover.end), event: handedOver)
+            return self.tail
+        }
+        guard let location else { throw unknown }
         do {
             self.tail = try self.openRevisions(at: location, now)
-            guard self.tail != nil else { throw unknown }
+            guard let tail else { throw unknown }
+            if tail.event == nil, location.base == handover?.end { self.tail?.event = handedOver }
             return self.tail
         } catch let error as WALError where ![.disk, .locked].contains(error.code) {
             throw TimelineEnd(timeline, "its archive is damaged: \(error)")
@@ -373,13 +381,22 @@ extension LogArchiver {
         }
     }
 
+    private func beginRevisions(of timeline: UInt64, after revision: UInt64, _ now: Timestamp) throws -> OpenArchive {
+        try OpenArchive(
+            beginning: ArchiveLocation(clusterID: timeline, base: revision),
+            after: WALSnapshot(index: revision, term: RevisionRecord.term),
+            WALMetadata(nodeID: RevisionRecord.archiveNodeID, clusterID: timeline), of: self.cluster, in: self.root, self.disk,
+            self.settings, now)
+    }
+
     /// - Returns: Nil if the archive has revisions, and the last one is not here.
     private func openRevisions(at location: ArchiveLocation, _ now: Timestamp) throws -> RevisionTail? {
         let archive = try OpenArchive(resuming: location, of: self.cluster, in: self.root, self.disk, self.settings, now)
         self.archive = archive
         // What the spool has must be uploaded even if the cluster never responds again.
         self.spooled = archive.spooled(now)
-        let event = try archive.lastEntry(on: self.disk).flatMap { try? RevisionRecord(decoding: $0.data) }?.events.last
+        let last = try archive.position.index > archive.base.index ? archive.directory.entry(archive.position.index) : nil
+        let event = last.flatMap { try? RevisionRecord(decoding: $0.data) }?.events.last
         guard event != nil || archive.position.index == location.base else { return nil }
         return RevisionTail(revision: Int64(clamping: archive.position.index), event: event)
     }
@@ -388,13 +405,7 @@ extension LogArchiver {
     /// - Returns: Nil if the archive has changed since the batch was requested.
     func append(_ batch: RevisionBatch, now: Timestamp) throws -> Progress? {
         guard try self.resume(timeline: batch.timelineID, now: now) == batch.tail else { return nil }
-        let archive =
-            try self.archive
-            ?? OpenArchive(
-                beginning: ArchiveLocation(clusterID: batch.timelineID, base: batch.commit.index),
-                after: WALSnapshot(index: batch.commit.index, term: RevisionRecord.term),
-                WALMetadata(nodeID: RevisionRecord.archiveNodeID, clusterID: batch.timelineID), of: self.cluster, in: self.root,
-                self.disk, self.settings, now)
+        let archive = try self.archive ?? self.beginRevisions(of: batch.timelineID, after: batch.commit.index, now)
         self.archive = archive
         var progress = try self.append(batch.records.map(\.entry), to: archive, batch.commit, now)
         progress.isAtEndOfLog = progress.position.index >= progress.commit
@@ -416,6 +427,8 @@ public struct ArchiveError: Error, Hashable, CustomStringConvertible {
     var isOutOfSpace = false
     /// See ``BackupError/needsPerson``.
     var needsPerson = false
+    /// Whether the store does not count this cluster as its owner.
+    var isRefused = false
 
     public init(_ message: String, isConflict: Bool = false) {
         self.message = message
@@ -438,6 +451,7 @@ public struct ArchiveError: Error, Hashable, CustomStringConvertible {
             self.init(error.message)
             self.isOutOfSpace = error.isOutOfSpace
             self.needsPerson = error.needsPerson
+            self.isRefused = error.code == .refused
         default: self.init("\(error)", cause: error as? DiskError)
         }
     }

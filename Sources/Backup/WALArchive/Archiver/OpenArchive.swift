@@ -108,18 +108,6 @@ final class OpenArchive {
         return base
     }
 
-    /// Reads the last entry; nil if this directory has none.
-    func lastEntry(on disk: any Disk) throws -> RaftEntry? {
-        guard self.position.index > self.base.index else { return nil }
-        let segment = try LogReader.segments(self.directory.path, disk: disk).last { $0.index <= self.position.index }
-        guard let segment else { return nil }
-        var cursor = LogReader.cursor(self.directory.path, segments: [segment], disk: disk)
-        while let item = try cursor.next() {
-            if case .entry(let entry) = item.kind, entry.index == self.position.index { return entry }
-        }
-        return nil
-    }
-
     /// Looks where the archive begins now: old segments were removed.
     func readBase() throws {
         if let start = try self.directory.start() { self.base = start }

@@ -3,7 +3,8 @@ internal import Codecs
 internal import Platform
 internal import Synchronization
 
-/// Sends the archives of one cluster to a bucket, on a thread that may block for as long as a network takes.
+/// Uploads the archives of one cluster to its backup store and reads them back, on a thread that may block for as long as a
+/// network takes.
 actor ArchiveSender {
     /// What came of one call of the mirror.
     struct Delivery: Sendable {
@@ -16,6 +17,13 @@ actor ArchiveSender {
         var news: [String] = []
     }
 
+    /// The result of reading the store back.
+    struct Confirmation: Sendable {
+        var findings: ArchiveReadBack.Findings
+        /// The last entry of the newest snapshot, and the stored size of the closed segments after it.
+        var stored: (entry: UInt64, bytes: Int64)?
+    }
+
     /// Up to which entry an archive is in the bucket.
     struct Safe: Sendable, Hashable {
         var location: ArchiveLocation
@@ -26,20 +34,18 @@ actor ArchiveSender {
     private static let timeout: Duration = .seconds(5)
 
     private let route: LogArchives.Source.Route
-    private let bucket: BackupLocation
     private let buckets: (any BackupStores)?
     private let disk: any Disk
     private let thread: WorkerThread
     private var mirror: ArchiveMirror?
+    private lazy var readBack = ArchiveReadBack(storePath: self.route.store.path, spool: self.route.root, disk: self.disk)
+    /// When the next read-back is due, by the clock's uptime.
+    private var readBackDue = Duration.zero
 
     nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe self.thread.asUnownedSerialExecutor() }
 
-    init(
-        _ route: LogArchives.Source.Route, to bucket: BackupLocation, in buckets: (any BackupStores)?, disk: any Disk,
-        on thread: WorkerThread
-    ) {
+    init(_ route: LogArchives.Source.Route, in buckets: (any BackupStores)?, disk: any Disk, on thread: WorkerThread) {
         self.route = route
-        self.bucket = bucket
         self.buckets = buckets
         self.disk = disk
         self.thread = thread
@@ -52,7 +58,31 @@ actor ArchiveSender {
     /// - Returns: What a person may want to know of it; nil where that is nothing.
     nonisolated func turn(with follower: LogArchiveFollower, _ clock: any WallClock) async -> String? {
         guard let errand = await follower.errand(now: clock.now()) else { return nil }
-        return await self.carryOut(errand, with: follower, clock)
+        var news = [await self.carryOut(errand, with: follower, clock)]
+        if let result = await self.confirm(after: follower.newestSnapshotEntry, at: clock.uptime()) {
+            await follower.receive(result, at: clock.now())
+            if (try? result.get())?.findings.isTailInDoubt == true {
+                news.append(
+                    "the end of the WAL archive in \(self.route.store.path) has changed, and is compared with the spool")
+            }
+        }
+        return news.allSatisfy { $0 == nil } ? nil : news.compactMap(\.self).joined(separator: "; ")
+    }
+
+    /// Reads the store back; nil if that is not due.
+    private func confirm(after snapshotEntry: UInt64?, at uptime: Duration) -> Result<Confirmation, ArchiveError>? {
+        guard let mirror, let archive = mirror.liveArchive, uptime >= self.readBackDue else { return nil }
+        let isLate = uptime - self.readBackDue >= ArchiveReadBack.interval
+        self.readBackDue = (isLate ? uptime : self.readBackDue) + ArchiveReadBack.interval
+        do throws(BackupError) {
+            let findings = try self.readBack.run(on: archive, after: snapshotEntry ?? 0)
+            // A new mirror reads the open segment again, and uploads what the store lacks of it.
+            if findings.isTailInDoubt { self.mirror = nil }
+            let bytes = snapshotEntry.map { (entry: $0, bytes: self.readBack.storedBytes(in: archive, after: $0)) }
+            return .success(Confirmation(findings: findings, stored: bytes))
+        } catch {
+            return .failure(ArchiveError(wrapping: error))
+        }
     }
 
     /// Sends all that the bucket lacks, whether it is due or not, and tries again until it is there. Ends once the follower is
@@ -114,29 +144,37 @@ actor ArchiveSender {
 
     private func look() -> Bool { (try? self.files().entries("archive/")) != nil }
 
-    private func files() throws(ArchiveError) -> PiecedFiles { try self.route.files(of: self.bucket, in: self.buckets) }
+    private func files() throws(ArchiveError) -> PiecedFiles { try self.route.files(in: self.buckets, on: self.disk) }
 
     private func prepare(_ clusterID: UInt64, now: Timestamp) -> Result<String?, ArchiveError> {
         // By now another may have opened what would be changed here.
         guard !Task.isCancelled else { return .failure(ArchiveError("archiving has stopped")) }
+        self.mirror = nil
         return Result { () throws(ArchiveError) in try self.opened().prepare(clusterID, now: now) }
     }
 
     private func send(_ spooled: Spooled, isLast: Bool, now: Timestamp) -> Result<Delivery, ArchiveError> {
-        Result { () throws(ArchiveError) in
+        do throws(ArchiveError) {
             let mirror = try self.opened()
+            defer { self.readBack.expect(mirror.takeUploaded()) }
             var delivery = Delivery(sent: try mirror.upload(spooled, isLast: isLast, now: now))
             delivery.end = mirror.end
             delivery.safe = mirror.safe.map { Safe(location: $0.0, through: $0.through) }
             delivery.news = mirror.takeNews()
-            return delivery
+            return .success(delivery)
+        } catch {
+            // What it has seen meanwhile may be an empty mount point, and not the store.
+            if error.isRefused { self.mirror = nil }
+            return .failure(error)
         }
     }
 
     private func opened() throws(ArchiveError) -> ArchiveMirror {
         if let mirror { return mirror }
+        let files = try self.files()
+        try ArchiveError.wrapping { try self.route.writer?.requireOwnership(of: files, isClaimRequired: true) }
         let mirror = ArchiveMirror(
-            spool: self.route.root, files: try self.files(), cluster: self.route.cluster, disk: self.disk,
+            spool: self.route.root, files: files, cluster: self.route.cluster, disk: self.disk,
             settings: self.route.mirrorSettings)
         self.mirror = mirror
         return mirror
@@ -146,30 +184,21 @@ actor ArchiveSender {
 extension LogArchives.Source.Route {
     var mirrorSettings: ArchiveMirror.Settings {
         var settings = ArchiveMirror.Settings()
-        settings.lag = self.timeout ?? settings.lag
+        settings.lag = self.uploadDelay
         settings.encoding = self.encoding
         return settings
     }
 
-    /// The files of the store, which refuse changes once the writer has lost it.
-    func files(of bucket: BackupLocation, in buckets: (any BackupStores)?) throws(ArchiveError) -> PiecedFiles {
-        do throws(BackupError) {
-            guard let files = try buckets?.files(of: bucket) else {
-                throw BackupError(.refused, "\(bucket.path): buckets are not supported here")
-            }
-            let pieced = files as? PiecedFiles ?? PiecedFiles(files)
-            return self.writer.map { pieced.fenced(for: $0) } ?? pieced
-        } catch {
-            throw ArchiveError(error.message)
+    /// The files of the store, which refuse changes unless the writer is its recorded owner.
+    func files(in buckets: (any BackupStores)?, on disk: any Disk) throws(ArchiveError) -> PiecedFiles {
+        let files = try ArchiveError.wrapping { () -> any BackupFiles in
+            guard self.store.isInBucket else { return DirectoryFiles(path: self.store.path, disk: disk) }
+            guard let buckets else { throw BackupError(.refused, "\(self.store.path): buckets are not supported here") }
+            return try buckets.files(of: self.store)
         }
-    }
-
-    /// The path of the backup store. Without a bucket, the archives are in a directory of the store itself.
-    var storePath: String { self.bucket?.path ?? String(self.root[..<(self.root.lastIndex(of: "/") ?? self.root.endIndex)]) }
-
-    /// Checks ownership of a directory store that the archiver writes to itself. ``files(of:in:)`` checks any other.
-    func requireDirectoryOwnership(on disk: any Disk) throws(BackupError) {
-        guard self.bucket == nil, let writer else { return }
-        try writer.requireOwnership(of: DirectoryFiles(path: "\(self.storePath)/", disk: disk))
+        let pieced = files as? PiecedFiles ?? PiecedFiles(files)
+        guard let writer else { return pieced }
+        return PiecedFiles(
+            FencedFiles(files: pieced.files, writer: writer, isClaimRequired: true), readsAtOnce: pieced.readsAtOnce)
     }
 }

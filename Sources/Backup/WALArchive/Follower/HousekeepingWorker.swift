@@ -41,10 +41,10 @@ actor HousekeepingWorker {
     /// Does what is due, and reports the result to the follower.
     func turn(with follower: LogArchiveFollower, _ clock: any WallClock) async -> Report {
         guard let (end, kept) = await follower.housekeepingTask, !Task.isCancelled else { return Report() }
+        if let entry = await follower.takeLostSegment() { self.housekeeper?.suspectLoss(at: entry) }
         let report = self.run(end, kept, now: clock.now()) {
             // A turn may take minutes. The archiver may have stopped by now, or begun another archive.
-            !Task.isCancelled && follower.isWriting(end.location) && !self.holds.isHeld(self.route.storePath)
-                && (try? self.route.requireDirectoryOwnership(on: self.disk)) != nil
+            !Task.isCancelled && follower.isWriting(end.location) && !self.holds.isHeld(self.route.store.path)
         }
         self.failures = report.failure == nil ? 0 : self.failures + 1
         await follower.receive(report, at: clock.now())
@@ -57,7 +57,7 @@ actor HousekeepingWorker {
         var report = Report()
         // Neither step depends on the success of the other.
         do throws(ArchiveError) {
-            try housekeeper.check(end, kept: self.holds.isHeld(self.route.storePath) ? nil : kept, now: now)
+            try housekeeper.check(end, kept: self.holds.isHeld(self.route.store.path) ? nil : kept, now: now)
         } catch {
             report.failure = error
         }
@@ -74,15 +74,10 @@ actor HousekeepingWorker {
 
     private func opened() throws(ArchiveError) -> ArchiveHousekeeper {
         if let housekeeper { return housekeeper }
-        let local = ArchiveRoot(self.route.root, disk: self.disk)
-        let opened: ArchiveHousekeeper
-        if let bucket = self.route.bucket {
-            let mirror = ArchiveHousekeeper.Mirror(
-                spool: local, files: try self.route.files(of: bucket, in: self.buckets), settings: self.route.mirrorSettings)
-            opened = ArchiveHousekeeper(mirror, cluster: self.route.cluster, disk: self.disk)
-        } else {
-            opened = ArchiveHousekeeper(root: local, cluster: self.route.cluster, disk: self.disk)
-        }
+        let mirror = ArchiveHousekeeper.Mirror(
+            spool: ArchiveRoot(self.route.root, disk: self.disk), files: try self.route.files(in: self.buckets, on: self.disk),
+            settings: self.route.mirrorSettings)
+        let opened = ArchiveHousekeeper(mirror, cluster: self.route.cluster, disk: self.disk)
         self.housekeeper = opened
         return opened
     }

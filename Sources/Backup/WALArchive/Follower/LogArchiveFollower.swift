@@ -22,10 +22,13 @@ actor LogArchiveFollower {
     private var isReady = false
     /// The archive on this machine.
     private var local: ArchiveObservation?
-    /// Where it is sent to a bucket: what is known of that.
-    private var remote: SentArchiveState?
-    /// Whether the archiver waits for what the bucket has: the archive here is to continue that.
-    private var awaitsBucket: Bool
+    /// Its copy in the backup store.
+    private var remote: SentArchiveState
+    /// Whether the archiver waits for what the store has: the spool must continue that.
+    private var awaitsBucket = true
+    private var growth = ArchiveGrowth()
+    /// See ``ArchiveReadBack/Findings/lostSegment``. Until housekeeping takes it.
+    private var lostSegment: UInt64?
     private var isClosed = false
     /// Whether the last round stopped before the end of the WAL.
     private var mayHaveMoreRecords = false
@@ -34,7 +37,7 @@ actor LogArchiveFollower {
     /// Where the spool ends, as read from the disk while the archiver stays closed for lack of space.
     private var closedEnd: Spooled?
     private var spoolPause = SpoolPause()
-    /// The spool's size when this round began; nil if there is no spool, or it cannot be read.
+    /// The spool's size when this round began; nil if it cannot be read.
     private var usage: SpoolUsage?
     /// How many rounds in a row have run out of space.
     private var spaceFailures = 0
@@ -64,23 +67,23 @@ actor LogArchiveFollower {
         self.source = source
         self.disk = disk
         var settings = LogArchiver.Settings()
-        settings.uploadDelay = source.route.timeout
+        settings.uploadDelay = source.route.uploadDelay
         self.archiver = LogArchiver(root: source.root, cluster: source.cluster, disk: disk, settings: settings)
         self.archiver.clock = clock
-        self.awaitsBucket = source.bucket != nil
-        self.remote = source.bucket.map { SentArchiveState(bucket: $0.path, spool: source.root) }
+        self.remote = SentArchiveState(bucket: source.store.path, spool: source.root)
     }
 
     var observation: ArchiveObservation? {
-        var seen = self.local
-        if let remote { seen = remote.observation(of: self.local, maxLag: self.source.maxLag, now: self.now) }
-        guard var seen else { return nil }
+        guard var seen = self.remote.observation(of: self.local, maxLag: self.source.maxLag, now: self.now) else { return nil }
+        seen.bytesSinceSnapshot = self.newestSnapshotEntry.map(self.growth.bytes)
         seen.timelineEnd = self.timelineEnd
         seen.sources = self.reader.sources
-        self.spoolPause.add(to: &seen, uploadFailure: self.remote?.lastFailure)
+        self.spoolPause.add(to: &seen, uploadFailure: self.remote.lastFailure)
         self.housekeeping.add(to: &seen, of: self.stored?.location, now: self.now)
         return seen
     }
+
+    var newestSnapshotEntry: UInt64? { self.source.newestSnapshotEntry }
 
     func close() {
         self.isClosed = true
@@ -118,13 +121,11 @@ actor LogArchiveFollower {
     private func round(_ watched: WatchedCluster, _ connector: any EtcdConnector, _ clock: any WallClock) async -> Duration {
         guard self.beginRound(at: clock.now()), self.timelineEnd == nil else { return self.pause }
         do {
-            try self.requireOwnership()
             let tail = try self.archiver.resume(timeline: watched.timelineID, now: self.now)
             guard var batch = try await self.read(watched, after: tail, connector, clock), self.beginRound(at: clock.now())
             else {
                 return self.pause
             }
-            try self.requireOwnership()
             if let usage { batch.records = usage.fitting(batch.records, limit: self.source.spoolLimit, self.reserve) }
             return try self.archiver.append(batch, now: self.now).map(self.finishRound) ?? self.pause
         } catch let end as TimelineEnd {
@@ -164,7 +165,6 @@ actor LogArchiveFollower {
     func round(now: Timestamp) -> Duration {
         guard self.beginRound(at: now) else { return self.pause }
         do throws(ArchiveError) {
-            try self.requireOwnership()
             return self.finishRound(try self.archiver.round(following: self.source.log, commit: self.source.commit, now: now))
         } catch {
             return self.failRound(error)
@@ -175,7 +175,21 @@ actor LogArchiveFollower {
     private func beginRound(at now: Timestamp) -> Bool {
         self.now = now
         self.mayHaveMoreRecords = false
+        if let spooled = self.archiver.spooled, !spooled.isOnDisk(in: self.source.root, self.disk) { self.restart() }
         return !self.isClosed && !self.awaitsBucket && self.checkSpoolSpace()
+    }
+
+    /// Closes the archiver until the spool was compared with the store again.
+    private func restart() {
+        self.closeArchiver()
+        self.stored = nil
+        self.awaitsBucket = true
+        self.spooled = nil
+    }
+
+    /// Whether verification found a segment damaged in the store.
+    private func isDamaged(_ segment: String, of location: ArchiveLocation) -> Bool {
+        self.source.damagedSegments.contains("\(self.source.store.path)/\(SentArchive.folder(of: location))\(segment)")
     }
 
     private func finishRound(_ progress: LogArchiver.Progress) -> Duration {
@@ -187,17 +201,17 @@ actor LogArchiveFollower {
         if progress.position.index >= progress.commit { self.spoolPause.end() }
         let location = self.spooled?.location
         self.writing.withLock { $0 = location }
-        if self.remote == nil { self.stored = location.map { ArchiveEnd(location: $0, index: progress.position.index) } }
+        self.growth.add(progress.entries, of: progress.clusterID, forgettingThrough: self.newestSnapshotEntry ?? 0)
         // After downtime or a stall, entries are as old as that. The pause between two rounds is not counted.
         let isLate = self.now - progress.caughtUpAt > max(self.source.maxLag, self.pause * 2)
-        if let local { self.remote?.add(local, at: isLate ? progress.caughtUpAt : self.now) }
+        if let local { self.remote.add(local, at: isLate ? progress.caughtUpAt : self.now) }
         return progress.position.index < progress.commit ? .zero : self.pause
     }
 
     private func failRound(_ error: ArchiveError?) -> Duration {
         self.writing.withLock { $0 = nil }
         self.closedEnd = nil
-        if let error, error.isOutOfSpace, self.remote != nil {
+        if let error, error.isOutOfSpace {
             self.readClosedEnd()
             self.spoolPause.extend(because: error.message, at: self.now)
         } else {
@@ -233,17 +247,6 @@ actor LogArchiveFollower {
 
     /// Whether the bucket lacks entries of the spool, or has not said what it has.
     var awaitsUpload: Bool { self.awaitsBucket || self.unsent != nil }
-
-    /// In a directory store the archiver writes to the store itself. A bucket is checked by the sender.
-    private func requireOwnership() throws(ArchiveError) {
-        do throws(BackupError) {
-            try self.source.route.requireDirectoryOwnership(on: self.disk)
-        } catch {
-            // Releases the archive's lock for the new owner.
-            if error.code == .refused { self.closeArchiver() }
-            throw ArchiveError(error.message)
-        }
-    }
 
     private var pause: Duration { min(max(self.source.maxLag / 8, .milliseconds(100)), .seconds(1)) }
 
@@ -338,11 +341,13 @@ actor LogArchiveFollower {
     /// with the members, and the archive continues without a gap if they still have them when there is room again.
     /// - Returns: Whether a round may run.
     private func checkSpoolSpace() -> Bool {
-        self.usage = self.remote == nil ? nil : try? SpoolUsage(of: self.source.root, disk: self.disk)
+        self.usage = try? SpoolUsage(of: self.source.root, disk: self.disk)
         // If the spool cannot be read, the round reports that.
         guard let usage else { return true }
         let shortage = usage.shortage(limit: self.source.spoolLimit, self.reserve)
-        self.archiver.closesEverySegment = shortage != nil
+        // A closed segment is uploaded whole, which replaces its damaged pieces. The next one does not depend on them.
+        let isBehindDamage = self.spooled.map { self.isDamaged($0.segment, of: $0.location) } ?? false
+        self.archiver.closesEverySegment = shortage != nil || isBehindDamage
         guard let shortage else { return true }
         self.readClosedEnd()
         guard let end = self.durableEnd else { return true }
@@ -367,7 +372,7 @@ actor LogArchiveFollower {
         local.position = end.position
         local.completeUntil = local.completeUntil ?? end.completeUntil
         self.local = local
-        self.remote?.add(local, at: local.completeUntil ?? self.now)
+        self.remote.add(local, at: local.completeUntil ?? self.now)
     }
 
     /// The ID that the source's archives are named after; nil while there is no WAL to read it from.
@@ -387,7 +392,10 @@ actor LogArchiveFollower {
 
     func receive(_ report: HousekeepingWorker.Report, at now: Timestamp) {
         self.housekeeping.receive(report, at: now)
+        if !report.news.isEmpty { self.remote.noteStoreChange() }
     }
+
+    func takeLostSegment() -> UInt64? { self.lostSegment.take() }
 
     // MARK: The bucket
 
@@ -402,7 +410,7 @@ actor LogArchiveFollower {
     /// - Parameter isLast: Whether what is here is sent even where no round succeeds any more.
     /// - Returns: Nil where there is nothing.
     func errand(now: Timestamp, isLast: Bool = false) -> BucketTask? {
-        guard !self.isClosed, self.remote != nil else { return nil }
+        guard !self.isClosed else { return nil }
         guard self.awaitsBucket else {
             return (self.durableEnd ?? (isLast ? self.spooled : nil)).map { .send($0) }
         }
@@ -412,7 +420,7 @@ actor LogArchiveFollower {
             let here = try ArchiveRoot(self.source.root, disk: self.disk).locations()
             return .prepare(clusterID, canGoOn: here.contains { $0.clusterID == clusterID })
         } catch {
-            self.remote?.receive(ArchiveError(error.message), at: now)
+            self.remote.receive(ArchiveError(error.message), at: now)
             return nil
         }
     }
@@ -424,7 +432,7 @@ actor LogArchiveFollower {
     var needsRound: Bool { !self.awaitsBucket && self.spooled == nil && self.closedEnd == nil }
 
     /// What only this machine has of the log, for a person to read; nil where that is nothing.
-    var unsent: String? { self.remote?.unsent(of: self.local) }
+    var unsent: String? { self.remote.unsent(of: self.local) }
 
     /// Lets the archiver go on though the bucket does not answer.
     func goOn() {
@@ -438,10 +446,12 @@ actor LogArchiveFollower {
         switch result {
         case .success(let news):
             self.awaitsBucket = false
+            guard news != nil else { return }
             // The archiver may not see again what the stream told of.
-            if news != nil { self.forgetStream() }
+            self.forgetStream()
+            self.remote.noteStoreChange()
         case .failure(let error):
-            self.remote?.receive(error, at: now)
+            self.remote.receive(error, at: now)
             // What can go on without the bucket does so until it is asked again.
             if canGoOn { self.awaitsBucket = false }
         }
@@ -452,18 +462,28 @@ actor LogArchiveFollower {
         self.now = now
         do throws(ArchiveError) {
             let delivery = try result.get()
-            self.remote?.receive(delivery, at: now)
+            self.remote.receive(delivery, at: now)
+            if let end = delivery.end, let closed = end.closed, closed != self.stored?.closed,
+                self.isDamaged(closed.name, of: end.location)
+            {
+                self.remote.noteStoreChange()
+            }
             self.stored = delivery.end
             // What has arrived need not be here any more.
             if let safe = delivery.safe { self.prune(safe) }
         } catch {
-            self.remote?.receive(error, at: now)
-            guard error.isConflict else { return }
-            self.closeArchiver()
-            self.stored = nil
-            self.awaitsBucket = true
-            self.spooled = nil
+            self.remote.receive(error, at: now)
+            if error.isRefused { self.stored = nil }
+            if error.isConflict { self.restart() }
         }
+    }
+
+    func receive(_ result: Result<ArchiveSender.Confirmation, ArchiveError>, at now: Timestamp) {
+        self.remote.receive(readBack: result.map(\.findings), at: now)
+        guard case .success(let confirmation) = result else { return }
+        self.lostSegment = confirmation.findings.lostSegment ?? self.lostSegment
+        self.growth.stored = confirmation.stored
+        if confirmation.findings.isTailInDoubt { self.stored = nil }
     }
 
     private func prune(_ safe: ArchiveSender.Safe) {
@@ -479,5 +499,5 @@ actor LogArchiveFollower {
     var sendingPause: Duration { max(self.pause, self.retryDelay) }
 
     /// Zero unless the last call failed.
-    var retryDelay: Duration { self.remote?.retryDelay ?? .zero }
+    var retryDelay: Duration { self.remote.retryDelay }
 }

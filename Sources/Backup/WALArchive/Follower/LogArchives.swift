@@ -10,8 +10,8 @@ internal import Synchronization
 /// Each cluster's log is read from the data directory of one member; the cluster's watch stream is followed beside it, and
 /// must tell the same. What to follow is said again at each look at a cluster, and what is not said any more is let go.
 ///
-/// Where the backup store is a bucket, an archive is written on this machine all the same, and sent from there. Each cluster
-/// has one thread for writing, one for sending and one for housekeeping, so that none of them waits for another.
+/// An archive is written to a spool on this host, and uploaded to the backup store from there. Each cluster has one thread
+/// for writing, one for uploading and one for housekeeping, so that none of them waits for another.
 public final class LogArchives: Sendable {
     /// The stores whose archives are being restored from, and must not be pruned.
     package let holds = BackupStoreHolds()
@@ -38,18 +38,18 @@ public final class LogArchives: Sendable {
         /// Separate, so that a pending confirmation does not keep a new source from the follower.
         let confirmed = LatestObservation()
         var tasks: [Task<Void, Never>]
-        /// Where the archive is sent to a bucket: who does, in which of the tasks.
-        var sending: (sender: ArchiveSender, task: Task<Void, Never>)?
+        /// The uploader, and which of the tasks runs it.
+        var sending: (sender: ArchiveSender, task: Task<Void, Never>)
     }
 
     /// What is to be followed for one cluster.
     package struct Source: Sendable, Hashable {
         /// What its archives are marked with.
         package var cluster: String
-        /// The directory in which the cluster's archives are written.
+        /// The spool: the directory in which the cluster's archives are written.
         package var root: String
-        /// The store that they are sent to; nil where the directory is in the backup store itself.
-        package var bucket: BackupLocation?
+        /// The backup store that they are uploaded to.
+        package var store: BackupLocation
         /// The directory of a member's log.
         package var log: String
         /// Client URLs of the members that run.
@@ -63,21 +63,25 @@ public final class LogArchives: Sendable {
         package var kept: KeptSnapshots?
         /// Who must own the backup store for the archive there to be changed; nil to skip that check.
         package var writer: StoreWriter?
-        /// How the archive is stored in `bucket`.
+        /// How the archive is stored in `store`.
         package var encoding = Encoding.plain
-        /// How many bytes may wait in `root` to be sent to `bucket`.
+        /// How many bytes may wait in `root` to be uploaded to `store`.
         package var spoolLimit = Int64.max
         /// For an external cluster, whose revisions are read from `endpoints`. `log` and `commit` are not used then.
         package var watched: WatchedCluster?
+        /// The last entry of the current timeline's newest snapshot; nil if there is none, or that is not known.
+        package var newestSnapshotEntry: UInt64?
+        /// The paths of the segments in `store` that verification found damaged.
+        package var damagedSegments: Set<String> = []
 
         package init(
-            cluster: String, root: String, bucket: BackupLocation? = nil, log: String, endpoints: [String],
+            cluster: String, root: String, store: BackupLocation, log: String, endpoints: [String],
             credentials: ClientCredentials? = nil, commit: LogArchiver.Commit? = nil, maxLag: Duration,
             kept: KeptSnapshots? = nil, writer: StoreWriter? = nil
         ) {
             self.cluster = cluster
             self.root = root
-            self.bucket = bucket
+            self.store = store
             self.log = log
             self.endpoints = endpoints
             self.credentials = credentials
@@ -91,19 +95,19 @@ public final class LogArchives: Sendable {
         struct Route: Sendable, Hashable {
             var cluster: String
             var root: String
-            var bucket: BackupLocation?
-            /// For how long an entry may wait to be sent.
-            var timeout: Duration?
+            var store: BackupLocation
+            /// For how long an entry may wait to be uploaded.
+            var uploadDelay: Duration
             var writer: StoreWriter?
             var encoding: Encoding
         }
 
         var route: Route {
-            // The rest is for the way there, and for the store's answer.
-            let timeout = min(self.maxLag * 3 / 5, .seconds(60))
+            // The rest of the allowed lag is for the upload. A bucket charges for each piece, and a directory does not.
+            let delay = self.store.isInBucket ? min(self.maxLag * 3 / 5, .seconds(60)) : min(self.maxLag / 10, .seconds(1))
             return Route(
-                cluster: self.cluster, root: self.root, bucket: self.bucket, timeout: self.bucket == nil ? nil : timeout,
-                writer: self.writer, encoding: self.encoding)
+                cluster: self.cluster, root: self.root, store: self.store, uploadDelay: delay, writer: self.writer,
+                encoding: self.encoding)
         }
     }
 
@@ -149,7 +153,7 @@ public final class LogArchives: Sendable {
     package func flush(_ key: String, within limit: Duration) async -> Bool {
         guard let following = self.state.withLock({ $0.followed.removeValue(forKey: key) }) else { return true }
         if limit > .zero { await self.sendRest(of: [following], within: limit) }
-        let awaitsUpload = limit > .zero && following.sending != nil ? await following.follower.awaitsUpload : false
+        let awaitsUpload = limit > .zero ? await following.follower.awaitsUpload : false
         await self.stop(following)
         return !awaitsUpload
     }
@@ -159,15 +163,7 @@ public final class LogArchives: Sendable {
         let (clock, tell) = (self.clock, self.tell)
         // Whoever ends was cancelled, as a rule, and could wait for nothing itself.
         let rests = all.map { following -> Task<Void, Never> in
-            let follower = following.follower
-            guard let (sender, task) = following.sending else {
-                return Task {
-                    await Platform.within(limit, clock) {
-                        await follower.catchUp(clock)
-                        if let warning = await follower.flushWarning { tell(warning) }
-                    }
-                }
-            }
+            let (follower, (sender, task)) = (following.follower, following.sending)
             return Task {
                 await Platform.within(limit, clock) {
                     await task.value
@@ -207,13 +203,19 @@ public final class LogArchives: Sendable {
             let follower = LogArchiveFollower(
                 source, disk: self.disk, on: self.thread(named: "archives", for: source.root), clock: self.clock,
                 connector: connector)
-            let sender = self.sender(for: source.route)
+            let sender = ArchiveSender(
+                source.route, in: self.buckets, disk: self.disk, on: self.thread(named: "archives.send", for: source.root))
             // One that was let go may still be changing what is here.
-            let settled = Task { await sender?.settle() }
+            let settled = Task { await sender.settle() }
             let worker = HousekeepingWorker(
                 source.route, in: self.buckets, holds: self.holds, disk: self.disk,
                 on: self.thread(named: "archives.retain", for: source.root))
-            var tasks = [
+            let sending = Task { [clock, tell] in
+                await settled.value
+                await Self.send(follower, sender, clock, tell)
+            }
+            let tasks = [
+                sending,
                 Task { [clock] in
                     await settled.value
                     await Self.copy(follower, clock)
@@ -221,16 +223,7 @@ public final class LogArchives: Sendable {
                 Task { [clock] in await Self.listen(follower, connector, clock) },
                 Task { [clock, tell] in await Self.housekeep(follower, worker, clock, tell) },
             ]
-            var sending: (ArchiveSender, Task<Void, Never>)?
-            if let sender {
-                let task = Task { [clock, tell] in
-                    await settled.value
-                    await Self.send(follower, sender, clock, tell)
-                }
-                tasks.append(task)
-                sending = (sender, task)
-            }
-            state.followed[key] = Following(route: source.route, follower: follower, tasks: tasks, sending: sending)
+            state.followed[key] = Following(route: source.route, follower: follower, tasks: tasks, sending: (sender, sending))
             return state.followed[key]
         }
         guard let following else { return nil }
@@ -249,12 +242,7 @@ public final class LogArchives: Sendable {
         }
         guard let archive, archive.position.index >= index else { return false }
         return archive.failure == nil && archive.loss == known?.loss && archive.disagreement == known?.disagreement
-    }
-
-    private func sender(for route: Source.Route) -> ArchiveSender? {
-        guard let bucket = route.bucket else { return nil }
-        let thread = self.thread(named: "archives.send", for: route.root)
-        return ArchiveSender(route, to: bucket, in: self.buckets, disk: self.disk, on: thread)
+            && archive.storeChanges == known?.storeChanges
     }
 
     private func thread(named name: String, for root: String) -> WorkerThread {

@@ -1,7 +1,7 @@
 internal import Backups
 internal import Platform
 
-/// What is known of an archive that is written on this machine and sent to a bucket from there.
+/// What is known of the backup store's copy of an archive that is written to a spool.
 struct SentArchiveState: Sendable {
     /// A failure that lasts as long is told, though no entry waits. Stores that do not answer come back by themselves, as a
     /// rule.
@@ -12,7 +12,7 @@ struct SentArchiveState: Sendable {
     private struct Failure {
         var message: String
         var since: Timestamp
-        var needsPerson: Bool
+        var needsPerson = false
     }
 
     /// The store, and the directory on this machine: for people to read.
@@ -26,6 +26,12 @@ struct SentArchiveState: Sendable {
     private var conflict: (message: String, last: Timestamp, isRepeated: Bool)?
     /// How many calls in a row have failed.
     private(set) var failures = 0
+    private var readBackFailure: Failure?
+    /// See ``ArchiveObservation/storeChanges``.
+    private var storeChanges = 0
+    private var resizedFiles: Set<String> = []
+    /// Whether the next upload repairs the store.
+    private var awaitsRepair = false
 
     init(bucket: String, spool: String) {
         self.bucket = bucket
@@ -69,12 +75,38 @@ struct SentArchiveState: Sendable {
         }
         self.sent = delivery.sent
         self.failure = nil
+        if self.awaitsRepair || !delivery.news.isEmpty { self.noteStoreChange() }
+        self.awaitsRepair = false
+    }
+
+    mutating func noteStoreChange() { self.storeChanges += 1 }
+
+    mutating func receive(readBack result: Result<ArchiveReadBack.Findings, ArchiveError>, at now: Timestamp) {
+        switch result {
+        case .failure(let error):
+            self.readBackFailure = Failure(message: error.message, since: self.readBackFailure?.since ?? now)
+        case .success(let findings):
+            self.readBackFailure = nil
+            self.resizedFiles = findings.resizedFiles
+            if findings.hasChanged || findings.isTailInDoubt { self.noteStoreChange() }
+            if findings.isTailInDoubt { self.forgetStore() }
+        }
+    }
+
+    /// Claims nothing about the store until an upload has compared it with the spool.
+    private mutating func forgetStore() {
+        self.sent = nil
+        self.completeUntil = nil
+        self.awaitsRepair = true
     }
 
     mutating func receive(_ error: ArchiveError, at now: Timestamp) {
         self.failures += 1
+        if error.isConflict || error.isRefused { self.forgetStore() }
         guard error.isConflict else {
-            self.failure = Failure(message: error.message, since: self.failure?.since ?? now, needsPerson: error.needsPerson)
+            // A store that was missing is used again as soon as it is back. Finding that out takes one request.
+            let needsPerson = error.needsPerson && !error.isRefused
+            self.failure = Failure(message: error.message, since: self.failure?.since ?? now, needsPerson: needsPerson)
             return
         }
         // A controller that led before may have been the last to write: what is here is made to follow that.
@@ -108,7 +140,10 @@ struct SentArchiveState: Sendable {
         seen.spool = local.map {
             SpooledLog(clusterID: $0.clusterID, position: $0.position, completeUntil: $0.completeUntil)
         }
-        seen.failure = seen.failure ?? self.problem(local, seen.lacksSince, maxLag, now)
+        let lacksSince = self.sent == nil ? self.waiting.since(after: 0) : seen.lacksSince
+        seen.storeChanges = self.storeChanges
+        seen.resizedFiles = self.resizedFiles
+        seen.failure = seen.failure ?? self.problem(local, lacksSince, maxLag, now)
         return local == nil && seen.failure == nil ? nil : seen
     }
 
@@ -139,7 +174,10 @@ struct SentArchiveState: Sendable {
         if let conflict, conflict.isRepeated, now - conflict.last < Self.conflictMemory {
             return "\(conflict.message). Only one cluster may: give the other its own bucket or prefix"
         }
-        guard let failure else { return nil }
+        guard let failure else {
+            guard let unread = self.readBackFailure, now - unread.since >= Self.timeout / 2 else { return nil }
+            return "The WAL archive in \(self.bucket) cannot be read back, so it may not be restorable: \(unread.message)"
+        }
         guard local != nil else {
             return "\(failure.message). Archiving starts once \(self.bucket) responds, since it may hold the start of "
                 + "the archive"

@@ -1,5 +1,7 @@
 internal import Backups
+internal import EtcdWire
 internal import Platform
+internal import WriteAheadLog
 
 /// The end of an archive that its next writer cannot append to, where that writer begins a new one.
 ///
@@ -10,6 +12,8 @@ struct ArchiveHandover: Equatable {
     var location: ArchiveLocation
     /// The last entry that has a time mark. Entries after it are archived again.
     var end: UInt64
+    /// The data of that entry, if it could be read. An external cluster is compared with it before its archive continues.
+    var lastRecord: [UInt8] = []
 }
 
 extension ArchiveRoot {
@@ -26,6 +30,15 @@ extension ArchiveRoot {
             try self.sweep()
         }
         return ArchiveHandover(location: location, end: end)
+    }
+
+    /// The data of the last entry before a handover; empty if there is none, or it is damaged.
+    func record(_ handover: ArchiveHandover) throws -> [UInt8] {
+        guard handover.end > handover.location.base else { return [] }
+        do throws(WALError) { return try self.directory(handover.location).entry(handover.end)?.data ?? [] } catch {
+            guard error.code != .disk else { throw error }
+            return []
+        }
     }
 }
 
@@ -53,6 +66,18 @@ extension ArchiveDirectory {
             }
         }
         return last
+    }
+
+    /// Reads one entry of a plain archive; nil if it is not there.
+    func entry(_ index: UInt64) throws(WALError) -> RaftEntry? {
+        guard let segment = try LogReader.segments(self.path, disk: self.disk).last(where: { $0.index <= index }) else {
+            return nil
+        }
+        var cursor = LogReader.cursor(self.path, segments: [segment], disk: self.disk)
+        while let item = try cursor.next() {
+            if case .entry(let entry) = item.kind, entry.index == index { return entry }
+        }
+        return nil
     }
 
     /// Whether it has pieces or encoded segments, which only an ``ArchiveMirror`` writes.

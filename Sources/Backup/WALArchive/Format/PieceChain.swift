@@ -93,7 +93,7 @@ struct PieceChain: Sendable {
         return PiecedSegment(
             next: UInt64(self.links.count), head: last.hash, log: bytes.log, logSize: last.logEnd,
             isEncoded: self.links.contains { $0.decodedLogSize != nil }, times: bytes.times, manifest: self.manifest,
-            writer: last.writer)
+            writer: last.writer, tags: self.links.map(\.tag))
     }
 
     // MARK: The files

@@ -20,6 +20,8 @@ public struct PiecedSegment: Sendable {
     public var manifest: [UInt8]
     /// Who wrote the last piece.
     public var writer: String
+    /// The tag of each piece's file, in order.
+    var tags: [String] = []
 }
 
 /// The files of a bucket, and with them each segment that is there only in pieces: `SEGMENT.wal` and `SEGMENT.wal.times`, as in

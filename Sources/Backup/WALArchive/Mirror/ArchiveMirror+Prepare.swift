@@ -19,14 +19,14 @@ extension ArchiveMirror {
             var said: [String] = []
             for location in here where there.contains(location) {
                 let archive = self.unseen(location, now)
-                let found = try archive.look(now)
-                let standing = try archive.standing(found)
+                let found = try archive.lookUnlessDamaged(now)
+                let standing = try found.map(archive.reconcile) ?? .differs
                 if standing == .continues {
                     seen[location] = archive
                     continue
                 }
                 // First the new one, so that this machine is without an archive for a moment only.
-                let isMade = try location == newest && self.make(archive, found)
+                let isMade = try location == newest && found.map { try self.make(archive, $0) } == true
                 said.append(try self.moveAway(location, standing, now))
                 here.removeAll { $0 == location }
                 guard isMade else { continue }
@@ -36,15 +36,16 @@ extension ArchiveMirror {
             }
             if let newest, !here.contains(where: { $0.clusterID == clusterID && $0.base >= newest.base }) {
                 let archive = self.unseen(newest, now)
-                let found = try archive.look(now)
-                if !found.canBeRebuilt {
-                    let handover = try archive.handover(found) ?? self.bucket.handOver(newest)
-                    try ArchivesElsewhere(root: self.spool.path, disk: self.disk).add(handover)
-                    said.append("the WAL archive in \(self.files.uri) continues in a new directory after entry \(handover.end)")
-                } else if try self.make(archive, found) {
+                let found = try archive.lookUnlessDamaged(now)
+                if let found, try self.make(archive, found) {
                     said.append(try self.reveal(newest))
                     here.append(newest)
                     seen[newest] = archive
+                } else if found?.canBeRebuilt != true {
+                    var handover = try found.flatMap(archive.handover) ?? self.bucket.handOver(newest)
+                    if found?.wholeOpen != nil { handover.lastRecord = try self.bucket.record(handover) }
+                    try ArchivesElsewhere(root: self.spool.path, disk: self.disk).add(handover)
+                    said.append("the WAL archive in \(self.files.uri) continues in a new directory after entry \(handover.end)")
                 }
             }
             let others = there.filter { $0.clusterID == clusterID && !here.contains($0) }

@@ -3,12 +3,11 @@ public import Codecs
 internal import EtcdWire
 public import Platform
 
-/// Keeps the archives of a bucket like those of a spool: the directory in which a ``LogArchiver`` writes.
+/// Uploads the archives of a spool, the directory in which a ``LogArchiver`` writes, to a backup store. "Bucket" stands for any
+/// store here: a directory is written in the same way.
 ///
-/// A directory whose backups are compressed or encrypted is written in the same way, and counts as a bucket here.
-///
-/// Nothing can be appended to a file in a bucket, so an open segment grows there as numbered pieces. A closed one is the same
-/// files as in a directory. Owned by one thread; every call blocks, for as long as a network takes. After an error the same
+/// No file in a store is ever appended to, so an open segment grows there as numbered pieces. A closed one is the same
+/// files as in the spool. Owned by one thread; every call blocks, for as long as a network takes. After an error the same
 /// mirror goes on, and so does a new one, on this machine or another.
 public final class ArchiveMirror {
     public struct Settings: Sendable, Hashable {
@@ -124,6 +123,7 @@ public final class ArchiveMirror {
     /// - Throws: An error that ``ArchiveError/isConflict`` where the bucket has something that the spool has not; see
     ///   ``prepare(_:now:)``.
     public func send(_ spooled: Spooled, isLast: Bool = false, now: Timestamp) throws(ArchiveError) -> Sent? {
+        defer { _ = self.takeUploaded() }
         guard var sent = try self.upload(spooled, isLast: isLast, now: now), let end else { return nil }
         // The entries have arrived, and the next call checks again.
         try? self.housekeeper.check(end, kept: self.housekeeper.retained, now: now)
@@ -152,6 +152,15 @@ public final class ArchiveMirror {
     var end: ArchiveEnd? {
         guard let live, let sent else { return nil }
         return ArchiveEnd(location: live, index: sent.position.index, closed: self.archives[live]?.closed)
+    }
+
+    /// What the store has of the archive that is being written; nil until it was looked at.
+    var liveArchive: SentArchive? { self.live.flatMap { self.archives[$0] } }
+
+    /// The files that were uploaded since the last call.
+    func takeUploaded() -> [BackupFile] {
+        defer { for archive in self.archives.values { archive.uploaded = [] } }
+        return self.archives.values.flatMap(\.uploaded)
     }
 
     /// Sends what is due, closed segments first, oldest first. Returns at once where nothing is. Where much waits, a call sends
@@ -260,7 +269,8 @@ public final class ArchiveMirror {
             self.archives[location] = nil
         }
         let archive = self.unseen(location, now)
-        guard try archive.standing(try archive.look(now)) == .continues else {
+        let found = try location == self.live ? archive.lookUnlessDamaged(now) : archive.look(now)
+        guard try found.map(archive.reconcile) == .continues else {
             throw ArchiveError(
                 "\(archive.spool.path): differs from the copy of this archive in \(self.files.uri), which another "
                     + "controller has written",

@@ -1,3 +1,4 @@
+internal import Backups
 internal import Platform
 
 /// A spool's archive beside the same one in a bucket.
@@ -11,8 +12,26 @@ extension SentArchive {
         case differs
     }
 
-    func standing(_ found: Found) throws -> Standing {
-        try self.continues(found) ? .continues : self.isInBucket() ? .isBehind : .differs
+    /// Compares the two. If the spool continues the archive, pieces that no reader reaches make way for its next uploads.
+    func reconcile(_ found: Found) throws -> Standing {
+        guard try self.continues(found), try found.unreachablePieces.allSatisfy(self.isReplaceable) else {
+            return try self.isInBucket() ? .isBehind : .differs
+        }
+        guard let first = found.unreachablePieces.first else { return .continues }
+        try self.files.removeInAnyOrder(found.unreachablePieces.map { self.folder + $0 })
+        self.sentAgain.append("a piece of \(first.prefix { $0 != "/" }.dropLast(ArchivePiece.folderSuffix.count))")
+        return .continues
+    }
+
+    /// Whether nothing is lost with a piece: it is damaged, or the spool has its contents.
+    private func isReplaceable(_ name: String) throws -> Bool {
+        guard let bytes = try self.readIfThere(name), let piece = try? ArchivePiece(decoding: bytes, of: name) else {
+            return true
+        }
+        let log = try self.spool.read(piece.segment, piece.logStart..<piece.logStart + Int64(piece.logSize))
+        let times = try self.spool.read(
+            ArchivedSegment.timesName(of: piece.segment), piece.timesStart..<piece.timesStart + Int64(piece.times.count))
+        return times == piece.times && (piece.decodedLogSize == nil ? log == piece.log : log.count == piece.logSize)
     }
 
     private func continues(_ found: Found) throws -> Bool {

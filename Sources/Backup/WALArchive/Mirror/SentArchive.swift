@@ -42,6 +42,8 @@ final class SentArchive {
     private(set) var usedAt: Timestamp
     /// Closed segments that had gone, and were sent again.
     var sentAgain: [String] = []
+    /// The files that were uploaded, and the pieces that were read, since an ``ArchiveReadBack`` last took them.
+    var uploaded: [BackupFile] = []
 
     init(
         _ location: ArchiveLocation, spool: SpooledArchive, files: PiecedFiles, settings: ArchiveMirror.Settings,
@@ -74,10 +76,13 @@ final class SentArchive {
         var isClosedEncoded = false
         /// An open segment that is a whole file, because an archiver wrote it directly to a directory store.
         var wholeOpen: String?
+        /// The pieces of the open segment that no reader reaches: a damaged one, and all after a damaged or missing one.
+        var unreachablePieces: [String] = []
 
         /// Whether a spool can be made of it without decoding anything, and continued in pieces.
         var canBeRebuilt: Bool {
-            !self.isClosedEncoded && self.wholeOpen == nil && self.open.map { !$0.isEncoded && $0.manifest.isEmpty } ?? true
+            !self.isClosedEncoded && self.wholeOpen == nil && self.unreachablePieces.isEmpty
+                && self.open.map { !$0.isEncoded && $0.manifest.isEmpty } ?? true
         }
     }
 
@@ -103,11 +108,19 @@ final class SentArchive {
             pieces.insert(String(name[...slash].dropLast(marker.count)))
         }
         for segment in pieces.sorted() where segment > self.closed?.name ?? "" {
-            guard let open = try self.files.pieces(of: self.folder + segment) else { continue }
+            let chain = try self.files.pieces(of: self.folder + segment)
+            found.unreachablePieces += names.filter {
+                $0.hasPrefix(segment + marker) && ArchivePiece.isPiece(FileName($0).leaf)
+                    && $0 >= ArchivePiece.name(segment, chain?.next ?? 0)
+            }
+            guard let open = chain else { continue }
             let isNext = try self.closed == nil ? self.spool.first() ?? segment >= segment : segment == self.segment
             guard isNext else {
                 found.hasGap = true
                 break
+            }
+            self.uploaded += open.tags.enumerated().map { number, tag in
+                BackupFile(name: self.folder + ArchivePiece.name(segment, UInt64(number)), size: 0, modified: now, tag: tag)
             }
             self.segment = segment
             self.next = open.next
@@ -125,6 +138,11 @@ final class SentArchive {
         found.wholeOpen = names.first { SegmentName($0) != nil && $0 > self.closed?.name ?? "" && !pieces.contains($0) }
         self.usedAt = now
         return found
+    }
+
+    /// The same; nil if a manifest that it needs is damaged, so that the archive cannot be continued.
+    func lookUnlessDamaged(_ now: Timestamp) throws -> Found? {
+        do { return try self.look(now) } catch let error as BackupError where error.code == .damaged { return nil }
     }
 
     /// The segment whose last piece has arrived, and its time marks. Nil if neither the spool nor plain pieces have all of it.
@@ -166,6 +184,20 @@ final class SentArchive {
             throw BackupError(.notFound, "\(self.uri(name)): there is no such file")
         }
         return bytes
+    }
+
+    /// Whether the store returns the newest piece as it was written. True if the open segment has none yet.
+    func hasLastPiece() throws(BackupError) -> Bool {
+        guard self.next > 0 else { return true }
+        let name = self.folder + ArchivePiece.name(self.segment, self.next - 1)
+        do throws(BackupError) {
+            let bytes = try self.files.read(name, at: 0, count: Int(PieceChain.maximumPiece))
+            return ArchiveDirectory.link(to: bytes) == self.previous
+        } catch {
+            // A directory has one error code for a missing file and for an unreadable one.
+            guard error.code == .notFound || error.code == .disk, try self.files.stat(name) == nil else { throw error }
+            return false
+        }
     }
 
     // MARK: Sending
@@ -247,7 +279,7 @@ final class SentArchive {
         let name = ArchivePiece.name(piece.segment, piece.number)
         let bytes = piece.encoded()
         do throws(BackupError) {
-            try self.files.put(self.folder + name, bytes, if: .absent)
+            self.uploaded.append(try self.files.put(self.folder + name, bytes, if: .absent))
             return self.take(piece, bytes)
         } catch {
             guard error.code == .conflict else { throw error }
@@ -258,8 +290,7 @@ final class SentArchive {
         do throws(BackupError) {
             found = try ArchivePiece(decoding: there, of: self.uri(name))
         } catch {
-            throw ArchiveError(
-                "\(error.message); the WAL is still archived on this host: remove that piece, and it is uploaded again")
+            throw self.conflict(error.message)
         }
         guard try self.holds(found) else {
             throw self.conflict("\(self.uri(name)): another controller, \(found.writer), writes this archive")
@@ -315,7 +346,7 @@ final class SentArchive {
     func place(segment name: String, _ log: [UInt8]) throws {
         var stored = try self.settings.encoding.encode(log)
         do throws(BackupError) {
-            try self.files.put(self.folder + name, stored, if: .absent)
+            self.uploaded.append(try self.files.put(self.folder + name, stored, if: .absent))
         } catch {
             guard error.code == .conflict else { throw error }
             // Whoever closes a segment writes the same records, but no two encryptions of them are equal.
@@ -333,7 +364,8 @@ final class SentArchive {
 
     func place(_ name: String, _ bytes: [UInt8]) throws {
         do throws(BackupError) {
-            try self.files.put(self.folder + name, bytes, if: .absent)
+            let file = try self.files.put(self.folder + name, bytes, if: .absent)
+            if name != ArchivedSegment.startName { self.uploaded.append(file) }
         } catch {
             guard error.code == .conflict else { throw error }
             // Whoever closes a segment writes the same.

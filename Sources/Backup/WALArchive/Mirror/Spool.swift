@@ -27,10 +27,18 @@ public struct Spooled: Sendable, Hashable {
         self.completeUntil = completeUntil
         self.at = at
     }
+
+    /// False if the open segment was removed, cut or replaced, so that the archiver writes to files that nobody can read.
+    func isOnDisk(in root: String, _ disk: any Disk) -> Bool {
+        [(self.segment, self.logBytes), (ArchivedSegment.timesName(of: self.segment), self.timesBytes)].allSatisfy {
+            name, size in
+            do { return try disk.stat("\(root)/\(self.location.name)/\(name)")?.size ?? 0 >= size } catch { return true }
+        }
+    }
 }
 
 /// Notes in a spool which archives the bucket alone has, as hidden files. Another one that begins where one of them does would
-/// have its name. A file is empty, or has the last entry of an ``ArchiveHandover``.
+/// have its name. A file is empty, or has an ``ArchiveHandover``: a line with its end, and then its last record.
 struct ArchivesElsewhere {
     /// The spool.
     let root: String
@@ -45,13 +53,14 @@ struct ArchivesElsewhere {
 
     /// Notes where the spool's next archive begins.
     func add(_ handover: ArchiveHandover) throws(DiskError) {
-        try self.write(Array("\(handover.end)\n".utf8), for: handover.location)
+        try self.write(Array("\(handover.end)\n".utf8) + handover.lastRecord, for: handover.location)
     }
 
     private func write(_ bytes: [UInt8], for location: ArchiveLocation) throws(DiskError) {
         try self.disk.makeDirectory(self.root)
         let file = try self.disk.open(self.path(of: location), .create)
         if !bytes.isEmpty { try file.write(bytes, at: 0) }
+        try file.truncate(to: Int64(bytes.count))
         try file.sync()
         try file.close()
         try self.disk.syncDirectory(self.root)
@@ -66,8 +75,11 @@ struct ArchivesElsewhere {
         }
         let file = try self.disk.open(self.path(of: location), .read)
         defer { try? file.close() }
-        let line = try file.read(at: 0, count: 32).prefix { $0 != UInt8(ascii: "\n") }
-        return UInt64(String(decoding: line, as: UTF8.self)).map { ArchiveHandover(location: location, end: $0) }
+        let bytes = try file.read(at: 0, count: Int(file.size()))
+        let line = bytes.prefix { $0 != UInt8(ascii: "\n") }
+        return UInt64(String(decoding: line, as: UTF8.self)).map {
+            ArchiveHandover(location: location, end: $0, lastRecord: Array(bytes.dropFirst(line.count + 1)))
+        }
     }
 
     func all() throws(DiskError) -> Set<ArchiveLocation> {

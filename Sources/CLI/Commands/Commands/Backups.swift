@@ -1,4 +1,5 @@
 internal import ArgumentParser
+internal import ClusterState
 internal import Domain
 internal import NIOHTTP1
 internal import Rendering
@@ -20,6 +21,9 @@ struct BackupsCommand: ControllerCommand {
             After an external cluster was restored or replaced, retention keeps all its earlier backups. --accept-rollback, \
             with the ID from the RollbackDetected condition, lets retention remove them, which it may do at once.
 
+            If a backup store has lost all its files, as when its volume is not mounted, nothing is written to it. \
+            --accept-empty-store begins again there, with a new snapshot.
+
             Without one of these flags, the command changes nothing.
 
             Examples:
@@ -27,6 +31,7 @@ struct BackupsCommand: ControllerCommand {
               quorate backups orders -o json
               quorate backups orders --remove-predecessors
               quorate backups control-plane --accept-rollback 6b02f7d35a80c2e4
+              quorate backups orders --accept-empty-store
             """)
 
     enum Output: String, CaseIterable, ExpressibleByArgument {
@@ -48,6 +53,9 @@ struct BackupsCommand: ControllerCommand {
     @Option(name: .long, help: ArgumentHelp("Let the backups from before this rollback expire.", valueName: "id"))
     var acceptRollback: String?
 
+    @Flag(name: .long, help: "Write to a backup store that has lost all its files.")
+    var acceptEmptyStore = false
+
     @OptionGroup var server: ServerOptions
 
     func validate() throws {
@@ -56,11 +64,15 @@ struct BackupsCommand: ControllerCommand {
         if self.acceptRollback != nil, self.removePredecessors || self.output != nil {
             throw ValidationError("--accept-rollback takes neither --remove-predecessors nor --output.")
         }
+        if self.acceptEmptyStore, self.acceptRollback != nil || self.removePredecessors || self.output != nil {
+            throw ValidationError("--accept-empty-store takes no other request, and no --output.")
+        }
     }
 
     func run(in context: Context) async throws {
         if self.removePredecessors { return try await self.requestRemoval(in: context) }
         if let id = self.acceptRollback { return try await self.accept(rollback: id, in: context) }
+        if self.acceptEmptyStore { return try await self.acceptStore(in: context) }
         let report = try await context.client.backups(of: self.name)
         // `print` adds the caller's options to the commands in a text. A document needs them in its values.
         let adapted = context.caller.adapt(report)
@@ -83,6 +95,17 @@ struct BackupsCommand: ControllerCommand {
         _ = try await context.client.patch(
             EtcdCluster.self, self.name, #"{"metadata":{"annotations":{"\#(RollbackAcceptance.annotation)":"\#(id)"}}}"#)
         context.print("\(cluster.reference): rollback accepted; retention now applies to the earlier backups")
+    }
+
+    private func acceptStore(in context: Context) async throws {
+        let cluster = try await context.client.get(EtcdCluster.self, self.name)
+        guard cluster.status.conditions.contains(where: { $0.reason == EmptyStoreAcceptance.reason }) else {
+            return context.print("\(cluster.reference): its backup store is not missing")
+        }
+        let lost = EmptyStoreAcceptance.value(for: cluster.status.backup.lastSnapshot)
+        _ = try await context.client.patch(
+            EtcdCluster.self, self.name, #"{"metadata":{"annotations":{"\#(EmptyStoreAcceptance.annotation)":"\#(lost)"}}}"#)
+        context.print("\(cluster.reference): empty store accepted; backups begin again with a new snapshot")
     }
 
     private func requestRemoval(in context: Context) async throws {

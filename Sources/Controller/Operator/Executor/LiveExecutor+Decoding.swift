@@ -59,7 +59,7 @@ extension LiveExecutor {
 
     /// Nil for a plain file in a directory, which is read back once it is written.
     func streaming(ofSnapshot name: String, _ places: ClusterPaths) -> SnapshotStreaming? {
-        guard places.isMirrored else { return nil }
+        guard places.backups.isInBucket || !places.encoding.isPlain else { return nil }
         let scanner = StreamingInspector(name: name, scratch: places.cluster.dataDirectory, disk: self.disk)
         return SnapshotStreaming(encoding: places.encoding, scanner: scanner)
     }

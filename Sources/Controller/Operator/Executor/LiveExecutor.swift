@@ -128,15 +128,18 @@ extension LiveObserver {
     private func archive(
         of cluster: EtcdCluster, _ places: ClusterPaths, _ observed: ObservedCluster, _ observedAt: Timestamp
     ) async -> ArchiveObservation? {
-        guard let spec = cluster.spec.backup?.archive, observed.snapshots?.conflict == nil else {
+        // While the store is missing, the spool keeps the writes for when it is back.
+        guard let spec = cluster.spec.backup?.archive, [nil, .missing].contains(observed.snapshots?.conflict) else {
             return await self.archives.state(of: cluster.storeKey, following: nil)
         }
         var source = LogArchives.Source(
             cluster: "\(places.cluster.key)/\(places.cluster.uid)", root: places.spool,
-            bucket: places.isMirrored ? places.backups : nil, log: "", endpoints: [], maxLag: spec.maxLag,
+            store: places.backups, log: "", endpoints: [], maxLag: spec.maxLag,
             kept: observed.storeTrouble == nil ? KeptSnapshots(observed, cluster) : nil, writer: places.snapshotOwner.writer)
         source.encoding = places.encoding
         source.spoolLimit = spec.spoolLimit
+        source.newestSnapshotEntry = observed.snapshots?.snapshots.last { $0.labels.clusterID == places.timelineID }?.lastEntry
+        source.damagedSegments = cluster.status.backup.verification?.damagedSegmentPaths ?? []
         let hasSource =
             places.external == nil
             ? await self.addLog(of: cluster, observed, observedAt, to: &source)

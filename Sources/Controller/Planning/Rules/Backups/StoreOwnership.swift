@@ -119,6 +119,14 @@ extension RuleContext {
         case .otherCluster(let uid): return ("StoreNotOwned", supersede(uid))
         case .original: return ("StoreNotOwned", supersede(self.cluster.metadata.uid))
         case .unknown: return ("StoreOwnerUnknown", stopped)
+        case .missing:
+            let cause = self.storePath.hasPrefix("/") ? "Mount its volume again" : "Check the endpoint, or put the files back"
+            return (
+                EmptyStoreAcceptance.reason,
+                "\(stopped) \(cause), and backups resume. To begin again in the empty store: quorate backups \(self.name) "
+                    + "--accept-empty-store, or set the annotation \(EmptyStoreAcceptance.annotation) to "
+                    + "\"\(EmptyStoreAcceptance.value(for: self.status.backup.lastSnapshot))\"."
+            )
         }
     }
 }

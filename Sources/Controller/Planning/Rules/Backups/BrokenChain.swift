@@ -1,0 +1,29 @@
+internal import Backups
+internal import ClusterState
+internal import Platform
+internal import Resources
+
+extension RuleContext {
+    /// What keeps a restore from the newest snapshot from reaching WAL that the store has, if a new snapshot would.
+    ///
+    /// For example, the snapshot ends with entry 100, the segment with entries 150 to 199 is gone, and later ones are intact.
+    /// Any snapshot from entry 199 on begins a new chain, so each break asks for one snapshot. Damage at the very end asks for
+    /// none yet: the archiver first repairs it, or begins another segment.
+    var chainBreak: Timeline.Gap? {
+        guard self.input.observed.archives.isCurrent, let timeline = self.catalog[self.status.currentTimeline],
+            let snapshot = timeline.snapshots.last, let gap = timeline.path(from: snapshot).gap,
+            let spool = self.input.observed.archive?.spool, spool.clusterID == timeline.clusterID,
+            // What was uploaded since the listing has no directory, and may lie behind damage.
+            let start = timeline.ranges.last(where: { $0.segments.contains { !$0.directory.isEmpty } })?.after
+        else { return nil }
+        return snapshot.lastEntry < start && start <= spool.position.index ? gap : nil
+    }
+
+    /// Whether a snapshot is due because of ``chainBreak``. A store that keeps losing files must not cost the cluster a snapshot
+    /// every minute.
+    var needsNewChain: Bool {
+        guard self.chainBreak != nil else { return false }
+        let ages = (self.input.observed.snapshots?.snapshots ?? []).map { self.now - $0.labels.takenAt }
+        return ages.count { (.zero ..< .seconds(1800)).contains($0) } < 6
+    }
+}
