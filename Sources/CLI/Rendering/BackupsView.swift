@@ -90,7 +90,8 @@ package enum BackupsView {
         return ["\(head), except for these gaps:"]
             + runs.map { gap, count in
                 let rest = count == 0 ? "" : ", where there \(count == 1 ? "is" : "are") only \(Human.count(count, "snapshot"))"
-                return "  \(gap.earliest) to \(gap.latest)\(rest)"
+                let isArchived = report.revisionOnly.contains { $0.earliest == gap.earliest }
+                return "  \(gap.earliest) to \(gap.latest)\(isArchived ? ", which can be restored only by revision" : rest)"
             }
     }
 

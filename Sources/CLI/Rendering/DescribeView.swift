@@ -175,6 +175,9 @@ package struct DescribeView {
             // Rounded up, so that the time as printed is in the window.
             let earliest = min(window.earliest + .nanoseconds(999_999_999), window.latest)
             lines.append(self.field("Restorable", "\(earliest) to \(window.latest)", indent: 2))
+            if let start = window.byRevision {
+                lines.append(self.field("By revision", "from revision \(start.revision), of \(start.time)", indent: 2))
+            }
         }
         if let lag = status.archiveLag, lag.revisions > 0 {
             lines.append(self.field("Not archived", "\(lag.revisions) entries, \(lag.seconds) s behind", indent: 2))

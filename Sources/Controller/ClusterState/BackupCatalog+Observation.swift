@@ -5,8 +5,14 @@ package import Resources
 extension BackupCatalog {
     /// The catalog of a cluster's backup store, from an observation and the verification results in the status.
     /// - Parameter includesSpool: Whether to count entries that only the controller's host has, as a restore does.
-    package init(_ observed: ObservedCluster, _ status: EtcdClusterStatus, includesSpool: Bool = false) {
+    /// - Parameter skipped: Why each snapshot is not used although it is intact, by its name.
+    package init(
+        _ observed: ObservedCluster, _ status: EtcdClusterStatus, includesSpool: Bool = false, skipped: [String: String] = [:]
+    ) {
         var segments = observed.archives.segments
+        if let resized = observed.archive?.resizedFiles, !resized.isEmpty {
+            for place in segments.indices { segments[place].addDamage(of: resized) }
+        }
         if let archive = observed.archive, archive.clusterID == status.currentTimeline {
             // With a bucket, the observation is of what the bucket has.
             let isInBucket = archive.spool != nil && observed.snapshots?.snapshots.last?.uri.hasPrefix("file:") != true
@@ -27,10 +33,14 @@ extension BackupCatalog {
             let own = segments.filter { $0.clusterID == spool.clusterID }
             // Before the bucket has told what it has, the spool begins with the snapshots.
             let after = own.map(\.last).max() ?? 0
-            segments.append(SegmentSummary(live: spool.clusterID, after, spool.position.index, until: spool.completeUntil))
+            var live = SegmentSummary(live: spool.clusterID, after, spool.position.index, name: "2-spool")
+            live.addTimes(from: observed.archive?.runStart, until: spool.completeUntil)
+            segments.append(live)
         }
         let contents = StoreContents(snapshots: observed.snapshots?.snapshots ?? [], segments: segments)
-        self.init(contents, status.backup.verification?.results(for: segments) ?? VerificationResults())
+        var results = status.backup.verification?.results(for: segments) ?? VerificationResults()
+        results.damagedSnapshots.merge(skipped) { damage, _ in damage }
+        self.init(contents, results)
     }
 }
 
@@ -40,7 +50,8 @@ extension ArchiveObservation {
         guard let until = self.completeUntil else { return nil }
         // It must not cover what the listing found to be lost.
         let known = listed.map { max($0.last, $0.damage.map { $0.lostThrough ?? self.position.index } ?? 0) }.max() ?? 0
-        var summary = SegmentSummary(live: self.clusterID, max(known, self.base.index), self.position.index, until: until)
+        var summary = SegmentSummary(live: self.clusterID, max(known, self.base.index), self.position.index, name: "1-store")
+        summary.addTimes(from: self.runStart, until: until)
         if let proof = self.proof { summary.seenAt[proof.index] = proof.time }
         return summary
     }
@@ -48,11 +59,54 @@ extension ArchiveObservation {
 
 extension SegmentSummary {
     /// Entries that the controller has archived, and that no listing has shown yet.
-    fileprivate init(live clusterID: String, _ after: UInt64, _ last: UInt64, until: Timestamp?) {
-        self.init(directory: "", name: "", clusterID: clusterID, after: after, last: max(after, last))
-        self.times = until.map { $0...$0 }
+    /// - Parameter name: Orders summaries of the same entries.
+    fileprivate init(live clusterID: String, _ after: UInt64, _ last: UInt64, name: String) {
+        self.init(directory: "", name: name, clusterID: clusterID, after: after, last: max(after, last))
     }
 
+    /// A listing does not show that a file was truncated. Only verification finds out how much of it can still be read.
+    fileprivate mutating func addDamage(of resized: Set<String>) {
+        if resized.contains(self.path), !self.isVerified {
+            self.damage = .init("it no longer has the size that it was written with", lostThrough: self.last)
+            self.last = self.after
+            self.runs = []
+        } else if resized.contains(self.path + ".times") {
+            self.lacksTimes = true
+            self.runs = []
+        }
+    }
+
+    /// Drops the time marks after the last one that verification could use.
+    fileprivate mutating func endTimes(at time: Timestamp?) {
+        guard let time, !self.runs.isEmpty else {
+            self.times = time.map { $0...$0 }
+            return
+        }
+        self.runs = self.runs.filter { $0.first.time <= time && $0.first.index <= self.last }.map { run in
+            var run = run
+            run.last = TimeMark(index: min(run.last.index, self.last), time: min(run.last.time, time))
+            return run
+        }
+    }
+
+    /// Covers only the archiver's newest run of time marks: an outage or a jump of the clock came before it.
+    fileprivate mutating func addTimes(from start: TimeMark?, until: Timestamp?) {
+        guard let until else { return }
+        self.times = until...until
+        guard let start else { return }
+        var run = TimeRun(start)
+        run.last = TimeMark(index: self.last, time: until)
+        self.runs = start.index <= self.last && start.time <= until ? [run] : []
+        self.lacksTimes = self.runs.isEmpty
+    }
+}
+
+extension ObservedCluster {
+    /// The paths of the segments that are known to be damaged, although a listing does not show it.
+    package func damagedSegmentPaths(_ status: EtcdClusterStatus) -> Set<String> {
+        let resized = (self.archive?.resizedFiles ?? []).map { $0.hasSuffix(".times") ? String($0.dropLast(6)) : $0 }
+        return (status.backup.verification?.damagedSegmentPaths ?? []).union(resized)
+    }
 }
 
 extension VerificationStatus {
@@ -73,7 +127,7 @@ extension VerificationStatus {
                 } else {
                     segment.lacksTimes = true
                 }
-                segment.times = found.lastTime.map { min($0, segment.times?.lowerBound ?? $0)...$0 }
+                segment.endTimes(at: found.lastTime)
                 segment.seenAt = segment.seenAt.filter { $0.key <= last }
                 results.damagedSegments.append(segment)
             }

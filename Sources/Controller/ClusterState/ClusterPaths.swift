@@ -37,8 +37,6 @@ public struct ClusterPaths: Sendable, Hashable {
     package let formerSpool: String?
     /// Has the spool while the store is a bucket, unless a recovery chose another directory. It is outside of every store.
     package let bucketSpool: String
-    /// Whether the store is written through a spool, because its files cannot be appended to.
-    package var isMirrored: Bool { self.backups.isInBucket || !self.encoding.isPlain }
 
     /// Whose snapshots there are this cluster's, and on what terms it writes to the store.
     public let snapshotOwner: SnapshotOwner

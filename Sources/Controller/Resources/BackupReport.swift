@@ -14,9 +14,11 @@ public struct BackupReport: Sendable, Hashable {
     public var window: RecoveryWindow?
     /// What cannot be restored in between, oldest first: the moments after `earliest` and before `latest` of each.
     public var gaps: [RecoveryWindow] = []
+    /// Those of the gaps whose writes are archived without reliable times, so that they can be restored only by revision.
+    package var revisionOnly: [RecoveryWindow] = []
     /// Where any moment can be restored, oldest first. Elsewhere in the window there are single snapshots.
     public var stretches: [RestorableStretch] = []
-    /// Where the store is a bucket: from the first moment that can be restored from there alone to the last; nil elsewhere.
+    /// From the first point in time that the store alone can restore to the last. Nil for a directory without a WAL archive.
     public var stored: RecoveryWindow?
     /// What only the controller's machine has, since it has not arrived in the bucket; nil where that is nothing.
     public var unsent: UnsentLog?

@@ -148,14 +148,28 @@ public struct BackupStatus: Sendable, Hashable {
     public init() {}
 }
 
-/// The time from the oldest snapshot that the archived log continues, to the end of that log.
+/// A period of time. In the status: the newest one in which every point in time can be restored from the backup store alone.
 public struct RecoveryWindow: Sendable, Hashable {
     public var earliest: Timestamp
     public var latest: Timestamp
+    /// Set in the status if earlier writes lead up to it without a gap, but not all of their times are known.
+    package var byRevision: RevisionWindow?
 
     public init(earliest: Timestamp, latest: Timestamp) {
         self.earliest = earliest
         self.latest = latest
+    }
+}
+
+/// The start of the revisions that can be restored without a gap, up to the end of a ``RecoveryWindow``.
+package struct RevisionWindow: Sendable, Hashable {
+    package var revision: Int64
+    /// When that revision had been written.
+    package var time: Timestamp
+
+    package init(revision: Int64, time: Timestamp) {
+        self.revision = revision
+        self.time = time
     }
 }
 

@@ -64,7 +64,13 @@ extension Metric {
         "Duration of the last trial restore of a snapshot.")
     public static let recoveryWindowStart = Metric(
         "quorate_backup_recovery_window_start_timestamp_seconds", .gauge, labels: Self.cluster,
-        "The start of the recovery window: when the oldest intact snapshot was taken.")
+        "The start of the recovery window. Without a WAL archive, when the oldest intact snapshot was taken.")
+    package static let recoveryWindowEnd = Metric(
+        "quorate_backup_recovery_window_end_timestamp_seconds", .gauge, labels: Self.cluster,
+        "The end of the recovery window. It is updated at least every five minutes.")
+    package static let revisionWindowStart = Metric(
+        "quorate_backup_revision_window_start_timestamp_seconds", .gauge, labels: Self.cluster,
+        "Since when every revision can be restored. Before the recovery window, some cannot be selected by time.")
     package static let archiveLag = Metric(
         "quorate_backup_archive_lag_seconds", .gauge, labels: Self.cluster,
         "Age of the oldest committed write that is not known to be in the backup store. Absent while that is unknown.")
@@ -154,7 +160,15 @@ extension EtcdCluster {
             let milliseconds = cluster.status.backup.verification?.lastRestore?.restoreMilliseconds
             return milliseconds.map { [cluster.sample(Double($0) / 1000)] } ?? []
         },
-        MetricRow(.recoveryWindowStart) { $0.sample(at: $0.status.backup.oldestSnapshot) },
+        MetricRow(.recoveryWindowStart) { cluster in
+            let backup = cluster.status.backup
+            return cluster.sample(
+                at: cluster.spec.backup?.archive == nil ? backup.oldestSnapshot : backup.recoveryWindow?.earliest)
+        },
+        MetricRow(.recoveryWindowEnd) { $0.sample(at: $0.status.backup.recoveryWindow?.latest) },
+        MetricRow(.revisionWindowStart) { cluster in
+            cluster.sample(at: cluster.status.backup.recoveryWindow.map { $0.byRevision?.time ?? $0.earliest })
+        },
         MetricRow(.archiveLag) { cluster in cluster.status.backup.archiveLag.map { [cluster.sample(Double($0.seconds))] } ?? []
         },
         MetricRow(.archiveMaxLag) { cluster in

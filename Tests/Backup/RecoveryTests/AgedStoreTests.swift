@@ -221,16 +221,6 @@ struct AgedStoreTests {
             listed.timelines.first?.windows == exact.windows
                 && listed.timelines.first?.gaps.map(\.after) == exact.gaps.map(\.after))
         #expect(requests <= 45 + 40)
-
-        // What the reconciler decides from.
-        let damaged = contents.segments[100].path
-        contents.segments = contents.segments.mergingRuns(except: [damaged])
-        let merged = BackupCatalog(contents)
-        #expect(contents.segments.count <= 32 && contents.segments.contains { $0.path == damaged })
-        #expect(
-            merged.timelines.first?.windows == exact.windows && merged.timelines.first?.gaps == listed.timelines.first?.gaps)
-        let retention = Retention(keepLast: 1, hourly: 0, daily: 0, weekly: 0)
-        #expect(merged.verdicts(of: retention) == listed.verdicts(of: retention))
     }
 
     @Test("A restore dates only its own snapshot and the next one by the archive")

@@ -126,6 +126,9 @@ struct BackupsCommandTests {
         #expect(text.split(separator: "\n")[0].split(separator: " ").suffix(3) == ["UNTIL", "PROVEN", "SNAPSHOT"])
         #expect(text.contains("  now  ") && text.contains("  orders-x: its hash is another\n"))
         #expect(text.hasSuffix("Note\n  no scheduled snapshots are taken"))
+        report.gaps.removeFirst()
+        report.revisionOnly = report.gaps
+        #expect(BackupsView.lines(report, of: "orders").contains { $0.hasSuffix("which can be restored only by revision") })
         report.stretches = []
         #expect(BackupsView.lines(report, of: "orders").contains { $0.hasSuffix("point-in-time recovery is not possible.") })
         let empty = BackupsView.lines(BackupReport(time: days[0]), of: "orders")

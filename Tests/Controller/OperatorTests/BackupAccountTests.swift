@@ -208,10 +208,7 @@ struct BackupAccountTests {
         archive.lacksSince = now - .seconds(30)
         archive.spool = SpooledLog(clusterID: id, position: LogPosition(index: first + 12, term: 1), completeUntil: now)
         input.observed.archive = archive
-        #expect(BackupAccount.report(input).stored == nil, "a directory is one place")
-        var encoded = input
-        encoded.cluster.spec.backup?.compression = .zstd
-        #expect(BackupAccount.report(encoded).stored?.latest.seconds == now.seconds - 40, "unless it is written from a spool")
+        #expect(BackupAccount.report(input).stored?.latest.seconds == now.seconds - 40, "a directory has a spool too")
 
         input.cluster.spec.backup?.store.s3 = S3StoreSpec(bucket: "etcd")
         let behind = BackupAccount.report(input)

@@ -53,7 +53,10 @@ struct ClusterMetricsTests {
         cluster.spec.backup = BackupSpec()
         cluster.spec.backup?.archive = ArchiveSpec()
         cluster.status.backup.archiveLag = ArchiveLag(revisions: 40, seconds: 7)
-        cluster.status.backup.oldestSnapshot = Timestamp(seconds: 300)
+        cluster.status.backup.oldestSnapshot = Timestamp(seconds: 100)
+        cluster.status.backup.recoveryWindow = RecoveryWindow(
+            earliest: Timestamp(seconds: 300), latest: Timestamp(seconds: 600))
+        cluster.status.backup.recoveryWindow?.byRevision = RevisionWindow(revision: 1, time: Timestamp(seconds: 200))
         cluster.status.backup.verification = VerificationStatus()
         cluster.status.backup.verification?.proofs = [
             SnapshotVerification(
@@ -104,6 +107,8 @@ struct ClusterMetricsTests {
             "quorate_backup_last_verified_timestamp_seconds\(labels) 500",
             "quorate_backup_restore_duration_seconds\(labels) 2.5",
             "quorate_backup_recovery_window_start_timestamp_seconds\(labels) 300",
+            "quorate_backup_recovery_window_end_timestamp_seconds\(labels) 600",
+            "quorate_backup_revision_window_start_timestamp_seconds\(labels) 200",
             "quorate_backup_archive_lag_seconds\(labels) 7", "quorate_backup_archive_max_lag_seconds\(labels) 5",
             "quorate_backup_failures_total\(labels) 2", "quorate_cluster_certificate_expiry_timestamp_seconds\(labels) 900",
             #"quorate_member_database_size_bytes{cluster="orders",namespace="default",member="orders-1"} 4096"#,

@@ -404,8 +404,12 @@ struct DecideTests {
         let earliest = min(snapshots.first?.labels.takenAt ?? opened, latest)
         #expect(whole.recoveryWindow == RecoveryWindow(earliest: earliest, latest: latest))
         // A controller that was just started has not looked yet: it does not go on telling what another saw.
-        let unreachable = decide(play.input).status.backup
+        var unlisted = play.input
+        unlisted.observed.archives.isCurrent = false
+        let unreachable = decide(unlisted).status.backup
         #expect(unreachable.archiveLag == nil && unreachable.recoveryWindow == whole.recoveryWindow)
+        // The store turns out to have no archive.
+        #expect(decide(play.input).status.backup.recoveryWindow == nil)
         // An unknown lag is not healthy, also while the archive is only on this host.
         for decision in [decide(play.input), turn(base: 0, position: 0) { $0.clusterID = "" }] {
             let condition = decision.status.conditions.first { $0.type == "BackupReady" }

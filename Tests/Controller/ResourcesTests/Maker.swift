@@ -382,6 +382,7 @@ struct Maker {
         status.backup.lastFailure = self.maybe { $0.text() }
         status.backup.failedSnapshots = self.int()
         status.backup.recoveryWindow = self.maybe { RecoveryWindow(earliest: $0.time(), latest: $0.time()) }
+        status.backup.recoveryWindow?.byRevision = self.maybe { RevisionWindow(revision: $0.int(), time: $0.time()) }
         status.backup.archiveLag = self.maybe { ArchiveLag(revisions: $0.int(), seconds: $0.int()) }
         status.backup.verification = self.maybe { $0.verification() }
         status.backup.lastAgreement = self.maybe { DataAgreement(timelineID: $0.text(), revision: $0.int(), time: $0.time()) }

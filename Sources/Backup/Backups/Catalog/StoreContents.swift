@@ -25,8 +25,13 @@ public struct SegmentSummary: Sendable, Hashable {
     public var last: UInt64
     /// What follows `last`, if that is not the next segment or the end of the archive.
     public var damage: Damage?
-    /// The first and the last time mark of its readable entries; nil if it has none, or they were not read.
-    public var times: ClosedRange<Timestamp>?
+    /// The time marks of its readable entries; empty if it has none, or they were not read.
+    package var runs: [TimeRun] = []
+    /// From the earliest to the latest of them, whether or not the clock was right.
+    public var times: ClosedRange<Timestamp>? {
+        get { self.runs.map(\.first.time).min().map { $0...(self.runs.map(\.last.time).max() ?? $0) } }
+        set { self.runs = newValue.map { [TimeRun(through: self.last, $0)] } ?? [] }
+    }
     /// Whether time marks are lost, so that entries after `times` can be restored by revision but not by time.
     public var lacksTimes = false
     /// When the last entry of each snapshot in this segment was first seen, by the entry's index.
@@ -37,6 +42,8 @@ public struct SegmentSummary: Sendable, Hashable {
     public var recipientIDs: [String] = []
     /// Whether it is compressed or encrypted, and was left out when recipients were looked up.
     package var hasUnknownRecipients = false
+    /// Whether the store has some of it in plaintext, although it has recipients.
+    package var hasPlaintextPieces = false
 
     public init(directory: String, name: String, clusterID: String, after: UInt64, last: UInt64) {
         self.directory = directory
@@ -47,28 +54,6 @@ public struct SegmentSummary: Sendable, Hashable {
     }
 
     public var path: String { "\(self.directory)/\(self.name)" }
-}
-
-extension [SegmentSummary] {
-    /// The same archives with each run of ordinary segments as one summary, named after its first segment. A catalog of them
-    /// has the same recovery windows, gaps and verdicts, but its cost does not grow with the archive. It cannot be restored from.
-    /// - Parameter kept: The paths of segments that must keep a summary of their own.
-    package func mergingRuns(except kept: Set<String>) -> [SegmentSummary] {
-        var merged: [SegmentSummary] = []
-        var isInRun = false
-        for segment in self {
-            let isOrdinary =
-                segment.damage == nil && !segment.lacksTimes && segment.times == nil && segment.after < segment.last
-                && (kept.isEmpty || !kept.contains(segment.path))
-            if isOrdinary, isInRun, let run = merged.last, run.last == segment.after, run.directory == segment.directory {
-                merged[merged.count - 1].last = segment.last
-            } else {
-                merged.append(segment)
-            }
-            isInRun = isOrdinary
-        }
-        return merged
-    }
 }
 
 /// The files of a backup store that restores use.

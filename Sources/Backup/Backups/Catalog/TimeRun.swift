@@ -1,4 +1,4 @@
-internal import Platform
+package import Platform
 
 /// Consecutive time marks between which the archiver kept up and its clock did not jump, so that every time from the first to
 /// the last selects the right entry.
@@ -11,9 +11,17 @@ package struct TimeRun: Sendable, Hashable {
     /// When the entry of `last` was first marked.
     private var idleSince: Timestamp
     /// Whether its last marks have the same time. Earlier versions wrote those for as long as the clock was set back.
-    private var isFrozen = false
-    /// Whether the marks just before it were not read. They are assumed to connect it to the previous run.
-    package var followsUnread = false
+    private(set) var isFrozen = false
+    package var link = Link.ifIdle
+
+    /// Whether the times between the previous run and this one can be restored.
+    package enum Link: Sendable {
+        /// If nothing was written in between.
+        case ifIdle
+        /// The marks in between were not read, and are assumed to have no jump.
+        case assumed
+        case never
+    }
 
     package init(_ mark: TimeMark) {
         self.first = mark
@@ -21,7 +29,19 @@ package struct TimeRun: Sendable, Hashable {
         self.idleSince = mark.time
     }
 
-    private var duration: Duration { self.last.time - self.first.time }
+    /// A run whose marks are not known, except that they cover these times.
+    package init(through index: UInt64, _ times: ClosedRange<Timestamp>) {
+        self.init(TimeMark(index: index, time: times.lowerBound))
+        self.last.time = times.upperBound
+        self.link = .assumed
+    }
+
+    var duration: Duration { self.last.time - self.first.time }
+
+    package func contains(_ mark: TimeMark) -> Bool {
+        self.first.index <= mark.index && mark.index <= self.last.index && self.first.time <= mark.time
+            && mark.time <= self.last.time
+    }
 
     /// Appends the run that follows it in the log, unless there is a jump between them.
     package mutating func extend(with next: TimeRun) -> Bool {
@@ -29,6 +49,7 @@ package struct TimeRun: Sendable, Hashable {
         let limit = Self.maxInterval + (isIdle ? (self.last.time - self.idleSince) / 500 : .zero)
         guard step >= .zero, step <= limit, !self.isFrozen || step == .zero || self.duration == .zero else { return false }
         self.isFrozen = next.isFrozen || next.last.time == self.last.time && (self.isFrozen || !isIdle)
+        if step == .zero, !isIdle { self.link = .never }
         if next.last.index != self.last.index { self.idleSince = next.idleSince }
         self.last = next.last
         return true

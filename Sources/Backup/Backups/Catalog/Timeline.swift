@@ -10,8 +10,9 @@ public struct Timeline: Sendable, Hashable {
         public var last: UInt64
         /// The usable snapshots that it can be replayed onto, oldest first.
         public var snapshots: [SnapshotManifest] = []
-        /// The times that can be restored from it, oldest first: more than one only where time marks are lost.
+        /// The times that can be restored from it, oldest first. Between them, entries can be restored only by revision.
         public var windows: [ClosedRange<Timestamp>] = []
+        var times = TrustedTimes()
         /// The segments to read, in order, each from the copy that reaches furthest.
         public var segments: [SegmentSummary] = []
 
@@ -26,7 +27,7 @@ public struct Timeline: Sendable, Hashable {
             case damagedArchive
             /// The entries were never archived.
             case notArchived
-            /// The entries are there, but their time marks are not.
+            /// The entries are there, but their times are lost or in doubt.
             case lostTimes
             /// A newer snapshot is damaged, and no archive has its entries.
             case damagedSnapshot
@@ -100,6 +101,11 @@ public struct Timeline: Sendable, Hashable {
     /// From when on a snapshot's data is the state of the cluster: when the archive saw its last entry, or else when it was
     /// taken.
     public func time(of snapshot: SnapshotManifest) -> Timestamp {
+        let recorded = self.recordedTime(of: snapshot)
+        return self.range(continuing: snapshot.lastEntry)?.times.time(of: snapshot.lastEntry, recorded: recorded) ?? recorded
+    }
+
+    private func recordedTime(of snapshot: SnapshotManifest) -> Timestamp {
         if let seen = self.seenAt[snapshot.lastEntry] { return seen }
         // Without a manifest, `takenAt` is only the time of the file, so any later time mark is better evidence.
         let later =
@@ -112,8 +118,22 @@ public struct Timeline: Sendable, Hashable {
         self.ranges.first { $0.after <= index && index <= $0.last }
     }
 
+    /// Why a replay onto a database whose last entry this is cannot find a time; nil if it can, or if the time is after its end.
+    func gap(at time: Timestamp, from index: UInt64) -> Gap? {
+        guard let times = self.range(continuing: index)?.times else { return nil }
+        let (before, after) = (times.periods.last { $0.first.time <= time }, times.periods.first { $0.last.time >= time })
+        guard after == nil ? times.lastMisdated ?? 0 > before?.last.index ?? 0 : before != after else { return nil }
+        let period = [
+            before.map { "after \($0.last.time)" }, after.map { "before \($0.first.time + .nanoseconds(999_999_999))" },
+        ]
+        return Gap(
+            cause: .lostTimes, after: max(index, before?.last.index ?? 0),
+            message: "writes \(period.compactMap(\.self).joined(separator: " and ")) have no reliable timestamps, because "
+                + "archiving was interrupted or the controller's clock was wrong. Choose another time, or use --to-revision")
+    }
+
     /// What is lost if a restore ends with this entry, which ends a range or is in none; nil if nothing later is known.
-    func gap(after index: UInt64) -> Gap? {
+    package func gap(after index: UInt64) -> Gap? {
         let next = self.ranges.first { $0.after > index && $0.last > $0.after }
         for segment in self.segments where segment.last <= next?.after ?? .max {
             guard let damage = segment.damage else { continue }
@@ -162,32 +182,46 @@ public struct Timeline: Sendable, Hashable {
         return ranges.map { range in
             var range = range
             range.snapshots = self.snapshots.filter { (range.after...range.last).contains($0.lastEntry) }
-            range.windows = self.windows(of: range, copies: copies)
+            range.times = TrustedTimes(self.runs(of: range, copies: copies))
+            let bases = range.snapshots.map { range.times.time(of: $0.lastEntry, recorded: self.recordedTime(of: $0)) }
+            if let start = range.isFromStart ? range.times.periods.first?.first.time : bases.min() {
+                range.windows = range.times.periods.filter { $0.last.time >= start }
+                    .map { max($0.first.time, start)...$0.last.time }
+            }
             return range
         }
     }
 
     /// - Parameter copies: All segments, by the entry before their first.
-    private func windows(of range: WALRange, copies: [UInt64: [SegmentSummary]]) -> [ClosedRange<Timestamp>] {
-        let first = range.isFromStart ? range.segments.first?.times?.lowerBound : nil
-        guard let earliest = [first, range.snapshots.first.map(self.time)].compactMap(\.self).min() else { return [] }
-        var windows: [ClosedRange<Timestamp>] = []
-        var (start, end): (Timestamp?, Timestamp?) = (earliest, nil)
-        func close() {
-            if let start, let end, start <= end { windows.append(start...end) }
-        }
-        for segment in range.segments {
+    private func runs(of range: WALRange, copies: [UInt64: [SegmentSummary]]) -> [TimeRun] {
+        var (runs, isUnread): ([TimeRun], Bool) = ([], false)
+        for (previous, segment) in zip([nil] + range.segments, range.segments) {
+            if segment.name == previous?.name, segment.after == previous?.after, segment.last == previous?.last { continue }
             // Another copy may have later marks of the same entries.
-            for times in copies[segment.after, default: []].filter({ $0.last == segment.last }).compactMap(\.times) {
-                start = start ?? max(earliest, times.lowerBound)
-                end = max(end ?? times.upperBound, times.upperBound)
+            let same = copies[segment.after, default: []].filter { $0.name == segment.name && $0.last == segment.last }
+            let best = same.filter { !$0.runs.isEmpty }
+                .max {
+                    ($0.runs.count, $0.runs[$0.runs.count - 1].duration) < ($1.runs.count, $1.runs[$1.runs.count - 1].duration)
+                }
+            var own = best?.runs ?? []
+            if let end = runs.last?.last, segment.after < previous?.last ?? 0 || segment.directory.isEmpty {
+                // It overlaps another copy or archive, or is not listed yet. The marks that are known already come first.
+                own = Array(own.drop { $0.last.index < end.index })
+                if let first = own.first?.first, first.index <= end.index || own[0].link == .assumed {
+                    if first.time < end.time { own[0].first = previous?.lacksTimes == true ? own[0].last : end }
+                    if own[0].last.time < end.time { own.removeFirst() }
+                }
             }
-            guard segment.lacksTimes else { continue }
-            close()
-            (start, end) = (nil, nil)
+            if isUnread, own.first?.link == .ifIdle { own[0].link = .assumed }
+            if previous?.lacksTimes == true, own.first?.link == .assumed { own[0].link = .ifIdle }
+            isUnread = !segment.lacksTimes && best == nil && (isUnread || segment.after < segment.last)
+            runs += own
         }
-        close()
-        return windows
+        // A snapshot from before the first mark dates its own last entry.
+        guard let base = range.snapshots.first, let first = runs.first?.first, base.lastEntry <= first.index,
+            self.recordedTime(of: base) < first.time
+        else { return runs }
+        return [TimeRun(TimeMark(index: base.lastEntry, time: self.recordedTime(of: base)))] + runs
     }
 
     // MARK: Order
@@ -196,9 +230,12 @@ public struct Timeline: Sendable, Hashable {
     var isChained: Bool { (self.snapshots + self.damagedSnapshots).contains(where: \.hasManifest) }
 
     /// The earliest time that a time mark or a manifest records; nil if there are only snapshots without manifests.
-    var startTime: Timestamp? {
-        let labelled = (self.snapshots + self.damagedSnapshots).filter(\.hasManifest)
-        return (labelled.map(\.labels.takenAt) + self.segments.compactMap { $0.times?.lowerBound }).min()
+    package var startTime: Timestamp? {
+        let first = self.ranges.lazy.compactMap(\.times.periods.first?.first).first
+        let labelled = (self.snapshots + self.damagedSnapshots).filter {
+            $0.hasManifest && $0.lastEntry <= first?.index ?? .max
+        }
+        return (labelled.map(\.labels.takenAt) + [first?.time].compactMap(\.self)).min()
     }
 
     /// Without times, revisions decide: a restore continues above all that it knows.
@@ -214,6 +251,7 @@ extension SegmentSummary {
 
     /// Lower for the copy that is better to read.
     fileprivate var rank: Int {
-        (self.damage == nil ? 0 : 4) + (self.lacksTimes ? 2 : 0) + (SnapshotLocation.isInBucket(self.directory) ? 1 : 0)
+        if self.directory.isEmpty { return 8 }
+        return (self.damage == nil ? 0 : 4) + (self.lacksTimes ? 2 : 0) + (SnapshotLocation.isInBucket(self.directory) ? 1 : 0)
     }
 }

@@ -55,10 +55,11 @@ package struct FileParts {
         }
     }
 
-    /// The recipient IDs of each encoded part.
+    /// The recipient IDs of each part that has any bytes; none for a plaintext one.
     package func recipientIDs(in file: any DiskFile) throws(DiskError) -> [[String]] {
-        try self.ranges.filter(\.isEncoded).map { part throws(DiskError) in
-            AgeHeader.recipientIDs(of: try file.read(at: part.range.lowerBound, count: min(part.range.count, 1 << 16))[...])
+        try self.ranges.filter { !$0.range.isEmpty }.map { part throws(DiskError) in
+            let count = part.isEncoded ? min(part.range.count, 1 << 16) : 0
+            return AgeHeader.recipientIDs(of: try file.read(at: part.range.lowerBound, count: count)[...])
         }
     }
 }

@@ -79,11 +79,22 @@ public struct ArchiveInventory {
         return inventory
     }
 
-    /// Reads the time marks of a segment that was only listed, which dates the snapshots that end in it.
+    /// Reads the time marks of a segment that was only listed, which shows outages and dates the snapshots that end in it.
     package func addingTimes(to segment: SegmentSummary) throws(BackupError) -> SegmentSummary {
-        var segment = segment
-        self.add(try Self.marks(of: segment, isListed: false, self.disk, self.skipsUnreadableFiles).marks, to: &segment)
-        return segment
+        try self.addingTimes(to: [segment])[0]
+    }
+
+    package func addingTimes(to segments: [SegmentSummary]) throws(BackupError) -> [SegmentSummary] {
+        let (disk, skips) = (self.disk, self.skipsUnreadableFiles)
+        let marks = try ConcurrentReads.map(segments, in: segments.first?.directory ?? "") { segment throws(BackupError) in
+            try Self.marks(of: segment, isListed: false, disk, skips).marks
+        }
+        return zip(segments, marks).map { segment, marks in
+            var segment = segment
+            self.add(marks, to: &segment)
+            segment.lacksTimes = segment.lacksTimes || marks.last?.index ?? segment.after < segment.last
+            return segment
+        }
     }
 
     /// Reads every record of a segment, and compares where it ends with where it should.
@@ -122,7 +133,9 @@ public struct ArchiveInventory {
         verified.lacksTimes = verified.last > verified.after && (timesFailure != nil || isShort)
         // Retention records the new start of an archive before it deletes anything.
         if verified.damage != nil || verified.lacksTimes, try segment.name < self.firstKept(in: segment.directory) {
-            throw BackupError(.conflict, "\(segment.path): was removed by retention while it was being read; try again")
+            for path in [segment.path, segment.path + ArchiveDirectory.timesSuffix] where try !self.exists(path) {
+                throw BackupError(.conflict, "\(segment.path): was removed by retention while it was being read; try again")
+            }
         }
         verified.isVerified = true
         self.add(marks, to: &verified)
@@ -170,18 +183,24 @@ public struct ArchiveInventory {
                 if error.code == .unavailable { throw error }
             }
         }
-        let closed = catalogs.mapValues { Set($0.closedNames) }
         let names = catalogs.mapValues { Set($0.names) }
         return try segments.map { listed throws(BackupError) in
             var segment = listed
             let catalog = catalogs[segment.directory]
             segment.recipientIDs = catalog?.stored[segment.name]?.recipientIDs ?? []
-            if closed[segment.directory]?.contains(segment.name) != true, segment.recipientIDs.isEmpty {
-                segment.recipientIDs = self.recipientIDs(ofPieces: segment)
+            func has(_ suffix: String) -> Bool { names[segment.directory]?.contains(segment.name + suffix) == true }
+            if !has(ArchiveDirectory.manifestSuffix), segment.recipientIDs.isEmpty {
+                let parts = self.recipientIDs(ofPieces: segment)
+                segment.recipientIDs = Set(parts.joined()).sorted()
+                segment.hasPlaintextPieces = parts.contains(where: \.isEmpty)
+            } else if !segment.recipientIDs.isEmpty, has(ArchiveDirectory.piecesSuffix) {
+                // Pieces stay for a while beside the closed segment, which may have been encrypted later.
+                let name = ArchivePiece.name(segment.path, 0)
+                let piece = try self.read(name).flatMap { try? ArchivePiece(decoding: $0, of: name) }
+                segment.hasPlaintextPieces = piece.map { AgeHeader.recipientIDs(of: $0.log[...]).isEmpty } ?? false
             }
             segment.hasUnknownRecipients =
-                catalog?.stored[segment.name] == nil && segment.recipientIDs.isEmpty
-                && names[segment.directory]?.contains(segment.name + ArchiveDirectory.storedSuffix) == true
+                catalog?.stored[segment.name] == nil && segment.recipientIDs.isEmpty && has(ArchiveDirectory.storedSuffix)
             guard catalog?.damaged[segment.name] != nil else { return segment }
             do throws(BackupError) { return try self.verify(segment) } catch {
                 guard error.code == .needsIdentity else { throw error }
@@ -190,10 +209,10 @@ public struct ArchiveInventory {
         }
     }
 
-    private func recipientIDs(ofPieces segment: SegmentSummary) -> [String] {
+    private func recipientIDs(ofPieces segment: SegmentSummary) -> [[String]] {
         guard let file = try? self.disk.stored.open(segment.path, .read) else { return [] }
         defer { try? file.close() }
-        return Set(((try? FileParts(of: file)?.recipientIDs(in: file)) ?? []).joined()).sorted()
+        return (try? FileParts(of: file)?.recipientIDs(in: file)) ?? []
     }
 
     // MARK: Listing
@@ -204,7 +223,6 @@ public struct ArchiveInventory {
             guard error.code == ENOENT else { throw BackupError(error) }
             return []
         }
-        // Segments before the first are being removed by retention.
         var first = try names.contains(ArchiveDirectory.startName) ? self.firstKept(in: directory) : ""
         while true {
             let segments = try self.summarize(names, from: first, in: directory, location)
@@ -223,8 +241,13 @@ public struct ArchiveInventory {
     private func summarize(
         _ names: Set<String>, from first: String, in directory: String, _ location: ArchiveLocation
     ) throws(BackupError) -> [SegmentSummary] {
-        let files = Set(names.compactMap { SegmentFile($0) }).filter { $0.name >= first }.sorted { $0.name < $1.name }
         let clusterID = String(location.clusterID, radix: 16)
+        // Retention is removing the segments before the first, unless a snapshot still needs them, as in a copy of a store.
+        let areNeeded = self.snapshotEntries[clusterID]?.min() ?? .max < SegmentFile(first)?.after ?? 0
+        let files = Set(names.compactMap { SegmentFile($0) }).filter { file in
+            file.name >= first
+                || areNeeded && names.isSuperset(of: [file.name, file.name + ArchiveDirectory.timesSuffix])
+        }.sorted { $0.name < $1.name }
         var segments = files.indices.map { place in
             SegmentSummary(
                 directory: directory, name: files[place].name, clusterID: clusterID, after: files[place].after,
@@ -256,7 +279,11 @@ public struct ArchiveInventory {
             for (place, marks) in zip(places, marks) {
                 let end = place + 1 < files.count ? segments[place].last : nil
                 try self.describe(&segments[place], marks, names, end: end, hasSuccessor: hasSuccessor(place))
-                guard segments[place].damage != nil || segments[place].lacksTimes else { continue }
+                // Segments that retention removed are not lost.
+                if segments[place].name < first { segments[place].damage = nil }
+                guard segments[place].damage != nil || segments[place].lacksTimes || end != nil && !hasSuccessor(place) else {
+                    continue
+                }
                 // Recovery windows end before whatever is wrong, and begin after it or with the next snapshot.
                 wanted.formUnion([place - 1, place + 1].filter(files.indices.contains))
                 wanted.formUnion(withSnapshot.drop { $0 <= place }.prefix(2))
@@ -294,7 +321,7 @@ public struct ArchiveInventory {
     private func add(_ marks: [TimeMark], to segment: inout SegmentSummary) {
         let (after, last) = (segment.after, segment.last)
         let readable = marks.prefix { $0.index <= last }
-        segment.times = readable.map(\.time).min().flatMap { first in readable.map(\.time).max().map { first...$0 } }
+        segment.runs = [TimeRun](joining: readable.lazy.map(TimeRun.init))
         segment.seenAt = [:]
         for index in self.snapshotEntries[segment.clusterID] ?? [] where after < index && index <= last {
             segment.seenAt[index] = readable.first { $0.index >= index }?.time

@@ -70,7 +70,8 @@ extension ArchiveDirectory {
         // Whoever has changed it since then has seen something else: that one removes.
         let start = try self.files.stat(self.folder + Self.startName)
         let catalog = try self.catalog(.through(index))
-        guard catalog.damaged.isEmpty else { return false }
+        // A copy of a store can have snapshots and segments from before its recorded start.
+        guard catalog.damaged.isEmpty, index >= catalog.start?.index ?? 0 else { return false }
         var first = catalog.first
         let count = try self.removable(catalog, through: index)
         if count > 0 {

@@ -74,7 +74,9 @@ function recoverability(cluster) {
   const first = oldest ?? window?.earliest ?? last.takenAt;
   if (!window) return answer(tone, `Snapshot of ${ageOf(last.takenAt)} ago`,
     `Only snapshots; the oldest is ${ageOf(first)} old.`);
-  const earlier = parseTime(window.earliest) - parseTime(first) > 5 ? ` Older backups reach back ${ageOf(first)}.` : "";
+  const { byRevision } = window;
+  const earlier = (byRevision ? ` Any revision of the last ${ageOf(byRevision.time)}.` : "")
+    + (parseTime(byRevision?.time ?? window.earliest) - parseTime(first) > 5 ? ` Older backups reach back ${ageOf(first)}.` : "");
   return answer(tone, `${ageOf(window.earliest)} ago to ${ageOf(window.latest)} ago`, `Any point in that time.${earlier}`);
 }
 

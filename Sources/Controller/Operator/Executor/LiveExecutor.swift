@@ -72,12 +72,12 @@ extension LiveObserver {
         if cluster.spec.backup?.archive != nil, let snapshots = observed.snapshots?.snapshots,
             let listings = self.archiveListings
         {
-            let damaged = cluster.status.backup.verification?.damagedSegmentPaths ?? []
+            let damaged = observed.damagedSegmentPaths(cluster.status)
             // Listing a long archive takes seconds, which must not delay the start of a restored cluster.
             let isRestoring = cluster.status.operation?.type == .restore && cluster.status.clusterID == nil
             observed.archives =
                 observed.storeTrouble == nil && !isRestoring
-                ? await listings.listing(of: places, snapshots, loss: observed.archive?.loss, damaged: damaged)
+                ? await listings.listing(of: places, snapshots, archive: observed.archive, damaged: damaged)
                 : listings.lastListing(of: places, damaged: damaged)
         }
         return observed

@@ -7,11 +7,15 @@ internal import Synchronization
 
 /// The listings of clusters' WAL archives in their backup stores, for the catalog that `decide` uses.
 ///
-/// An archive is listed again when the cluster's snapshots change, and once an hour. An observation waits only briefly for
+/// An archive is listed again when the cluster's snapshots change, when the archiver reports what the listing cannot
+/// have, and once an hour. An observation waits only briefly for
 /// that. Every decision builds a catalog, so it gets runs of ordinary segments as one.
 final class ArchiveListings: Sendable {
     private static let lifetime: Duration = .seconds(3600)
     private static let backoff = Backoff(base: .seconds(60), cap: .seconds(900))
+
+    /// How many segments' time marks one listing adds: those of a week, at one segment in ten minutes.
+    private static let maxTimeReads = 1024
 
     /// What a listing depends on.
     private struct Key: Hashable {
@@ -19,6 +23,7 @@ final class ArchiveListings: Sendable {
         var snapshots: [String]
         var clusterID: String?
         var loss: LostLog?
+        var storeChanges: Int
     }
 
     private struct Entry {
@@ -32,8 +37,22 @@ final class ArchiveListings: Sendable {
         /// Every segment of the last listing, and the paths of those that `listing` does not merge.
         var segments: [SegmentSummary] = []
         var unmerged: Set<String>?
+        /// What the archiver had reported when the store was asked.
+        var runStart: TimeMark?
+        var isPruned = false
+
+        /// Whether retention has removed the first entries since, or the archive has had an outage or a jump of the clock.
+        func isOutdated(by archive: ArchiveObservation, at uptime: Duration) -> Bool {
+            let own = self.listing.segments.lazy.filter { $0.clusterID == archive.clusterID }
+            if archive.base.index > 0, !self.isPruned, own.contains(where: { $0.after == 0 }) { return true }
+            guard let start = archive.storedRunStart, start != self.runStart, uptime - self.askedAt >= .seconds(60) else {
+                return false
+            }
+            return !own.contains { $0.runs.contains { $0.first == start } }
+        }
     }
 
+    let times = SegmentTimesCache()
     private let disk: any Disk
     private let clock: any WallClock
     /// By the cluster's uid.
@@ -46,19 +65,23 @@ final class ArchiveListings: Sendable {
 
     /// - Parameter damaged: The paths of the segments that verification found damaged.
     func listing(
-        of places: ClusterPaths, _ snapshots: [SnapshotManifest], loss: LostLog?, damaged: Set<String>
+        of places: ClusterPaths, _ snapshots: [SnapshotManifest], archive: ArchiveObservation?, damaged: Set<String>
     ) async -> ArchiveListing {
-        let key = Key(root: places.archives, snapshots: snapshots.map(\.name), clusterID: places.timelineID, loss: loss)
+        let key = Key(
+            root: places.archives, snapshots: snapshots.map(\.name), clusterID: places.timelineID, loss: archive?.loss,
+            storeChanges: archive?.storeChanges ?? 0)
         let (uid, now, disk) = (places.cluster.uid, self.clock.uptime(), self.disk)
         let isDue = self.entries.withLock { entries in
             if let entry = entries[uid] {
                 let lifetime = entry.listing.failure == nil ? Self.lifetime : Self.backoff.longestDelay(after: entry.failures)
-                if entry.isPending || entry.key == key && now - entry.askedAt < lifetime { return false }
+                let isOutdated = archive.map { entry.isOutdated(by: $0, at: now) } ?? false
+                if entry.isPending || entry.key == key && now - entry.askedAt < lifetime && !isOutdated { return false }
             }
             let last = entries[uid]
             entries[uid] = Entry(
                 key: key, askedAt: now, failures: last?.key == key ? last?.failures ?? 0 : 0,
-                listing: last?.listing ?? ArchiveListing(), segments: last?.segments ?? [])
+                listing: last?.listing ?? ArchiveListing(), segments: last?.segments ?? [],
+                runStart: archive?.storedRunStart, isPruned: archive?.base.index ?? 0 > 0)
             return true
         }
         if isDue {
@@ -68,7 +91,9 @@ final class ArchiveListings: Sendable {
                     var source = places.backupSource(snapshots, current: key.clusterID)
                     source.archiveRoots = [key.root]
                     let reader = CatalogReader(source, disk: disk)
-                    return (segments: reader.contents.segments, failure: reader.unreadableRoots.first?.message)
+                    let segments = self.times.adding(
+                        to: reader.contents.segments, of: places, source.inventory(on: disk), maxReads: Self.maxTimeReads)
+                    return (segments: segments, failure: reader.unreadableRoots.first?.message)
                 }
                 self.entries.withLock { entries in
                     entries[uid]?.isPending = false
@@ -108,5 +133,14 @@ final class ArchiveListings: Sendable {
 
     func forget(_ uid: String) {
         self.entries.withLock { $0[uid] = nil }
+        self.times.forget(uid)
+    }
+}
+
+extension ArchiveObservation {
+    /// The start of the newest run of time marks, once the store has got that far.
+    fileprivate var storedRunStart: TimeMark? {
+        guard let runStart, let completeUntil, runStart.index <= self.position.index else { return nil }
+        return runStart.time <= completeUntil ? runStart : nil
     }
 }

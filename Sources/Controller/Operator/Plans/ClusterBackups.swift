@@ -20,12 +20,14 @@ extension ClusterPlans {
         let source = places.backupSource(snapshots, current: cluster.status.currentTimeline)
         // Segments that do not match their manifests are read, which a listing does without identities.
         let disk = DecodingDisk(disk, keyring: Keyring(remedy: "it is not read"), scratch: places.cluster.dataDirectory)
+        let times = (self.observer as? LiveObserver)?.archiveListings?.times ?? SegmentTimesCache()
         let found = try await blocking {
             let reader = CatalogReader(source, disk: disk, comparesManifests: true)
-            return (segments: reader.contents.segments, failures: reader.unreadableRoots)
+            let segments = times.adding(to: reader.contents.segments, of: places, source.inventory(on: disk), maxReads: 64)
+            return (segments: segments, failures: reader.unreadableRoots)
         }
         if found.segments.isEmpty, let error = found.failures.first { throw error }
-        let damaged = cluster.status.backup.verification?.damagedSegmentPaths ?? []
+        let damaged = input.observed.damagedSegmentPaths(cluster.status)
         input.observed.archives.segments = found.segments.mergingRuns(except: damaged)
         var report = BackupAccount.report(input)
         report.notes += found.failures.map {
@@ -42,19 +44,18 @@ extension ClusterPlans {
     ) -> [String] {
         var notes: [String] = []
         let known = segments.filter { !$0.hasUnknownRecipients }
-        let counts = Dictionary(known.map { ($0.recipientIDs.joined(separator: ","), 1) }, uniquingKeysWith: +)
-        let isArchiveEncrypted = counts.keys.contains { !$0.isEmpty }
+        let counts = Dictionary(known.map { ($0.encryption, 1) }, uniquingKeysWith: +)
+        let plaintextSegments = known.count { $0.recipientIDs.isEmpty || $0.hasPlaintextPieces }
+        let isArchiveEncrypted = known.contains { !$0.recipientIDs.isEmpty }
         if isArchiveEncrypted || !places.encoding.recipients.isEmpty && !counts.isEmpty {
-            let parts = counts.sorted { $0.key > $1.key }.map {
-                "\($1) \($0.isEmpty ? "not encrypted" : "encrypted for \($0)")"
-            }
+            let parts = counts.sorted { $0.key < $1.key }.map { "\($1) \($0)" }
             notes.append("segments of the WAL archive: \(parts.joined(separator: "; "))")
         }
         let plaintext = snapshots.count { $0.stored?.recipientIDs.isEmpty ?? true }
-        if !places.encoding.recipients.isEmpty, plaintext + (counts[""] ?? 0) > 0 {
+        if !places.encoding.recipients.isEmpty, plaintext + plaintextSegments > 0 {
             notes.append(
                 "the store still has plaintext from before encryption was enabled (snapshots: \(plaintext), WAL segments: "
-                    + "\(counts[""] ?? 0)); retention removes it when no kept snapshot needs it")
+                    + "\(plaintextSegments)); retention removes it when no kept snapshot needs it")
         }
         let isEncrypted = isArchiveEncrypted || snapshots.contains { $0.stored?.recipientIDs.isEmpty == false }
         if isEncrypted || places.identity != nil, known.count < segments.count {
@@ -66,5 +67,13 @@ extension ClusterPlans {
             notes.append("to restore encrypted backups, first set spec.backup.encryption.identityFile or identitySecret")
         }
         return notes
+    }
+}
+
+extension SegmentSummary {
+    fileprivate var encryption: String {
+        guard !self.recipientIDs.isEmpty else { return "not encrypted" }
+        let recipients = "encrypted for \(self.recipientIDs.joined(separator: ","))"
+        return self.hasPlaintextPieces ? "partly plaintext and partly \(recipients)" : recipients
     }
 }

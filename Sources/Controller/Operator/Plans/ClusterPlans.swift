@@ -8,7 +8,7 @@ public import Resources
 /// to write with.
 public struct ClusterPlans: Sendable {
     private let objects: ObjectReader
-    private var observer: any ClusterObserver
+    private(set) var observer: any ClusterObserver
     private let clock: any WallClock
     private let baseDirectory: String
     private let zones: @Sendable (String) -> ZoneRules?

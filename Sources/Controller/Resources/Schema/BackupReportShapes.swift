@@ -13,6 +13,7 @@ extension BackupReport: Fielded, Documented {
         list.field("others", &self.others, .list(of: .object), "")
         list.field("window", &self.window, .object, "")
         list.field("gaps", &self.gaps, .list(of: .object), "")
+        list.field("revisionOnly", &self.revisionOnly, .list(of: .object), "", isOmitted: self.revisionOnly.isEmpty)
         list.field("stretches", &self.stretches, .list(of: .object), "")
         list.field("stored", &self.stored, .object, "")
         list.field("unsent", &self.unsent, .object, "")

@@ -102,7 +102,9 @@ extension BackupStatus: Fielded {
         list.field("missedRuns", &self.missedRuns, .integer, "The number of scheduled snapshots that were missed.")
         list.field("lastFailure", &self.lastFailure, .text, "The error of the last failed snapshot.")
         list.field("failedSnapshots", &self.failedSnapshots, .integer, "Snapshots that could not be taken.")
-        list.field("recoveryWindow", &self.recoveryWindow, .object, "The period that point-in-time recovery covers.")
+        list.field(
+            "recoveryWindow", &self.recoveryWindow, .object,
+            "The newest period in which every point in time can be restored from the backup store.")
         list.field("archiveLag", &self.archiveLag, .object, "How far the WAL archive is behind.")
         list.field("verification", &self.verification, .object, "Which snapshots were verified, and how.")
         list.field("lastAgreement", &self.lastAgreement, .object, "When all members were last seen to have the same data.")
@@ -121,6 +123,18 @@ extension RecoveryWindow: Fielded {
     package mutating func fields(_ list: inout Fields) {
         list.field("earliest", &self.earliest, .timestamp, "The earliest point in time that can be restored.", .required)
         list.field("latest", &self.latest, .timestamp, "The latest point in time that can be restored.", .required)
+        list.field(
+            "byRevision", &self.byRevision, .object,
+            "How far back every revision can be restored, if that is before an outage or a jump of the controller's clock.")
+    }
+}
+
+extension RevisionWindow: Fielded {
+    package static var blank: RevisionWindow { RevisionWindow(revision: 0, time: Timestamp(nanoseconds: 0)) }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("revision", &self.revision, .integer, "The earliest of those revisions.", .required)
+        list.field("time", &self.time, .timestamp, "When it had been written.", .required)
     }
 }
 

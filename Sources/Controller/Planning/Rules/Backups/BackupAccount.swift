@@ -23,7 +23,7 @@ package enum BackupAccount {
         self.addDamage(catalog, builder, to: &report)
         self.addSnapshots(catalog, builder, to: &report)
         self.addVerifications(builder, to: &report)
-        self.addTimes(catalog, builder, to: &report)
+        self.addTimes(builder.restorablePoints(input.observed, includesSpool: true), builder, to: &report)
         if !catalog.usableSnapshots.isEmpty { report.newestCommand = self.command(builder) }
         self.addNotes(builder, to: &report)
         return report
@@ -61,7 +61,7 @@ package enum BackupAccount {
         let paths = ClusterPaths(input.cluster)
         if paths.backups.isInBucket {
             input.observed.archives.segments.removeAll { !SnapshotLocation.isInBucket($0.directory) }
-        } else if paths.isMirrored {
+        } else {
             input.observed.archives.segments.removeAll { $0.directory.hasPrefix(paths.spool) }
         }
         return input
@@ -144,61 +144,47 @@ package enum BackupAccount {
 
     // MARK: What can be restored
 
-    private static func addTimes(_ catalog: BackupCatalog, _ builder: DecisionBuilder, to report: inout BackupReport) {
-        let windows = catalog.timelines.flatMap(builder.trustedWindows)
-        for window in windows {
-            // People type whole seconds.
-            let earliest = Timestamp(seconds: (window.lowerBound - .nanoseconds(1)).seconds + 1)
-            let latest = Timestamp(seconds: window.upperBound.seconds)
-            guard earliest <= latest else { continue }
-            report.stretches.append(
-                RestorableStretch(earliest: earliest, latest: latest, command: self.command(builder, to: latest)))
+    private static func addTimes(_ points: RestorablePoints, _ builder: DecisionBuilder, to report: inout BackupReport) {
+        let parts = self.parts(of: points)
+        report.stretches = parts.periods.map {
+            RestorableStretch(earliest: $0.earliest, latest: $0.latest, command: self.command(builder, to: $0.latest))
         }
-        report.stretches.sort { ($0.earliest, $0.latest) < ($1.earliest, $1.latest) }
-        // A restore dates a snapshot in this way, which can be later than `takenAt`.
-        let single = catalog.timelines.flatMap { $0.snapshots.map($0.time) }.filter { time in
-            !report.stretches.contains { $0.earliest - .seconds(2) <= time && time <= $0.latest }
-        }
-        let moments = single.map { RecoveryWindow(earliest: $0, latest: $0) }
-        let stretches = report.stretches.map { RecoveryWindow(earliest: $0.earliest, latest: $0.latest) }
-        let all = (moments + stretches).sorted { ($0.earliest, $0.latest) < ($1.earliest, $1.latest) }
-        guard var window = all.first else { return }
-        for part in all.dropFirst() {
-            // Moments are named by the second.
+        guard var window = parts.all.first else { return }
+        for part in parts.all.dropFirst() {
+            // Snapshots are named by the second.
             if part.earliest.seconds > window.latest.seconds {
                 report.gaps.append(RecoveryWindow(earliest: window.latest, latest: part.earliest))
             }
             window.latest = max(window.latest, part.latest)
         }
         report.window = window
-        self.limitToComplete(catalog, builder, &report)
-        guard ClusterPaths(builder.cluster).isMirrored else { return }
-        var ends = self.stored(builder).timelines.flatMap(\.windows)
-            .compactMap { builder.completelyStored(until: $0.upperBound) }.map { Timestamp(seconds: $0.seconds) }
-        // While the bucket cannot be listed, what the status said of it last still holds.
-        ends += builder.status.backup.recoveryWindow.map { [Timestamp(seconds: $0.latest.seconds)] } ?? []
-        guard let stored = (ends + catalog.usableSnapshots.map(\.labels.takenAt)).max() else { return }
-        report.stored = RecoveryWindow(
-            earliest: min(window.earliest, stored), latest: min((report.window ?? window).latest, stored))
+        let revisionOnly = points.revisionOnly
+        report.revisionOnly = report.gaps.filter { gap in
+            revisionOnly.contains { $0.lowerBound < gap.latest && gap.earliest < $0.upperBound }
+        }
+        guard builder.spec.backup?.archive != nil || ClusterPaths(builder.cluster).backups.isInBucket else { return }
+        // While the store cannot be listed, what the status said of it last still holds.
+        let recorded = builder.status.backup.recoveryWindow.map { Timestamp(seconds: $0.latest.seconds) }
+        guard let stored = (self.parts(of: builder.storedPoints).all.map(\.latest) + [recorded].compactMap(\.self)).max() else {
+            return
+        }
+        report.stored = RecoveryWindow(earliest: min(window.earliest, stored), latest: min(window.latest, stored))
         report.unsent = builder.unsentLog
     }
 
-    /// Ends the window where the archive is known to have every write, as the status does. The last time mark can be later.
-    private static func limitToComplete(_ catalog: BackupCatalog, _ builder: DecisionBuilder, _ report: inout BackupReport) {
-        guard let window = report.window else { return }
-        // Earlier timelines are complete.
-        let start = catalog[builder.status.currentTimeline]?.windows.last?.lowerBound ?? window.latest
-        let complete = max(start, builder.completelyStored(until: window.latest, includesSpool: true) ?? start)
-        guard complete < window.latest else { return }
-        let snapshot = catalog.usableSnapshots.last?.labels.takenAt ?? window.earliest
-        let end = max(Timestamp(seconds: complete.seconds), min(snapshot, window.latest), window.earliest)
-        report.window?.latest = end
-        report.gaps.removeAll { $0.earliest >= end }
-        report.stretches = report.stretches.filter { $0.earliest <= complete }.map { stretch in
-            let latest = min(stretch.latest, Timestamp(seconds: complete.seconds))
-            return RestorableStretch(
-                earliest: stretch.earliest, latest: latest, command: self.command(builder, to: latest))
+    /// The periods in whole seconds, as people type them; and those together with the snapshots outside of them. Oldest first.
+    private static func parts(of points: RestorablePoints) -> (periods: [RecoveryWindow], all: [RecoveryWindow]) {
+        let periods = points.periods.map { period in
+            RecoveryWindow(
+                earliest: Timestamp(seconds: (period.times.lowerBound - .nanoseconds(1)).seconds + 1),
+                latest: Timestamp(seconds: period.times.upperBound.seconds))
+        }.filter { $0.earliest <= $0.latest }
+        // A restore dates a snapshot in this way, which can be later than `takenAt`.
+        let snapshots = points.catalog.timelines.flatMap { $0.snapshots.map($0.time) }.filter { time in
+            !periods.contains { $0.earliest - .seconds(2) <= time && time <= $0.latest }
         }
+        let all = snapshots.map { RecoveryWindow(earliest: $0, latest: $0) } + periods
+        return (periods, all.sorted { ($0.earliest, $0.latest) < ($1.earliest, $1.latest) })
     }
 
     // MARK: What else is to be known

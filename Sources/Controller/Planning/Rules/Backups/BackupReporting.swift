@@ -42,15 +42,16 @@ extension BackupRules {
             return
         }
         guard let archive = self.input.observed.archive else {
-            // The old lag may be wrong by now. What could be restored then still can be, and the store may have more.
+            // The old lag may be wrong by now. The old window holds until the store has been listed.
+            let isListed = self.input.observed.archives.isCurrent && self.input.observed.snapshots != nil
             self.state.backup.archiveLag = nil
-            self.state.backup.recoveryWindow = self.window ?? self.status.backup.recoveryWindow
+            self.state.backup.recoveryWindow = self.storedPoints.window ?? (isListed ? nil : self.status.backup.recoveryWindow)
             return
         }
         // After a restore the archive is of the old cluster until it follows the new one's log.
         let isCurrent = archive.clusterID == self.status.currentTimeline
         self.state.backup.archiveLag = isCurrent ? self.lag(of: archive) : nil
-        if isCurrent { self.state.backup.recoveryWindow = self.window }
+        if isCurrent { self.state.backup.recoveryWindow = self.storedPoints.window }
     }
 
     private func lag(of archive: ArchiveObservation) -> ArchiveLag? {
@@ -65,32 +66,12 @@ extension BackupRules {
         let age = self.now - (archive.lacksSince ?? archive.completeUntil ?? archive.openedAt)
         return ArchiveLag(revisions: Int64(clamping: commit - archive.position.index), seconds: max(0, age.components.seconds))
     }
-
-    /// The times that can be restored without a gap, up to the last one. It starts at a usable snapshot.
-    private var window: RecoveryWindow? {
-        guard let timeline = self.catalog[self.status.currentTimeline],
-            let range = timeline.ranges.last(where: { !$0.snapshots.isEmpty })
-        else { return nil }
-        guard let base = range.snapshots.first,
-            let lastMark = range.windows.last?.upperBound ?? range.segments.last?.times?.upperBound
-        else { return nil }
-        // After an interruption nothing can be restored from the newest archive until a snapshot is taken.
-        guard timeline.gaps.last(where: { $0.after >= range.last })?.cause != .notArchived else { return nil }
-        let earliest = max(timeline.time(of: base), range.windows.last?.lowerBound ?? timeline.time(of: base))
-        let inSnapshot = min(earliest, base.labels.takenAt)
-        let latest = max(inSnapshot, self.completelyStored(until: lastMark) ?? inSnapshot)
-        return RecoveryWindow(earliest: min(earliest, latest), latest: latest)
-    }
 }
 
 extension RuleContext {
     /// The times that can be restored now: what a bucket still lacks is read from this machine.
     var restorableWindow: RecoveryWindow? {
-        guard var window = self.status.backup.recoveryWindow else { return nil }
-        if let spool = self.input.observed.archive?.spool, spool.clusterID == self.status.currentTimeline {
-            window.latest = max(window.latest, spool.completeUntil ?? window.latest)
-        }
-        return window
+        self.restorablePoints(self.input.observed, includesSpool: true).window ?? self.status.backup.recoveryWindow
     }
 
     /// Whether the backup store does not answer, and may soon do so again.
@@ -194,17 +175,5 @@ extension RuleContext {
             "The WAL of \(member.name) cannot be archived: \(self.unreachable(member.host ?? "")). Check that \(subject) are "
                 + "running and reachable. Archiving resumes automatically."
         )
-    }
-
-    /// Limits a time mark to when the store is known to have every committed write. A mark dates the entries before it, but
-    /// later ones may have been committed by then too.
-    /// - Parameter includesSpool: Whether what only the controller's host has counts too.
-    /// - Returns: Nil if the archive has never caught up.
-    func completelyStored(until mark: Timestamp, includesSpool: Bool = false) -> Timestamp? {
-        guard let archive = self.input.observed.archive, archive.clusterID == self.status.currentTimeline else { return mark }
-        let spool = archive.spool.flatMap { includesSpool && $0.clusterID == archive.clusterID ? $0.completeUntil : nil }
-        // What the status recorded before a restart still holds, although the archiver no longer knows it.
-        let recorded = self.cluster.status.backup.recoveryWindow?.latest
-        return [archive.completeUntil, spool, recorded].compactMap(\.self).max().map { min(mark, $0) }
     }
 }

@@ -87,14 +87,6 @@ extension RuleContext {
         )
     }
 
-    /// The times that can be restored from a timeline without a distrusted part of its archive.
-    func trustedWindows(of timeline: Timeline) -> [ClosedRange<Timestamp>] {
-        guard let divergence = self.divergences.first(where: { $0.affectsArchive && $0.timelineID == timeline.clusterID })
-        else { return timeline.windows }
-        guard let end = divergence.agreedAt else { return [] }
-        return timeline.windows.filter { $0.lowerBound <= end }.map { $0.lowerBound...min($0.upperBound, end) }
-    }
-
     /// Sentences for `quorate backups` about the backups that a restore does not trust.
     var divergenceNotes: [String] {
         let snapshots = self.input.observed.snapshots?.snapshots ?? []
