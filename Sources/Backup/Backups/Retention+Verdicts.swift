@@ -7,6 +7,8 @@ extension Retention {
         case newest, last, hourly, daily, weekly, monthly, yearly
         /// Part of the WAL archive can be replayed onto no older snapshot; see ``BackupCatalog/verdicts(of:)``.
         case recoveryWindow
+        /// It is a recent checkpoint; see ``Retention/verdicts(on:)``.
+        case checkpoint
 
         public static func < (left: Reason, right: Reason) -> Bool {
             Self.allCases.firstIndex(of: left)! < Self.allCases.firstIndex(of: right)!
@@ -29,16 +31,28 @@ extension Retention {
         ]
     }
 
+    /// A checkpoint stays while it is among this many newest snapshots. The second one serves a restore to shortly before the
+    /// newest, and replaces the newest if that is damaged.
+    package static let checkpointDepth = 2
+
     /// Whether each snapshot stays, and why; oldest first.
+    ///
+    /// The rules see only the snapshots that are not checkpoints, so they keep the same ones at any write rate.
     /// - Parameter snapshots: Whole ones only, in any order. Damaged ones are neither counted nor removed.
     public func verdicts(on snapshots: [SnapshotManifest]) -> [Verdict] {
         let newestFirst = snapshots.oldestFirst.reversed()
         var rules = self.spans.map { (reason: $0.reason, buckets: Buckets(span: $0.span, limit: $0.limit)) }
         var verdicts: [Verdict] = []
+        var counted = 0
         for (index, snapshot) in newestFirst.enumerated() {
+            guard !snapshot.labels.isCheckpoint else {
+                verdicts.append(Verdict(snapshot: snapshot, reasons: index < Self.checkpointDepth ? [.checkpoint] : []))
+                continue
+            }
             var reasons: [Reason] = []
-            if index == 0 { reasons.append(.newest) }
-            if index < self.keepLast { reasons.append(.last) }
+            if counted == 0 { reasons.append(.newest) }
+            if counted < self.keepLast { reasons.append(.last) }
+            counted += 1
             for rule in rules.indices where rules[rule].buckets.admits(snapshot.labels.takenAt) {
                 reasons.append(rules[rule].reason)
             }

@@ -24,6 +24,12 @@ package struct RetentionForecast {
 
     /// When each snapshot is removed, in the order of the verdicts; nil where that cannot be said.
     package mutating func ends(of verdicts: [Retention.Verdict]) -> [Timestamp?] {
+        var counted = self.ends(ofCounted: verdicts.filter { !$0.snapshot.labels.isCheckpoint }).makeIterator()
+        // The end of a checkpoint depends on the write rate.
+        return verdicts.map { $0.snapshot.labels.isCheckpoint ? nil : counted.next() ?? nil }
+    }
+
+    private mutating func ends(ofCounted verdicts: [Retention.Verdict]) -> [Timestamp?] {
         let times = verdicts.map(\.snapshot.labels.takenAt)
         // Where the clock was set, spans are out of order.
         guard let newest = times.last, newest <= self.next, zip(times, times.dropFirst()).allSatisfy({ $0 <= $1 }) else {

@@ -109,6 +109,9 @@ public struct SnapshotLabels: Sendable, Hashable {
     package var acceptedRollbackID: String?
     /// The periods whose backups cannot be trusted, as far as the store still has backups of them.
     package var divergences: [Divergence] = []
+    /// Whether it was taken only because the WAL since the previous snapshot had outgrown the database. It shortens a restore
+    /// and adds no recovery point, so the retention rules do not count it.
+    package var isCheckpoint = false
     /// The manifest's own `clusterUID`, if a mark overrides it.
     private var overriddenUID: String?
 

@@ -17,6 +17,8 @@ public struct ClusterMemory: Sendable, Hashable {
     public var abandonedLearners = 0
     /// The reason of the WAL archive's problem in the last turn. `BackupReady` may show a more serious one instead.
     var archiveProblemReason: String?
+    /// Nil if no snapshot has been pending since the WAL to replay was last seen to be short.
+    var checkpointAttempts: CheckpointAttempts?
     /// The last failure of each action, by ``Action/retryID``.
     public var failures: [ActionID: Failure] = [:]
     var history = ActionHistory()

@@ -30,6 +30,7 @@ extension DecisionBuilder {
         self.backups {
             $0.measureArchive()
             $0.expireRequests()
+            $0.followCheckpoints()
         }
         self.restore {
             $0.followRestoreHistory()

@@ -130,6 +130,8 @@ struct RuleSet: Sendable {
 
     private static let snapshots: [Rule] = [
         .backups { $0.takeSnapshots() },
+        // A scheduled or requested snapshot makes a checkpoint unnecessary.
+        .backups { $0.requestCheckpoint() },
         // The newest is worth the most.
         .backups { $0.verifySnapshots() },
         // Old snapshots go after new ones have come.

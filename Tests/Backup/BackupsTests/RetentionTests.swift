@@ -34,6 +34,25 @@ import Testing
         #expect(Self.kept(Retention(), []) == [])
     }
 
+    @Test("Checkpoints change neither what the rules keep nor for how long, and at most two of them stay")
+    func checkpoints() {
+        let retention = Retention(keepLast: 3, hourly: 4, daily: 2)
+        var (all, scheduled): ([SnapshotManifest], [SnapshotManifest]) = ([], [])
+        for number in 1...Int64(600) {
+            var snapshot = Self.manifest("s\(number)", at: number * 300, index: UInt64(number), number: number)
+            snapshot.labels.isCheckpoint = number % 6 != 1
+            let verdicts = retention.verdicts(on: all + [snapshot]).filter(\.isKept)
+            let expected = retention.verdicts(on: scheduled + (snapshot.labels.isCheckpoint ? [] : [snapshot])).filter(\.isKept)
+            (all, scheduled) = (verdicts.map(\.snapshot), expected.map(\.snapshot))
+            #expect(verdicts.filter { !$0.snapshot.labels.isCheckpoint } == expected)
+            #expect(all.last == snapshot && all.count <= scheduled.count + 2)
+
+            var forecast = RetentionForecast(retention, next: Timestamp(seconds: number * 300 + 100)) { $0 + .seconds(1800) }
+            var reference = forecast
+            #expect(forecast.ends(of: verdicts).compactMap(\.self) == reference.ends(of: expected).compactMap(\.self))
+        }
+    }
+
     /// 2026 begins on a Thursday: its first ISO week has the last days of 2025.
     @Test func theNewestOfEachWeekMonthAndYear() {
         func kept(_ retention: Retention) -> [String] {

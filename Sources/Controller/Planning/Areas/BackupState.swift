@@ -8,12 +8,14 @@ struct BackupState: AreaState {
     var backup: BackupStatus
     var catalog: BackupCatalog
     var archiveProblemReason: String?
+    var checkpointAttempts: CheckpointAttempts?
     var snapshotWrites: [EtcdSnapshot]
 
     init(_ all: PlanningState) {
         self.backup = all.status.backup
         self.catalog = all.catalog
         self.archiveProblemReason = all.memory.archiveProblemReason
+        self.checkpointAttempts = all.memory.checkpointAttempts
         self.snapshotWrites = all.snapshotWrites
     }
 
@@ -21,6 +23,7 @@ struct BackupState: AreaState {
         all.status.backup = self.backup
         all.catalog = self.catalog
         all.memory.archiveProblemReason = self.archiveProblemReason
+        all.memory.checkpointAttempts = self.checkpointAttempts
         all.snapshotWrites = self.snapshotWrites
     }
 

@@ -350,7 +350,8 @@ extension ModelCluster {
             throw ActionError(action: "TakeSnapshot", reason: "Unreachable", message: "\(labels.member) does not respond")
         }
         var labels = labels
-        labels.clusterID = String(agreement.id, radix: 16)
+        if labels.externalClusterID == nil { labels.clusterID = String(agreement.id, radix: 16) }
+        self.walBytes? = 0
         let manifest = SnapshotManifest(
             name: name, uri: "file:///model/backups/\(name).snapshot", labels: labels, sizeBytes: node.dbSize,
             sha256: String(FNV1a.checksum(("\(name)\(agreement.revision)").utf8), radix: 16),

@@ -91,6 +91,8 @@ public struct ModelCluster: Sendable, Hashable {
     public var nodes: [Node] = []
     public var agreements: [Agreement] = []
     public var snapshots: [SnapshotManifest] = []
+    /// The bytes of archived WAL since the last snapshot; nil if no archive is observed.
+    package var walBytes: Int64?
     /// The names of damaged snapshots, and why none can be verified now.
     public var damagedSnapshots: Set<String> = []
     public var verificationBlocker: String?
@@ -317,7 +319,18 @@ public struct ModelCluster: Sendable, Hashable {
         observed.removed = RemovedListing()
         observed.removed?.data = self.removed
         observed.snapshots = SnapshotListing(snapshots: self.snapshots, damaged: [:])
+        observed.archive = self.archive(of: cluster)
         return observed
+    }
+
+    private func archive(of cluster: EtcdCluster) -> ArchiveObservation? {
+        guard let bytes = self.walBytes, let timeline = cluster.status.currentTimeline, let agreement = self.agreements.last
+        else { return nil }
+        var archive = ArchiveObservation(
+            base: LogPosition(index: 0, term: 0), position: LogPosition(index: agreement.index, term: agreement.term),
+            clusterID: timeline, openedAt: cluster.metadata.creationTimestamp ?? Timestamp(seconds: 0))
+        archive.bytesSinceSnapshot = bytes
+        return archive
     }
 
     static let userRefusal = "etcdserver: user name is empty"

@@ -45,7 +45,7 @@ struct RepeatStory: Sendable {
         case .moveLeader: [.newOptions, .full, Self.full.external]
         case .compact, .disarmNoSpace: [.full, Self.full.external]
         case .defragment: [.full, Self.full.external, .fragmented, Self.fragmented.external, .engineChange]
-        case .takeSnapshot: [.firstSnapshot, .finalSnapshot]
+        case .takeSnapshot: [.firstSnapshot, .finalSnapshot, .checkpoint, Self.checkpoint.external]
         case .proveSnapshot: [.verification]
         case .removeSnapshots: [.retention]
         case .resolveTarget: [.bootstrapRestore]
@@ -80,6 +80,11 @@ struct RepeatStory: Sendable {
     ) { $0.tls = TLSSpec() }
 
     private static let firstSnapshot = Self("first snapshot") { spec in
+        spec.backup = BackupSpec()
+        spec.backup?.archive = ArchiveSpec()
+    }
+
+    private static let checkpoint = Self("checkpoint", [.wait(.seconds(120)), .changeModel { $0.walBytes = 1 << 30 }]) { spec in
         spec.backup = BackupSpec()
         spec.backup?.archive = ArchiveSpec()
     }

@@ -90,7 +90,8 @@ extension BackupRules {
             return nil
         }
         if self.awaitsArchive(pending) { return self.wait("Waiting for the archive to catch up.", for: .milliseconds(250)) }
-        let labels = self.snapshotLabels(member: source.name)
+        var labels = self.snapshotLabels(member: source.name)
+        labels.isCheckpoint = pending.isCheckpoint
         let action = Action.takeSnapshot(name: pending.metadata.name, labels: labels, endpoint: endpoint)
         if let failure = self.memory.failures[action.retryID], failure.isFinal(at: self.now) {
             pending.status.phase = .failed
@@ -133,7 +134,7 @@ extension BackupRules {
 
     /// The member that costs least: a follower in step with the leader, the furthest along first; else the leader. One whose
     /// data directory is gone is asked only where all are such.
-    private func snapshotSource() -> MemberView? {
+    func snapshotSource() -> MemberView? {
         let all = self.view.voters.filter { $0.isHealthy && $0.name != self.jobs.defragmentingMember }
         let differing = self.differing
         let serving = all.filter { !differing.contains($0) }

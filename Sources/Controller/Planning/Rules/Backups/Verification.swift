@@ -81,7 +81,9 @@ extension BackupRules {
             // A snapshot that retention is removing is still listed, and must not be chosen.
             self.jobs[.retention] == nil
         else { return nil }
-        self.requestVerification(spec, snapshots)
+        // A result is forgotten with its snapshot, and a checkpoint may be removed within minutes.
+        let lasting = snapshots.filter { !$0.labels.isCheckpoint }
+        self.requestVerification(spec, lasting.isEmpty ? snapshots : lasting)
         guard let order = self.status.backup.verification?.underWay, self.jobs[.verification] == nil else { return nil }
         guard let snapshot = snapshots.first(where: { $0.name == order.snapshot }) else {
             // Somebody has removed it.

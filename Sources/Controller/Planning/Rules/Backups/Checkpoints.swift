@@ -1,0 +1,116 @@
+internal import Backups
+internal import ClusterState
+internal import Domain
+internal import EtcdWire
+internal import Platform
+internal import Resources
+
+/// A checkpoint is a snapshot that is taken because the WAL since the newest snapshot has outgrown the database. Checkpoints
+/// bound the recovery time whatever the schedule is. Each reads no more from a member than was written since the last snapshot.
+enum CheckpointPolicy {
+    /// Less WAL than this, in bytes, is replayed in a few seconds.
+    static let minWALBytes: Int64 = 256 << 20
+    /// The minimum time from the start of any snapshot to a checkpoint.
+    static let minInterval = Duration.seconds(60)
+    /// The delay after snapshots that failed, or after which the WAL to replay was still too long.
+    static let backoff = Backoff(base: .seconds(60), cap: .seconds(900))
+    /// With this many checkpoints in the store, no more are taken until retention has removed one.
+    static let maxStored = Retention.checkpointDepth + 2
+    /// Marks the `EtcdSnapshot` of a checkpoint.
+    static let label = "quorate.dev/checkpoint"
+}
+
+/// The checkpoints that were requested since the WAL to replay was last seen to be short.
+struct CheckpointAttempts: Sendable, Hashable {
+    var count: Int
+    /// When any snapshot was last pending.
+    var last: Timestamp
+    /// A change of the spec ends the backoff.
+    var specGeneration: Int64
+
+    var next: Timestamp { self.last + CheckpointPolicy.backoff.longestDelay(after: self.count) }
+}
+
+extension BackupRules {
+    /// Ends the backoff once a snapshot is seen to have shortened the WAL to replay. Until then, the archiver may still be
+    /// measuring from the previous snapshot.
+    mutating func followCheckpoints() {
+        if self.memory.checkpointAttempts?.specGeneration != self.cluster.metadata.generation {
+            self.state.checkpointAttempts?.count = 0
+        }
+        if !self.openSnapshots.isEmpty {
+            self.recordCheckpointAttempts(adding: 0)
+        } else if let (bytes, limit) = self.walToReplay, bytes <= limit {
+            self.state.checkpointAttempts = nil
+        }
+    }
+
+    /// Creates the object of a checkpoint that is due. It is then taken like any other snapshot.
+    mutating func requestCheckpoint() -> RuleResult? {
+        guard let (bytes, limit) = self.walToReplay, bytes > limit, self.mayTakeCheckpoint else { return nil }
+        let stored = self.removableCheckpointCount
+        guard stored < CheckpointPolicy.maxStored else {
+            self.block(
+                "Checkpoint", "\(stored) earlier checkpoints are still in the backup store", until: "retention removes them",
+                isTransient: true)
+            return nil
+        }
+        if let attempts = self.memory.checkpointAttempts, self.now < attempts.next {
+            // One observation may come too early to show the effect.
+            if attempts.count > 1 {
+                self.block(
+                    "Checkpoint", "\(attempts.count) attempts did not make the WAL to replay shorter than the database",
+                    until: "one does; the next attempt is at \(attempts.next)", isTransient: true)
+            }
+            return nil
+        }
+        self.recordCheckpointAttempts(adding: 1)
+        var snapshot = EtcdSnapshot(
+            metadata: ObjectMeta(name: DerivedName.name(self.name, "checkpoint-\(self.now.namePart)")),
+            spec: EtcdSnapshotSpec(clusterRef: self.name))
+        snapshot.metadata.namespace = self.cluster.metadata.namespace
+        snapshot.metadata.labels = [EtcdSnapshot.scheduleLabel: "true", CheckpointPolicy.label: "true"]
+        self.write(snapshot)
+        return self.wait("A checkpoint is due: a restore would replay \(bytes >> 20) MiB of WAL.", for: .milliseconds(10))
+    }
+
+    private mutating func recordCheckpointAttempts(adding count: Int) {
+        self.state.checkpointAttempts = CheckpointAttempts(
+            count: (self.memory.checkpointAttempts?.count ?? 0) + count, last: self.now,
+            specGeneration: self.cluster.metadata.generation)
+    }
+
+    /// The bytes of WAL that a restore to the latest point would replay, and the most that need no checkpoint; nil if unknown.
+    private var walToReplay: (bytes: Int64, limit: Int64)? {
+        guard self.spec.backup?.archive != nil, let archive = self.input.observed.archive,
+            archive.clusterID == self.status.currentTimeline, let bytes = archive.bytesSinceSnapshot,
+            // A snapshot has the size of the file, including its free pages.
+            let databaseBytes = self.snapshotSource()?.response?.dbSize
+        else { return nil }
+        return (bytes, max(databaseBytes, CheckpointPolicy.minWALBytes))
+    }
+
+    private var mayTakeCheckpoint: Bool {
+        guard self.spec.backup?.suspend == false, self.ownsStore, self.input.observed.storeTrouble == nil, !self.lacksBase,
+            self.view.isQuorate, self.operation == nil,
+            self.openSnapshots.isEmpty, self.snapshotWrites.isEmpty, self.jobs[.snapshot] == nil,
+            let newest = self.input.observed.snapshots?.snapshots.last
+        else { return false }
+        // The plan of a restore names its snapshot, and a newer one would outdate it while a person reads it.
+        let isPlanned = self.openRestores.contains { restore in
+            restore.metadata.creationTimestamp.map { (.zero..<OneTimeRequests.timeout).contains(self.now - $0) } ?? false
+        }
+        return !isPlanned && !(.zero..<CheckpointPolicy.minInterval).contains(self.now - newest.labels.takenAt)
+    }
+
+    /// The checkpoints of the current timeline, without those that stay because a range of the WAL archive begins with them.
+    private var removableCheckpointCount: Int {
+        guard let timeline = self.catalog[self.status.currentTimeline] else { return 0 }
+        let bases = Set(timeline.ranges.compactMap { $0.snapshots.first?.uri })
+        return timeline.snapshots.count { $0.labels.isCheckpoint && !bases.contains($0.uri) }
+    }
+}
+
+extension EtcdSnapshot {
+    var isCheckpoint: Bool { self.metadata.labels[CheckpointPolicy.label] == "true" }
+}
