@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import Platform
 internal import Resources
 internal import Runtimes
@@ -33,8 +34,8 @@ struct MemberLogs: Sendable {
         } catch {
             throw StatusError(error, kind: EtcdCluster.kind, plural: EtcdCluster.plural, name: path.name ?? "")
         }
-        guard cluster.spec.external == nil else {
-            throw StatusError(404, "NotFound", "\(cluster.metadata.name) is an external cluster: its logs are on its own hosts")
+        if let refusal = cluster.mode.refusal(of: .logs, cluster: cluster.metadata.name) {
+            throw StatusError(404, "NotFound", refusal)
         }
         guard let name = request.query["member"] else { return .log(try await self.all(of: cluster, part)) }
         guard let member = cluster.status.members.first(where: { $0.name == name }) else {

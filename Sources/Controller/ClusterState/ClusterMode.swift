@@ -1,7 +1,7 @@
 package import Resources
 
-/// How much of a cluster the controller may change. `decide` has a rule list for each mode, and the executor checks each action
-/// against it.
+/// How much of a cluster the controller may change. The mode supplies the cluster's conditions, and the requests and actions
+/// that it allows. `decide` has a rule list for each mode. Other code asks for the capability that it depends on.
 package enum ClusterMode: Sendable, Hashable {
     /// The controller owns every member.
     case managed
@@ -22,6 +22,45 @@ package enum ClusterMode: Sendable, Hashable {
         self = .external(allowed: allowed)
     }
 
+    /// Whether the controller runs the members, and so has their processes, data directories, log output and certificates.
+    /// Otherwise it knows only what a client can see.
+    package var runsMembers: Bool {
+        switch self {
+        case .managed, .adopting: true
+        case .external: false
+        }
+    }
+
+    /// Whether the WAL archive is built from a watch, and not copied from a member's WAL. Such an archive is numbered by
+    /// revision, cannot reach back before its start or a compaction, and has timeline IDs that the controller chooses.
+    package var archivesFromWatch: Bool { !self.runsMembers }
+
+    /// The conditions that the cluster can have, in the order of its status.
+    package var conditions: [ConditionKind] { self.runsMembers ? Self.managedConditions : Self.externalConditions }
+
+    private static let managedConditions = ConditionKind.allCases.filter { $0 != .rollbackDetected }
+    private static let externalConditions: [ConditionKind] = [
+        .available, .progressing, .degraded, .quorate, .allMembersReady, .backupReady, .authenticationRequired,
+        .certificateExpiry, .schedulesReady, .alarmsActive, .clusterIDMismatch, .paused, .backupVerified, .updateAdvised,
+        .synced, .backupStoreLimited, .predecessorBackups, .rollbackDetected, .troubles,
+    ]
+
+    package func allows(_ request: MemberRequest) -> Bool { self.runsMembers }
+
+    /// Why a request is refused, and what to do instead, without a full stop; nil if it is allowed.
+    package func refusal(of request: MemberRequest, cluster name: String) -> String? {
+        guard !self.allows(request) else { return nil }
+        let cause = "\(name) is an external cluster"
+        return switch request {
+        case .restore: "\(cause), so Quorate cannot replace its members. To bring back deleted keys, add --prefix"
+        case .restart: "\(cause): restart its members with the tool that runs them"
+        case .scale: "\(cause): change its members with the tool that runs them"
+        case .release: "\(cause): to stop its backups, run quorate delete ec \(name)"
+        case .clientCertificate: "\(cause): its own CA issues its certificates"
+        case .logs: "\(cause): its logs are on its own hosts"
+        }
+    }
+
     /// Throws if the mode forbids the action. During an adoption, those are the changes that a withdrawal would not undo.
     package func check(_ action: Action) throws(ActionError) {
         switch (self, action.id.kind) {
@@ -34,6 +73,10 @@ package enum ClusterMode: Sendable, Hashable {
         case (.managed, _), (.adopting, _), (.external, _): return
         }
     }
+}
+
+extension EtcdCluster {
+    package var mode: ClusterMode { ClusterMode(self.spec, self.status) }
 }
 
 extension EtcdClusterStatus {

@@ -126,7 +126,7 @@ extension IdleClusters.Baseline {
     /// Nil unless the cluster is managed and healthy, and has no work to do.
     fileprivate init?(_ input: DecisionInput, _ decision: Decision) {
         let (cluster, status) = (input.cluster, decision.status)
-        guard cluster.spec.external == nil, status.phase == .running, status.operation == nil, status.blocked.isEmpty,
+        guard cluster.mode.runsMembers, status.phase == .running, status.operation == nil, status.blocked.isEmpty,
             input.observed.storeTrouble == nil, input.observed.comparison?.verdict ?? .same == .same,
             decision.changesNothing(in: cluster.status)
         else { return nil }

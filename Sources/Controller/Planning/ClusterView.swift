@@ -89,7 +89,7 @@ struct ClusterView {
     private var hasProvenQuorum: Bool?
 
     init(_ input: DecisionInput) {
-        if input.cluster.spec.external == nil { self.init(managed: input.withAdopted) } else { self.init(external: input) }
+        if input.cluster.mode.runsMembers { self.init(managed: input.withAdopted) } else { self.init(external: input) }
     }
 
     private init(external input: DecisionInput) {

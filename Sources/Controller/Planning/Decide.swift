@@ -19,7 +19,7 @@ public func decide(_ input: DecisionInput) -> Decision {
 }
 
 extension DecisionBuilder {
-    fileprivate var rules: RuleSet { .of(ClusterMode(self.spec, self.status)) }
+    fileprivate var rules: RuleSet { .of(self.mode) }
 
     /// Updates each area's state from the observation and from finished jobs, before any rule chooses an action.
     fileprivate mutating func recordObservations() {
@@ -45,7 +45,7 @@ extension DecisionBuilder {
             $0.reportStoreOwnership()
         }
         self.restore { $0.refuseForeignBackups() }
-        if self.spec.external == nil { self.membership { $0.followRestartRequest() } }
+        if self.mode.allows(.restart) { self.membership { $0.followRestartRequest() } }
     }
 
     fileprivate mutating func firstResult(of rules: [Rule]) -> RuleResult? {

@@ -37,7 +37,7 @@ public enum Planner {
             }
             idle = 0
             let before = ClusterView(input).tolerance
-            guard start.cluster.spec.external == nil else {
+            guard start.cluster.mode.runsMembers else {
                 let tolerance = max(before, -1)
                 steps = [
                     PlanStep(

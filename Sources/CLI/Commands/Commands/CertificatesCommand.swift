@@ -58,7 +58,7 @@ struct ClientCertificateCommand: ControllerCommand {
 
     func run(in context: Context) async throws {
         let cluster = try await context.client.get(EtcdCluster.self, self.name)
-        try cluster.requireManaged(or: "its own CA issues its certificates")
+        try cluster.check(.clientCertificate)
         let directory = absolutePath(self.output ?? "\(self.name)-client")
         // A renewed certificate keeps its key, so that a client which reads the files now finds two that fit.
         let known = (try? InputFile.read("\(directory)/client.key")).map { String(decoding: $0, as: UTF8.self) }

@@ -1,4 +1,5 @@
 internal import ArgumentParser
+internal import ClusterState
 internal import Domain
 internal import Planning
 internal import Platform
@@ -163,7 +164,7 @@ struct Delete: ControllerCommand {
         guard let cluster = object as? EtcdCluster else {
             return "\(object.reference) will be deleted."
         }
-        guard cluster.spec.external == nil else {
+        guard cluster.mode.runsMembers else {
             return "This will stop the backups of \"\(cluster.metadata.name)\". The cluster and its existing backups stay."
         }
         let fate =

@@ -1,5 +1,6 @@
 internal import Adoption
 internal import ArgumentParser
+internal import ClusterState
 internal import Domain
 internal import Platform
 internal import Resources
@@ -57,7 +58,7 @@ struct Release: ControllerCommand {
 
     func run(in context: Context) async throws {
         let cluster = try await context.client.get(EtcdCluster.self, self.name)
-        try cluster.requireManaged(or: "to stop its backups, run quorate delete ec \(self.name)")
+        try cluster.check(.release)
         if let refusal = ReleaseView.refusal(cluster) { throw CommandError(.unsafe, refusal) }
         let units = try cluster.status.members.map { member throws(CommandError) in try MemberUnit(member, of: self.name) }
         let far = zip(cluster.status.members, units).filter { $0.1 == nil }.map(\.0)

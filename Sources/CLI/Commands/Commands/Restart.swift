@@ -1,4 +1,5 @@
 internal import ArgumentParser
+internal import ClusterState
 internal import Domain
 internal import Platform
 internal import Rendering
@@ -46,7 +47,7 @@ struct Restart: ControllerCommand {
     func run(in context: Context) async throws {
         let name = try ObjectName(self.kind, self.name, mayBeCluster: true).name
         let cluster = try await context.client.get(EtcdCluster.self, name)
-        try cluster.requireManaged(or: "restart its members with the tool that runs them")
+        try cluster.check(.restart)
         if let order = self.orderUnderWay(in: cluster) {
             context.note("The same restart is already in progress, and is not repeated.\n")
             return try await self.follow(order, of: cluster, in: context)

@@ -1,4 +1,5 @@
 internal import ArgumentParser
+internal import ClusterState
 internal import Domain
 internal import Platform
 internal import Rendering
@@ -44,7 +45,7 @@ struct Scale: ControllerCommand {
         let name = try ObjectName(self.kind, self.name, mayBeCluster: true).name
         let cluster = try await context.client.patch(EtcdCluster.self, name, #"{"spec":{"replicas":\#(self.replicas)}}"#)
         // Only the default number passes validation for an external cluster, and that patch changes nothing.
-        try cluster.requireManaged(or: "change its members with the tool that runs them")
+        try cluster.check(.scale)
         context.print("\(cluster.reference) scaled to \(Human.count(cluster.spec.replicas, "member"))")
         if let text = Self.file(of: cluster) { context.note("\(text)\n") }
         guard let state = Self.state(of: cluster) else { return }

@@ -1,10 +1,10 @@
+internal import ClusterState
 internal import Domain
 internal import Resources
 
 extension EtcdCluster {
-    /// Refuses a command that needs the controller to run the members.
-    func requireManaged(or remedy: String) throws(CommandError) {
-        guard self.spec.external != nil else { return }
-        throw CommandError(.unsafe, "\(self.metadata.name) is an external cluster: \(remedy)")
+    /// Throws if the cluster's mode does not allow the request.
+    func check(_ request: MemberRequest) throws(CommandError) {
+        if let refusal = self.mode.refusal(of: request, cluster: self.metadata.name) { throw CommandError(.unsafe, refusal) }
     }
 }

@@ -226,12 +226,12 @@ extension EtcdCluster: AdmittedResource {
     }
 
     public static func refusals(changing old: EtcdCluster, to new: EtcdCluster) -> [SpecError] {
-        guard (old.spec.external == nil) == (new.spec.external == nil) else {
+        guard old.mode.runsMembers == new.mode.runsMembers else {
             let remedy =
-                old.spec.external == nil ? "release the cluster" : "delete the object, which leaves the cluster running"
+                old.mode.allows(.release) ? "release the cluster" : "delete the object, which leaves the cluster running"
             return [.init("spec.external", "cannot be added or removed: \(remedy), and then apply this spec")]
         }
-        guard new.spec.external == nil else { return [] }
+        guard new.mode.runsMembers else { return [] }
         let refusals = self.refusals(ofRuntime: old, new)
         // With another directory the cluster would look as if all of its data were lost.
         guard old.status.clusterID != nil || !old.status.members.isEmpty else { return refusals }

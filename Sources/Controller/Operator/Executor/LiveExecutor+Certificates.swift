@@ -25,7 +25,7 @@ final class Credentials: Sendable {
 
     /// Keeps an external cluster's credentials apart. Its spec can name any URL, including that of another cluster's member.
     func scoped(to cluster: EtcdCluster) -> Credentials {
-        guard cluster.spec.external != nil, !self.isScoped else { return self }
+        guard !cluster.mode.runsMembers, !self.isScoped else { return self }
         return self.external.withLock { all in
             let own = all[cluster.metadata.uid] ?? Credentials(isScoped: true)
             all[cluster.metadata.uid] = own

@@ -19,7 +19,7 @@ extension LiveExecutor {
     public func perform(
         _ action: Action, on cluster: EtcdCluster, progress: @escaping @Sendable (ActionProgress) -> Void
     ) async throws -> Outcome {
-        try ClusterMode(cluster.spec, cluster.status).check(action)
+        try cluster.mode.check(action)
         do {
             if action == .deleteData || action == .forget { try await self.flushArchive(of: cluster, before: action) }
             if try await self.changeCertificates(action, of: cluster) { return .done }
@@ -104,7 +104,7 @@ extension LiveExecutor {
             self.metrics.forget(places.cluster)
             self.identityChecks.forget(places.cluster.uid)
             self.archiveListings.forget(places.cluster.uid)
-            if places.external == nil { try await self.runtime.release(places.cluster) }
+            if cluster.mode.runsMembers { try await self.runtime.release(places.cluster) }
             self.listings.forget(places.cluster.uid)
             self.dataWatch?.forget(places.cluster)
             self.migrationWatch?.forget(places.cluster.uid)
@@ -247,7 +247,7 @@ extension LiveExecutor {
     /// deleted: it keeps its backup store, so that the next one waits for a decision instead of starting empty.
     private func releaseStore(of cluster: EtcdCluster, _ places: ClusterPaths) async throws {
         defer { self.listings.change(places.backups) }
-        if places.external == nil,
+        if cluster.mode.runsMembers,
             try await (self.runtime as? any NamespacedRuntime)?.isLostWithNamespace(places.cluster) == true
         {
             return

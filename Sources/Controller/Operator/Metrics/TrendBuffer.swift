@@ -37,7 +37,7 @@ struct TrendBuffer: Sendable {
         sample.databaseBytes = status.members.filter { !$0.role.isEmpty }.map(\.dbSize).max()
         sample.quotaBytes =
             metrics.values.compactMap(\.quotaBytes).filter { $0 > 0 }.min().flatMap { Int64(exactly: $0) }
-            ?? (cluster.spec.external == nil ? cluster.spec.storage.quota : nil)
+            ?? (cluster.mode.runsMembers ? cluster.spec.storage.quota : nil)
         sample.archiveLagSeconds = self.highestLag.take()
         sample.syncMicroseconds = self.slowestSync(metrics, at: now).flatMap { Int64(exactly: ($0 * 1e6).rounded()) }
         // A restore raises the revision without any write.

@@ -72,7 +72,7 @@ public struct LiveObserver: ClusterObserver {
     }
 
     public func engineRefusal(of cluster: EtcdCluster) async -> String? {
-        guard cluster.spec.external == nil else { return nil }
+        guard cluster.mode.runsMembers else { return nil }
         do throws(RuntimeError) {
             try await self.runtime.checkEngine(of: ClusterPaths(cluster).cluster)
             return nil
@@ -194,7 +194,7 @@ extension LiveExecutor {
     /// it is to follow.
     public func observe(_ cluster: EtcdCluster) async -> ObservedCluster {
         var unsynchronized: String?
-        do { if cluster.spec.external == nil { try await self.authorities.synchronize(cluster) } } catch {
+        do { if cluster.mode.runsMembers { try await self.authorities.synchronize(cluster) } } catch {
             unsynchronized = error.message
         }
         let paths = ClusterPaths(cluster)

@@ -64,8 +64,9 @@ package struct RuleContext<State> {
     var cluster: EtcdCluster { self.input.cluster }
     var spec: EtcdClusterSpec { self.input.cluster.spec }
     var name: String { self.input.cluster.metadata.name }
+    var mode: ClusterMode { ClusterMode(self.spec, self.status) }
     /// See ``EtcdCluster/desiredReplicas``.
-    var desiredReplicas: Int { self.spec.external == nil ? self.spec.replicas : max(1, self.view.voters.count) }
+    var desiredReplicas: Int { self.mode.runsMembers ? self.spec.replicas : max(1, self.view.voters.count) }
 
     // MARK: Turns
 

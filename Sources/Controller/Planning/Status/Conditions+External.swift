@@ -2,21 +2,24 @@ internal import ClusterState
 internal import Resources
 
 extension Conditions {
-    /// The conditions of an external cluster. Those about processes, disks and placement are left out.
-    func externalDetails() -> [Condition] {
-        let mismatch = self.builder.clusterMismatch.map { self.make("ClusterIDMismatch", .true, "AnotherCluster", $0) }
-        let conditions: [Condition?] = [
-            self.withoutQuorum("Available") ?? self.available(),
-            self.make("Progressing", .false, "AsSpecified", "Quorate does not change the members of an external cluster."),
-            self.withoutMembers() ?? self.degraded(), self.withoutQuorum("Quorate") ?? self.quorate(), self.allMembersReady(),
-            self.backupReady(),
-            self.refusedUser() ?? self.authenticationRequired(), self.status.tls == nil ? nil : self.certificateExpiry(),
-            self.schedulesReady(), self.alarmsActive(), mismatch ?? self.clusterIDMismatch(), self.paused(),
-            self.backupVerified(),
-            self.updateAdvised(), self.synced(), self.backupStoreLimited(), self.predecessorBackups(),
-            self.builder.rollbackNotice.map { self.make(RollbackAcceptance.condition, .true, "NotAccepted", $0) },
-        ]
-        return conditions.compactMap(\.self) + self.troubles()
+    /// The value of a condition where it differs because the controller is only a client of the cluster; otherwise nil.
+    func seenAsClient(_ kind: ConditionKind) -> [Condition]? {
+        switch kind {
+        case .available: self.withoutQuorum("Available").map { [$0] }
+        case .progressing:
+            [self.make("Progressing", .false, "AsSpecified", "Quorate does not change the members of an external cluster.")]
+        case .degraded: self.withoutMembers().map { [$0] }
+        case .quorate: self.withoutQuorum("Quorate").map { [$0] }
+        case .authenticationRequired: self.refusedUser().map { [$0] }
+        case .certificateExpiry: self.status.tls == nil ? [] : nil
+        case .clusterIDMismatch:
+            self.builder.clusterMismatch.map { [self.make("ClusterIDMismatch", .true, "AnotherCluster", $0)] }
+        default: nil
+        }
+    }
+
+    func rollbackDetected() -> Condition? {
+        self.builder.rollbackNotice.map { self.make(RollbackAcceptance.condition, .true, "NotAccepted", $0) }
     }
 
     /// False only if the members say so. A cluster that the controller cannot reach may well serve its clients.

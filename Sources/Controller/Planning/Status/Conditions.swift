@@ -12,28 +12,6 @@ struct Conditions {
     /// Why the turn does what it does.
     let why: String
 
-    func all() -> [Condition] {
-        let details = self.builder.spec.external == nil ? self.details() : self.externalDetails()
-        return self.summary(of: details) + details
-    }
-
-    private func details() -> [Condition] {
-        let updated = self.allMembersUpdated()
-        return self.dataLost() + [
-            self.available(), self.progressing(updated), self.degraded(), self.quorate(), self.allMembersReady(), updated,
-            self.backupReady(),
-            self.authenticationRequired(),
-            self.certificateExpiry(), self.schedulesReady(), self.alarmsActive(), self.clusterIDMismatch(), self.recovering(),
-            self.paused(),
-        ]
-            + [
-                self.backupVerified(), self.updateAdvised(), self.synced(), self.removedData(), self.membersShareNode(),
-                self.storageAdvised(), self.backupStoreLimited(), self.predecessorBackups(), self.adopting(),
-                self.quorumAtRisk(), self.fieldsDeferred(),
-            ].compactMap(\.self)
-            + self.restarts() + self.troubles()
-    }
-
     var view: ClusterView { self.builder.view }
     var isBlind: Bool { self.builder.input.observed.runtimeFailure != nil }
 
@@ -164,7 +142,7 @@ struct Conditions {
             return self.make("BackupReady", .false, "NoSnapshot", message)
         }
         if self.builder.lacksBase, self.status.backup.lastSnapshot != nil {
-            let start = self.builder.spec.external == nil ? "the last restore" : "the last gap"
+            let start = self.builder.mode.archivesFromWatch ? "the last gap" : "the last restore"
             return self.make(
                 "BackupReady", .false, "NoSnapshot",
                 "Every snapshot predates \(start), so none has the writes made since.")
@@ -256,7 +234,7 @@ struct Conditions {
             )
     }
 
-    private func recovering() -> Condition {
+    func recovering() -> Condition {
         if let operation = self.status.operation, operation.type == .restore {
             return self.make("Recovering", .true, operation.step, operation.intent)
         }

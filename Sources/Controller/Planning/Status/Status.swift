@@ -56,7 +56,7 @@ extension DecisionBuilder {
         self.membership { $0.reportRelease(status.members) }
         status.leader = self.view.isQuorate ? self.view.leader : nil
         status.readyReplicas = status.members.count { $0.state == .ready }
-        status.selector = self.spec.runtime.kubernetes == nil || self.spec.external != nil ? nil : self.cluster.podSelector
+        status.selector = self.spec.runtime.kubernetes != nil && self.mode.runsMembers ? self.cluster.podSelector : nil
 
         status.blocked = self.blocked
         status.phase = self.phase(status)
@@ -88,7 +88,7 @@ extension DecisionBuilder {
         }
         if self.operation?.type == .restore { return .recovering }
         let isLost = self.status.phase == .quorumLost && self.withheld == nil
-        if status.clusterID == nil { return isLost ? .quorumLost : self.spec.external == nil ? .creating : .pending }
+        if status.clusterID == nil { return isLost ? .quorumLost : self.mode.runsMembers ? .creating : .pending }
         if !self.view.isServing { return isLost ? .quorumLost : .degraded }
         if self.input.observed.alarms?.contains(where: { $0.alarm == .noSpace }) ?? false { return .noSpace }
         if self.awaitsAuthentication { return self.cluster.status.phase == .creating ? .creating : .degraded }

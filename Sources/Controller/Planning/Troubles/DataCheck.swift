@@ -75,7 +75,7 @@ extension TroubleKind {
                     members: found.members, value: 0)
             case .differ(let ids):
                 let members = input.names(of: ids)
-                let remedy = input.cluster.spec.external == nil ? "Quorate replaces" : "Replace"
+                let remedy = input.cluster.mode.runsMembers ? "Quorate replaces" : "Replace"
                 let names = MetricText.list(members)
                 return FoundTrouble(
                     reason: "DiffersFromMajority",

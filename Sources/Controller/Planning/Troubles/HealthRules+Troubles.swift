@@ -31,7 +31,7 @@ extension HealthRules {
         var input = TroubleInput(histories: self.memory.metrics, cluster: self.cluster, now: self.now)
         input.data = self.memory.data
         let isNew = self.memory.troublesSince.map { self.now - $0 < Self.troubleMemory } ?? true
-        for kind in self.spec.external == nil ? TroubleKind.all : TroubleKind.ofExternalClusters {
+        for kind in self.mode.runsMembers ? TroubleKind.all : TroubleKind.ofExternalClusters {
             let before = self.cluster.status.conditions.first { $0.type == kind.type }
             let verdict = kind.verdict(input, before, isNew: isNew)
             if verdict.status == .true, before?.status != .true {

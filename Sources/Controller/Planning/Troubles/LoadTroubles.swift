@@ -23,7 +23,7 @@ extension TroubleKind {
                 message: "The leader changed \(MetricText.whole(worst.value)) times in 15 minutes, and neither the "
                     + "disks nor the network are slow. Members may lack CPU, or are being restarted. Check their "
                     + "logs"
-                    + (view.input.cluster.spec.external == nil ? ": quorate logs \(view.input.cluster.metadata.name)" : ""),
+                    + (view.input.cluster.mode.allows(.logs) ? ": quorate logs \(view.input.cluster.metadata.name)" : ""),
                 members: [], value: worst.value)
         })
 

@@ -79,7 +79,7 @@ extension TroubleView {
 
     private var sharesDisk: Bool {
         let runtime = self.input.cluster.spec.runtime
-        return runtime.kind == .processes && self.input.cluster.spec.external == nil && self.values.count > 1
+        return runtime.kind == .processes && self.input.cluster.mode.runsMembers && self.values.count > 1
     }
 
     private func whereabouts(of member: String) -> String {

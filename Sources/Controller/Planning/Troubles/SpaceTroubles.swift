@@ -14,7 +14,7 @@ extension TroubleKind {
             // Then the database is full, and that is told.
             if view.input.cluster.status.hasAlarm(.noSpace) { return nil }
             let spec = view.input.cluster.spec
-            let hint = spec.external == nil ? ". quorate describe ec \(name) shows the sizes" : ""
+            let hint = view.input.cluster.mode.runsMembers ? ". quorate describe ec \(name) shows the sizes" : ""
             let next = "Delete unused keys, or raise \(spec.quotaSetting)\(hint)"
             let fragmented = Self.fragmented.detect(view.input)?.members ?? []
             // As in etcd's own alert.

@@ -28,11 +28,11 @@ final class ModelExecutor: ActionExecutor {
             state.model.pass(until: self.clock.now())
             return state.model.observe(cluster)
         }
-        return cluster.spec.external == nil ? observed : Self.asExternal(observed)
+        return cluster.mode.runsMembers ? observed : Self.asExternal(observed)
     }
 
     func perform(_ action: Action, on cluster: EtcdCluster) async throws -> Outcome {
-        try ClusterMode(cluster.spec, cluster.status).check(action)
+        try cluster.mode.check(action)
         return try self.state.withLock { state throws -> Outcome in
             state.attempts.append(action.id.kind)
             guard let fault = state.fault, fault.kind == action.id.kind else {

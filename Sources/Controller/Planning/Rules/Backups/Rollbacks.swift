@@ -16,7 +16,7 @@ extension MembershipRules {
 extension RuleContext {
     /// An external cluster's last rollback. It counts as accepted only once a manifest says so.
     fileprivate var storedRollback: Rollback? {
-        guard self.spec.external != nil else { return nil }
+        guard self.mode.conditions.contains(.rollbackDetected) else { return nil }
         // A restore from the store sees the backups of a superseded cluster too.
         let observed = self.input.observed
         let superseded = (observed.snapshots?.others ?? []).filter { $0.labels.uid == self.spec.backup?.supersedes }

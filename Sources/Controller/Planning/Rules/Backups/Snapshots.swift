@@ -122,7 +122,7 @@ extension BackupRules {
     /// An external cluster's archive must begin before a snapshot, and it shows whether the snapshot belongs to the current
     /// timeline. The wait is limited, because a snapshot matters even more if the archive has failed.
     private func awaitsArchive(_ request: EtcdSnapshot) -> Bool {
-        guard self.spec.external != nil, self.spec.backup?.archive != nil, !self.input.isPlan,
+        guard self.mode.archivesFromWatch, self.spec.backup?.archive != nil, !self.input.isPlan,
             let created = request.metadata.creationTimestamp
         else { return false }
         // The cluster may have been restored while it, or this controller, was down.
@@ -239,7 +239,7 @@ extension RuleContext {
         if self.uncoveredInterruption != nil || !self.status.backup.divergences.isEmpty { return true }
         // An external cluster's archive cannot reach back to a snapshot from before it was enabled.
         let start = self.input.observed.archive.flatMap {
-            self.spec.external != nil && $0.clusterID == id ? $0.base.index : nil
+            self.mode.archivesFromWatch && $0.clusterID == id ? $0.base.index : nil
         }
         if listing.snapshots.contains(where: { $0.labels.clusterID == id && $0.lastEntry >= start ?? 0 }) { return false }
         return !listing.snapshots.isEmpty || self.spec.backup?.archive != nil || self.status.backup.lastSnapshot != nil
@@ -251,7 +251,7 @@ extension RuleContext {
             takenAt: self.now)
         labels.ancestorClusterIDs = self.lineage.ancestorClusterIDs
         labels.completedRestores = self.status.completedRestores
-        labels.externalClusterID = self.spec.external == nil ? nil : self.status.clusterID
+        labels.externalClusterID = self.mode.archivesFromWatch ? self.status.clusterID : nil
         self.addRollback(to: &labels)
         labels.divergences = self.divergences
         return labels

@@ -35,7 +35,7 @@ extension MaintenanceRules {
 extension RuleContext {
     /// How far an external cluster's current timeline is archived on the controller's host.
     var archivedRevisions: SpooledLog? {
-        guard self.spec.external != nil, let archive = self.input.observed.archive else { return nil }
+        guard self.mode.archivesFromWatch, let archive = self.input.observed.archive else { return nil }
         let local =
             archive.spool
             ?? SpooledLog(clusterID: archive.clusterID, position: archive.position, completeUntil: archive.completeUntil)
@@ -45,7 +45,7 @@ extension RuleContext {
     /// The highest revision that can be compacted without ending an external cluster's timeline. An archive that has failed
     /// sets no limit: the cluster must not fill up because of its backups.
     var compactionLimit: Int64 {
-        guard self.spec.external != nil, self.spec.backup?.archive != nil, self.ownsStore,
+        guard self.mode.archivesFromWatch, self.spec.backup?.archive != nil, self.ownsStore,
             self.input.observed.archive?.failure == nil
         else { return .max }
         return Int64(clamping: self.archivedRevisions?.position.index ?? 0)

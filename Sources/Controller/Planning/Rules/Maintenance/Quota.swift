@@ -24,7 +24,7 @@ extension RuleContext {
 
     /// The quota that a member runs with. Nil for a member of an external cluster whose quota is unknown.
     func runningQuota(of member: MemberView) -> Int64? {
-        self.spec.external == nil ? member.process?.tuning?.quota ?? self.quota : self.externalQuota(of: member)
+        self.mode.runsMembers ? member.process?.tuning?.quota ?? self.quota : self.externalQuota(of: member)
     }
 
     /// Whether there is data that was not seen yet, as when a deleted cluster comes back.

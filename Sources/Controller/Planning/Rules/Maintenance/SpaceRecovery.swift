@@ -52,7 +52,7 @@ extension MaintenanceRules {
         let full = self.view.listed.filter { $0.fills(share, of: self.runningQuota(of: $0) ?? .max) }
         let reason = "\(full.map(\.name).joined(separator: ", ")) still above \(Int(share * 100)) % of the quota"
         // A member raises the alarm by the quota that it runs with, which is the spec's only after a restart.
-        if self.spec.external == nil, !full.isEmpty, !full.contains(where: { $0.fills(share, of: self.quota) }) {
+        if self.mode.allows(.restart), !full.isEmpty, !full.contains(where: { $0.fills(share, of: self.quota) }) {
             self.enterStep(.disarm)
             self.block(Self.disarming, reason, until: "the members have been restarted with the new quota", isTransient: true)
             return nil

@@ -9,11 +9,9 @@ extension RestoreRules {
     /// Fails the restore requests that can no longer be carried out, each with the reason.
     mutating func expireRequests() {
         for restore in self.openRestores {
-            if self.spec.external != nil {
-                self.write(
-                    restore, .failed,
-                    "\(self.name) is an external cluster, so Quorate cannot replace its members. To bring back deleted keys, add "
-                        + "--prefix. To get a snapshot file and the steps that restore it: \(self.restoreFilesCommand())")
+            if let refusal = self.mode.refusal(of: .restore, cluster: self.name) {
+                let alternative = "To get a snapshot file and the steps that restore it: \(self.restoreFilesCommand())"
+                self.write(restore, .failed, "\(refusal). \(alternative)")
             } else if let (refusal, message) = self.refusal(of: restore) {
                 self.refuse(restore, refusal, message)
             }

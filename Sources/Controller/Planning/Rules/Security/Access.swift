@@ -47,7 +47,7 @@ extension RuleContext {
 
     /// The certificate that the controller issues to itself is root's, who may do everything.
     var userRemedy: String {
-        if self.spec.external != nil {
+        guard self.mode.runsMembers else {
             return "the user and password, or the certificate, are correct and have the root role"
         }
         if let auth = self.spec.auth { return "\(auth.place) holds the root password" }

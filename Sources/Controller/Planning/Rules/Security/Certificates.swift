@@ -262,7 +262,7 @@ extension RuleContext {
 
     /// What is wrong with the certificates, or will be soon.
     var certificateProblem: (reason: String, message: String)? {
-        guard self.spec.tls != nil || self.spec.external != nil, let end = self.status.tls?.certificateExpiry else {
+        guard self.spec.tls != nil || !self.mode.runsMembers, let end = self.status.tls?.certificateExpiry else {
             return nil
         }
         let file = self.input.observed.certificateFiles.min { $0.value < $1.value }

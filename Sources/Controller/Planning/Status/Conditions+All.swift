@@ -1,0 +1,48 @@
+internal import ClusterState
+internal import Resources
+
+extension Conditions {
+    /// The conditions that the cluster's mode supplies, after their summary.
+    func all() -> [Condition] {
+        let mode = self.builder.mode
+        let details = mode.conditions.flatMap { kind in
+            (mode.runsMembers ? nil : self.seenAsClient(kind)) ?? self.evaluate(kind)
+        }
+        return self.summary(of: details) + details
+    }
+
+    private func evaluate(_ kind: ConditionKind) -> [Condition] {
+        func ifAny(_ condition: Condition?) -> [Condition] { condition.map { [$0] } ?? [] }
+        return switch kind {
+        case .dataLost: self.dataLost()
+        case .available: [self.available()]
+        case .progressing: [self.progressing(self.allMembersUpdated())]
+        case .degraded: [self.degraded()]
+        case .quorate: [self.quorate()]
+        case .allMembersReady: [self.allMembersReady()]
+        case .allMembersUpdated: [self.allMembersUpdated()]
+        case .backupReady: [self.backupReady()]
+        case .authenticationRequired: [self.authenticationRequired()]
+        case .certificateExpiry: [self.certificateExpiry()]
+        case .schedulesReady: [self.schedulesReady()]
+        case .alarmsActive: [self.alarmsActive()]
+        case .clusterIDMismatch: [self.clusterIDMismatch()]
+        case .recovering: [self.recovering()]
+        case .paused: [self.paused()]
+        case .backupVerified: ifAny(self.backupVerified())
+        case .updateAdvised: ifAny(self.updateAdvised())
+        case .synced: ifAny(self.synced())
+        case .removedData: ifAny(self.removedData())
+        case .membersShareNode: ifAny(self.membersShareNode())
+        case .storageAdvised: ifAny(self.storageAdvised())
+        case .backupStoreLimited: ifAny(self.backupStoreLimited())
+        case .predecessorBackups: ifAny(self.predecessorBackups())
+        case .rollbackDetected: ifAny(self.rollbackDetected())
+        case .adopting: ifAny(self.adopting())
+        case .quorumAtRisk: ifAny(self.quorumAtRisk())
+        case .fieldsDeferred: ifAny(self.fieldsDeferred())
+        case .restarts: self.restarts()
+        case .troubles: self.troubles()
+        }
+    }
+}
