@@ -13,20 +13,27 @@ from pathlib import Path
 import deletion
 import external
 import scenarios
+import worst
 from environment import BenchmarkError, Environment
 from meter import MB
 
-PARTS = ["aged", "small", "large", "external", "deletion"]
+PARTS = ["aged", "small", "large", "worst", "external", "deletion"]
 MODES = ["plain", "encrypted"]
 SCRATCH_ALLOWANCE = 256 * MB
 
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="scripts/benchmark recovery", description=__doc__)
-    parser.add_argument("--only", action="append", choices=PARTS, help="the part to run; `large` needs 20 GB in TMPDIR")
+    parser.add_argument(
+        "--only", action="append", choices=PARTS, help="the part to run; `large` and `worst` need 25 GB in TMPDIR"
+    )
     parser.add_argument("--mode", action="append", choices=MODES, help="the kind of store (default: both)")
     parser.add_argument("--segments", type=int, default=22_680, help="WAL segments in the aged store (default: %(default)s)")
     parser.add_argument("--snapshots", type=int, default=720, help="snapshots in the aged store (default: %(default)s)")
+    parser.add_argument("--interval", type=int, default=300, help="`worst`: seconds between scheduled snapshots (default: 300)")
+    parser.add_argument(
+        "--scale", type=float, default=10, help="`worst`: the database's size; 1 is `small` (default: 10, `large`)"
+    )
     parser.add_argument("--keep", action="store_true", help="keep the directories, with a log of the bucket's requests")
     return parser.parse_args()
 
@@ -45,6 +52,18 @@ def environment(options: argparse.Namespace, part: str, mode: str) -> Iterator[E
     finally:
         if not options.keep:
             shutil.rmtree(root, ignore_errors=True)
+
+
+def measure_worst(options: argparse.Namespace, mode: str) -> dict[str, float]:
+    with environment(options, "worst, scheduled snapshots alone", mode) as created:
+        scheduled = worst.measure(created, options.scale, options.interval, has_checkpoints=False)
+    with environment(options, "worst, with checkpoints", mode) as created:
+        bounded = worst.measure(created, options.scale, options.interval, has_checkpoints=True)
+    return {
+        "Worst restore to the latest point, scheduled snapshots alone, s": scheduled,
+        "Worst restore to the latest point, with checkpoints, s": bounded,
+        "Worst restore to the latest point, with / without checkpoints": bounded / scheduled,
+    }
 
 
 def measure(options: argparse.Namespace, mode: str) -> dict[str, float]:
@@ -81,6 +100,8 @@ def measure(options: argparse.Namespace, mode: str) -> dict[str, float]:
         rows["Archiver CPU, aged store / fresh store"] = aged.archiver.cpu_seconds / small.archiver.cpu_seconds
     if small and (large := sizes.get("large")):
         rows["Restore CPU, large / small"] = large.from_bucket.cpu_seconds / small.from_bucket.cpu_seconds
+    if "worst" in parts:
+        rows |= measure_worst(options, mode)
     if "external" in parts:
         with environment(options, "external", mode) as created:
             watched = external.measure(created)

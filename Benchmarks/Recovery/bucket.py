@@ -11,6 +11,7 @@ import threading
 import time
 import urllib.parse
 import uuid
+from collections.abc import Callable
 from pathlib import Path
 
 PAGE_SIZE = 1000
@@ -58,6 +59,8 @@ class Bucket(http.server.ThreadingHTTPServer):
         self.traffic = Traffic()
         # The highest Raft index in any time mark that was uploaded. Time marks are readable in an encrypted store too.
         self.archived_index = 0
+        # Called with the key of each object that is about to appear.
+        self.before_publish: Callable[[str], None] = lambda key: None
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def handle_error(self, request: object, client_address: object) -> None:
@@ -86,6 +89,7 @@ class Bucket(http.server.ThreadingHTTPServer):
 
     def publish(self, draft: Path, key: str) -> StoredObject:
         with self.lock:
+            self.before_publish(key)
             (self.objects / key).parent.mkdir(parents=True, exist_ok=True)
             draft.rename(self.objects / key)
             if key not in self.index:

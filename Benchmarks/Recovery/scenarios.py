@@ -141,6 +141,8 @@ def restores(environment: Environment, scale: float) -> RestoreResults:
     environment.apply(archive={})
     environment.lag()
     environment.measure_request("snapshot", "snapshot", CLUSTER, "--wait")
+    # Without checkpoints, every command replays all the entries.
+    environment.apply(archive={}, suspend=True)
     snapshot_bytes = max(environment.store.glob("*.snapshot")).stat().st_size
     start = rfc3339(time.time())
     generator = random.Random(4)
@@ -175,6 +177,9 @@ def restores(environment: Environment, scale: float) -> RestoreResults:
     count = environment.call("kv/range", key="AA==", range_end="AA==", count_only=True)["count"]
     if int(count) != keys + 1:
         raise BenchmarkError(f"the restored cluster has {count} keys instead of {keys + 1}")
+    snapshots = len(list(environment.store.glob("*.snapshot")))
+    environment.apply(archive={})
+    wait_for("the restored cluster's first snapshot", lambda: len(list(environment.store.glob("*.snapshot"))) > snapshots)
     wait_until_idle(environment)
     archiver, written = measure_archiver(environment, keys=1000)
     readers += [preview, approval]
