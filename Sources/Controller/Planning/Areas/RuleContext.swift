@@ -168,7 +168,7 @@ package typealias DecisionBuilder = RuleContext<Never>
 
 extension DecisionBuilder {
     package init(_ given: DecisionInput) {
-        let input = given.withAdopted
+        let input = given.withAdopted.withoutReplacedArchiveFailure
         let view = ClusterView(input)
         self.init(input: input, view: view, all: PlanningState(input, view), output: RuleOutput(jobs: input.jobs))
         var history = self.memory.history
