@@ -53,6 +53,19 @@ import Testing
         }
     }
 
+    @Test("A manifest records whether its snapshot is a checkpoint")
+    func storedCheckpoint() async throws {
+        let disk = SimulatedDisk(seed: 1)
+        for second in 1...2 as ClosedRange<Int64> {
+            let writer = try await DirectorySnapshotStore.of(disk).begin("s\(second)")
+            try await writer.write(Feed(revision: UInt8(second)).bytes)
+            var labels = Feed.labels(second, cluster: "orders")
+            labels.isCheckpoint = second == 2
+            _ = try await writer.commit(labels)
+        }
+        #expect(try await DirectorySnapshotStore.of(disk).list().snapshots.map(\.labels.isCheckpoint) == [false, true])
+    }
+
     /// 2026 begins on a Thursday: its first ISO week has the last days of 2025.
     @Test func theNewestOfEachWeekMonthAndYear() {
         func kept(_ retention: Retention) -> [String] {
