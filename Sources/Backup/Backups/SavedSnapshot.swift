@@ -15,21 +15,17 @@ public enum SavedSnapshot {
     }
 
     /// Reads the whole file and compares the image with the hash after it. Blocks.
-    /// - Parameters:
-    ///   - takesDatabase: Whether to accept a bare database such as `member/snap/db`, which has no hash.
-    ///   - progress: Called after every mebibyte with the bytes read and the file's size.
+    /// - Parameter progress: Called after every mebibyte with the bytes read and the file's size.
     /// - Returns: The file's size, and the hash in hexadecimal.
     public static func verify(
-        _ path: String, _ disk: any Disk, takesDatabase: Bool = false,
-        progress: ((_ done: Int64, _ total: Int64) -> Void)? = nil
+        _ path: String, _ disk: any Disk, progress: ((_ done: Int64, _ total: Int64) -> Void)? = nil
     ) throws(BackupError) -> (sizeBytes: Int64, sha256: String) {
         do {
             let file = try disk.open(path, .read)
             defer { try? file.close() }
             let size = try file.size()
-            let isBare = takesDatabase && size > 0 && size % 512 == 0
-            guard isBare || self.imageSize(ofFile: size) != nil else { throw Self.wrongSize(path, size) }
-            var hash = TrailingHash(size: isBare ? 0 : self.hashSize)
+            guard self.imageSize(ofFile: size) != nil else { throw Self.wrongSize(path, size) }
+            var hash = TrailingHash()
             while hash.count < size {
                 let bytes = try file.read(at: hash.count, count: 1 << 20)
                 guard !bytes.isEmpty else {
@@ -39,7 +35,7 @@ public enum SavedSnapshot {
                 hash.update(bytes)
                 progress?(min(hash.count, size), size)
             }
-            return (size, isBare ? hash.value : try hash.check(path))
+            return (size, try hash.check(path))
         } catch {
             throw BackupError(wrapping: error)
         }
@@ -54,28 +50,19 @@ public enum SavedSnapshot {
 
 /// Hashes all bytes of a stream but the last 32, which are the expected hash.
 struct TrailingHash {
-    /// Bytes of the hash at the end; 0 where there is none.
-    private let size: Int
     private var hasher = SHA256()
     private var tail: [UInt8] = []
     /// Bytes so far, the last 32 included.
     private(set) var count: Int64 = 0
 
-    init(size: Int = SavedSnapshot.hashSize) {
-        self.size = size
-    }
-
-    /// The hash so far, in hexadecimal.
-    var value: String { hexadecimal(self.hasher.finalize()) }
-
     mutating func update(_ bytes: [UInt8]) {
         self.count += Int64(bytes.count)
         // Only the last bytes are copied, because all of a snapshot passes through here.
-        let settled = max(0, bytes.count - self.size)
+        let settled = max(0, bytes.count - SavedSnapshot.hashSize)
         let held = self.tail + bytes[settled...]
-        self.hasher.update(Array(held.dropLast(self.size)))
+        self.hasher.update(Array(held.dropLast(SavedSnapshot.hashSize)))
         unsafe bytes[..<settled].withUnsafeBytes { unsafe self.hasher.update($0) }
-        self.tail = held.suffix(self.size)
+        self.tail = held.suffix(SavedSnapshot.hashSize)
     }
 
     /// Compares the last 32 bytes with the hash of all before them, which is returned in hexadecimal.

@@ -1,6 +1,6 @@
 internal import Domain
 internal import Glibc
-public import Platform
+internal import Platform
 
 /// Where a snapshot file is: a path of this machine, a `file:` URI of one, or the `s3:` URI of a file in a bucket.
 public struct SnapshotLocation: Sendable, Hashable {
@@ -102,46 +102,5 @@ public struct SnapshotLocation: Sendable, Hashable {
         defer { unsafe free(here) }
         let relative = path.hasPrefix("./") ? path.dropFirst(2) : path[...]
         return unsafe "\(String(cString: here))/\(relative)"
-    }
-
-    /// The manifest of the snapshot here. Where it is a bare file, such as `etcdctl snapshot save` makes, or a database as
-    /// members keep it, what a manifest would say is read from the file itself: its name, and its time of change, stand for the
-    /// labels. Either way the whole file is read and checked first.
-    public func verified(
-        _ disk: any Disk, inspect: @escaping SnapshotInspection
-    ) async throws(BackupError) -> SnapshotManifest {
-        try await BlockingQueue(named: "backups.read").run { () throws(BackupError) in
-            try self.verify(disk, inspect)
-        }
-    }
-
-    /// Blocks.
-    private func verify(_ disk: any Disk, _ inspect: SnapshotInspection) throws(BackupError) -> SnapshotManifest {
-        let info: FileInfo?
-        do throws(DiskError) {
-            info = try disk.stat(self.path)
-        } catch {
-            throw BackupError(wrapping: error)
-        }
-        guard let info, !info.isDirectory else { throw BackupError(.notFound, "\(self.path): there is no such snapshot file") }
-        let (size, hash) = try SavedSnapshot.verify(self.path, disk, takesDatabase: true)
-        let contents = try inspect(self.path, disk)
-        let slash = self.path.lastIndex(of: "/").map(self.path.index(after:)) ?? self.path.startIndex
-        let file = self.path[slash...]
-        let found = SnapshotManifest(
-            name: String(file), uri: self.uri,
-            labels: SnapshotLabels(cluster: "", clusterID: "", member: "", takenAt: info.modified), sizeBytes: size,
-            sha256: hash, contents: contents, previous: "")
-        guard file.hasSuffix(SnapshotDirectory.snapshotSuffix) else { return found }
-        // An unreadable manifest is ignored: the file's own hash has proved it whole.
-        let path = String(self.path.dropLast(SnapshotDirectory.snapshotSuffix.count)) + SnapshotDirectory.manifestSuffix
-        guard let bytes = try? SnapshotDirectory.read(path, disk),
-            let manifest = try? SnapshotManifest(decoding: bytes, of: path, uri: self.uri)
-        else { return found }
-        guard manifest.sizeBytes == size, manifest.sha256 == hash, manifest.contents == contents else {
-            throw BackupError(
-                .damaged, "\(self.path): is an intact snapshot, but does not match its manifest: its hash is \(hash)")
-        }
-        return manifest
     }
 }

@@ -24,7 +24,7 @@ struct ChangeCollector {
         self.resource = resource
     }
 
-    mutating func add(_ change: KeyHistory.Change) {
+    mutating func add(_ change: HistoryReader.Change) {
         guard !change.precedesPeriod || !self.hasSeenObjects, let key = self.layout.parse(change.event.kv.key) else { return }
         self.hasSeenObjects = true
         guard !change.precedesPeriod, self.resource.map({ $0 == key.resource }) ?? !key.resource.isTransient,

@@ -8,11 +8,11 @@ internal import YAML
 /// Answers an ``ObjectRequest`` from a history of keys. Every call blocks.
 package struct ObjectHistoryReader {
     private let request: ObjectRequest
-    private var history: KeyHistory
+    private let history: HistoryReader
     private let definitions: [ResourceDefinition]
 
     /// - Parameter definitions: Those of the running cluster, if there is one. Others are looked for in the history.
-    package init(_ request: ObjectRequest, history: KeyHistory, definitions: [ResourceDefinition] = []) {
+    package init(_ request: ObjectRequest, history: HistoryReader, definitions: [ResourceDefinition] = []) {
         self.request = request
         self.history = history
         self.definitions = definitions

@@ -10,9 +10,9 @@ struct VersionCollector {
 
     private let key: StorageKey
     private let request: ObjectRequest
-    private var versions: [KeyHistory.Change] = []
+    private var versions: [HistoryReader.Change] = []
     /// The version before the first that is kept.
-    private var dropped: KeyHistory.Change?
+    private var dropped: HistoryReader.Change?
     private var bytes = 0
     private(set) var count = 0
 
@@ -21,7 +21,7 @@ struct VersionCollector {
         self.request = request
     }
 
-    mutating func add(_ change: KeyHistory.Change) {
+    mutating func add(_ change: HistoryReader.Change) {
         if change.precedesPeriod { self = VersionCollector(self.key, self.request) }
         if change.precedesPeriod, change.event.type == .delete { return }
         self.versions.append(change)
@@ -37,7 +37,7 @@ struct VersionCollector {
     /// The report, after notes on what could not be decoded.
     var events: [ObjectEvent] {
         var notes: Set<String> = []
-        func decode(_ change: KeyHistory.Change) -> DecodedObject? {
+        func decode(_ change: HistoryReader.Change) -> DecodedObject? {
             guard let value = change.event.value else { return nil }
             do {
                 let object = try DecodedObject(value, revision: nil)

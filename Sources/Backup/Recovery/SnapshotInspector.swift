@@ -6,49 +6,20 @@ internal import YAML
 /// Reads snapshots and database files without etcd: checks every page in use, and reads etcd's buckets. Every call blocks.
 /// Memory stays small however large the file is.
 public enum SnapshotInspector {
-    /// The progress of a long inspection.
-    public struct Progress: Sendable, Hashable {
-        public enum Step: String, Sendable, Hashable {
-            case hashing = "Hashing"
-            case walking = "Checking"
-        }
-
-        public var step: Step
-        /// Bytes of the file. Walking leaves out free pages, and may end with fewer than all.
-        public var done: Int64
-        public var total: Int64
-    }
-
-    /// What a whole snapshot file holds.
-    public struct Verified: Sendable, Hashable {
-        public var contents: SnapshotContents
-        public var sizeBytes: Int64
-        /// Hexadecimal SHA-256 of the image, which is also the file's last 32 bytes.
-        public var sha256: String
-    }
-
-    /// Reads what a snapshot file, or a bare `member/snap/db`, holds. The trailing hash is left alone; see
-    /// ``verify(_:_:progress:)``.
+    /// Reads what a snapshot file, or a bare `member/snap/db`, holds. ``SavedSnapshot`` checks the trailing hash.
     public static func inspect(_ path: String, _ disk: any Disk) throws(BackupError) -> SnapshotContents {
-        try self.inspect(path, disk, progress: nil)
-    }
-
-    /// The same, with progress.
-    public static func inspect(
-        _ path: String, _ disk: any Disk, progress: ((Progress) -> Void)?
-    ) throws(BackupError) -> SnapshotContents {
         let file: any DiskFile
         do { file = try disk.open(path, .read) } catch { throw BackupError(error) }
         defer { try? file.close() }
-        return try self.inspect(file, progress: progress)
+        return try self.inspect(file)
     }
 
-    static func inspect(_ file: any DiskFile, progress: ((Progress) -> Void)?) throws(BackupError) -> SnapshotContents {
+    static func inspect(_ file: any DiskFile) throws(BackupError) -> SnapshotContents {
         let path = file.path
         do {
             let bolt = try BoltFile(file, size: SavedSnapshot.imageSize(ofFile: try file.size()))
             if let problem = bolt.metaProblem { throw problem }
-            return try self.contents(of: bolt, progress: progress)
+            return try self.contents(of: bolt)
         } catch let error as BoltError {
             throw error.cause.map { BackupError($0) } ?? BackupError(.damaged, error.description)
         } catch let error as DiskError {
@@ -58,20 +29,7 @@ public enum SnapshotInspector {
         }
     }
 
-    /// Reads a snapshot file twice: compares its image with its trailing hash, then checks its pages and reads what it holds.
-    public static func verify(
-        _ path: String, _ disk: any Disk, progress: ((Progress) -> Void)? = nil
-    ) throws(BackupError) -> Verified {
-        let (size, hash) = try SavedSnapshot.verify(path, disk) { done, total in
-            progress?(Progress(step: .hashing, done: done, total: total))
-        }
-        let contents = try self.inspect(path, disk, progress: progress)
-        return Verified(contents: contents, sizeBytes: size, sha256: hash)
-    }
-
-    private static func contents(
-        of file: BoltFile, progress: ((Progress) -> Void)?
-    ) throws(BoltError) -> SnapshotContents {
+    private static func contents(of file: BoltFile) throws(BoltError) -> SnapshotContents {
         // Its rows count differently before and after the compacted revision, so that comes first.
         let meta = try MetaBucket(file)
         for name in ["key", "members"] where try file.root.bucket(name) == nil {
@@ -80,7 +38,6 @@ public enum SnapshotInspector {
         var rows = KeyRows(file: file.path, meta: meta)
         var members: [String] = []
         let (key, member) = (Array("key".utf8), Array("members".utf8))
-        let pageSize = Int64(file.meta.pageSize)
         try file.check { (buckets, entry) throws(BoltError) in
             guard buckets.count == 1, let bucket = buckets.first else { return }
             if bucket.elementsEqual(key) {
@@ -88,32 +45,12 @@ public enum SnapshotInspector {
             } else if bucket.elementsEqual(member) {
                 members.append(try memberID(entry, of: file.path))
             }
-        } progress: { done, total in
-            progress?(Progress(step: .walking, done: done * pageSize, total: total * pageSize))
         }
+        let isAuthEnabled = try file.root.bucket("auth")?.entry("authEnabled")?.value.elementsEqual([1]) ?? false
         return SnapshotContents(
             revision: max(rows.highest, meta.compactRevision), compactRevision: meta.compactRevision,
             raftIndex: meta.consistentIndex, raftTerm: meta.term, keys: try rows.live(), rows: rows.count,
-            members: members.sorted(), isAuthEnabled: try self.isAuthEnabled(in: file))
-    }
-
-    /// Whether authentication is enabled in a snapshot or a database. Reads a few pages, and checks no others.
-    public static func isAuthEnabled(_ path: String, _ disk: any Disk) throws(BackupError) -> Bool {
-        do {
-            let file = try disk.open(path, .read)
-            defer { try? file.close() }
-            return try self.isAuthEnabled(in: BoltFile(file, size: SavedSnapshot.imageSize(ofFile: try file.size())))
-        } catch let error as BoltError {
-            throw error.cause.map { BackupError($0) } ?? BackupError(.damaged, error.description)
-        } catch let error as DiskError {
-            throw BackupError(error)
-        } catch {
-            throw BackupError(.damaged, "\(path): \(error)")
-        }
-    }
-
-    private static func isAuthEnabled(in file: BoltFile) throws(BoltError) -> Bool {
-        try file.root.bucket("auth")?.entry("authEnabled")?.value.elementsEqual([1]) ?? false
+            members: members.sorted(), isAuthEnabled: isAuthEnabled)
     }
 }
 

@@ -67,9 +67,7 @@ public struct StoppedMember {
             visit: { entry, _, _ in
                 logged.add(entry, isAboutMembers: (try? EntryContent(entry))?.isAboutMembers ?? false)
             })
-        if let damage = log.findings.first(where: \.isDamage) {
-            throw RecoveryError(.damaged, damage.file, at: damage.offset, damage.what)
-        }
+        try log.findings.requireNoDamage()
         let (index, found) = try Self.read(database, disk)
         let rows = V2Membership(
             members: found.members.map { row in
@@ -152,11 +150,8 @@ public struct StoppedMember {
     private static func read(
         _ file: DatabaseFile, _ disk: any Disk
     ) throws(RecoveryError) -> (index: UInt64, rows: ClusterRows) {
-        let opened = try RecoveryError.onDisk { () throws(DiskError) in try disk.open(file.path, .read) }
-        defer { try? opened.close() }
         var findings = FindingLog()
-        let (index, rows) = try inDatabase { () throws(BoltError) in
-            let database = try BoltFile(opened, size: file.imageSize)
+        let (index, rows) = try file.read(on: disk) { database throws(BoltError) in
             var rows = ClusterRows(file: file.path)
             for name in ["members", "members_removed", "cluster", "meta"] {
                 guard var cursor = try database.root.bucket(name)?.cursor() else { continue }
@@ -164,9 +159,7 @@ public struct StoppedMember {
             }
             return (try MetaBucket(database).consistentIndex, rows)
         }
-        if let damage = findings.findings.first(where: \.isDamage) {
-            throw RecoveryError(.damaged, damage.file, at: damage.offset, damage.what)
-        }
+        try findings.findings.requireNoDamage()
         return (index, rows)
     }
 }

@@ -26,7 +26,7 @@ public final class StreamingInspector: SnapshotScanner {
     public func finish() throws(BackupError) -> SnapshotContents {
         defer { try? self.outline.close() }
         do { try self.outline.append([], isLast: true) } catch { throw BackupError(error) }
-        return try SnapshotInspector.inspect(self.outline, progress: nil)
+        return try SnapshotInspector.inspect(self.outline)
     }
 
     /// Reduces a row of bucket `key` to what ``KeyRows`` reads. A long key is replaced by a hash, which tells keys apart.

@@ -241,7 +241,10 @@ import Testing
         let location = try SnapshotLocation.parse("s3://bucket/orders/a.snapshot")
         var expected = manifest
         expected.uri = "s3://bucket/orders/a.snapshot"
-        #expect(try await location.verified(self.disk, inspect: Feed.inspect) == expected)
+        let disk = self.disk
+        #expect(try SnapshotManifest.beside(location.path, disk: disk) == expected)
+        #expect(try SavedSnapshot.verify(location.path, disk).sha256 == manifest.sha256)
+        #expect(try Feed.inspect(location.path, disk) == manifest.contents)
         #expect(self.bucket.most == 1)
     }
 }

@@ -1,7 +1,9 @@
+import Backups
 import Domain
 import Platform
-import Recovery
 import Testing
+
+@testable import Recovery
 
 /// What a restore decides, by table.
 @Suite struct DecisionTests {
@@ -69,48 +71,45 @@ import Testing
     }
 
     @Test func theBaseIsTheNewestAtOrBeforeTheTarget() {
-        typealias Base = BaseChoice.Candidate
         let snapshots = [
-            Base(index: 100, term: 2, revision: 90, compactRevision: 10),
-            Base(index: 300, term: 3, revision: 280, compactRevision: 150),
+            SnapshotContents(revision: 90, compactRevision: 10, raftIndex: 100, raftTerm: 2, keys: 0, rows: 0, members: []),
+            SnapshotContents(revision: 280, compactRevision: 150, raftIndex: 300, raftTerm: 3, keys: 0, rows: 0, members: []),
         ]
         func choose(
-            _ bases: [Base], _ entries: ClosedRange<UInt64>?, _ goal: BaseChoice.Goal, term: UInt64? = nil
-        ) -> BaseChoice.Choice {
-            BaseChoice.choose(bases, entries: entries, goal: goal, term: { _ in term })
+            _ bases: [SnapshotContents], _ entries: ClosedRange<UInt64>?, _ goal: Replay.Goal, term: UInt64? = nil
+        ) -> [ReplayBase] {
+            ReplayBase.choose(bases, entries: entries, goal: goal, term: { _ in term })
         }
-        #expect(choose(snapshots, 50...400, .latest) == .replay(from: 1))
-        #expect(choose(snapshots, nil, .latest) == .replay(from: 1))
-        #expect(choose(snapshots, 50...400, .revision(200)) == .replay(from: 0))
-        #expect(choose(snapshots, 50...400, .revision(280)) == .replay(from: 1))
-        #expect(choose(snapshots, 50...400, .index(299)) == .replay(from: 0))
+        func replay(from database: Int?) -> ReplayBase { ReplayBase(database: database, replays: true) }
+        func alone(_ database: Int) -> ReplayBase { ReplayBase(database: database, replays: false) }
+        #expect(choose(snapshots, 50...400, .latest) == [replay(from: 1)])
+        #expect(choose(snapshots, nil, .latest) == [alone(1)])
+        // Only the replay shows whether the WAL reaches a revision.
+        #expect(choose(snapshots, 50...400, .revision(200)) == [replay(from: 0), alone(1)])
+        #expect(choose(snapshots, 50...400, .revision(280)) == [replay(from: 1)])
+        #expect(choose(snapshots, 50...400, .index(299)) == [replay(from: 0)])
+        #expect(choose([snapshots[1], snapshots[1]], nil, .latest) == [alone(0)])
         // No log: a database has it, or is taken back to it, or nothing does.
-        #expect(choose(snapshots, nil, .revision(90)) == .replay(from: 0))
-        #expect(choose(snapshots, nil, .revision(200)) == .rewind(1))
-        #expect(choose(snapshots, nil, .revision(60)) == .rewind(0))
-        #expect(choose([snapshots[1]], nil, .revision(150)) == .rewind(0))
-        guard case .unreachable(let compacted) = choose([snapshots[1]], nil, .revision(149)) else {
-            Issue.record("revision 149 is compacted")
-            return
-        }
-        #expect(compacted == "revision 149 was compacted: the oldest restorable revision is 150")
-        guard case .unreachable(let beyond) = choose(snapshots, nil, .revision(281)) else {
-            Issue.record("revision 281 is beyond the end")
-            return
-        }
-        #expect(beyond == "revision 281 is not available: the sources end at 280")
+        #expect(choose(snapshots, nil, .revision(90)) == [alone(0)])
+        #expect(choose(snapshots, nil, .revision(200)) == [alone(1)])
+        #expect(choose(snapshots, nil, .revision(60)) == [alone(0)])
+        #expect(choose([snapshots[1]], nil, .revision(150)) == [alone(0)])
+        #expect(choose([snapshots[1]], nil, .revision(149)) == [] && choose(snapshots, nil, .revision(281)) == [])
+        #expect(
+            ReplayBase.refusal([snapshots[1]], entries: nil, goal: .revision(149))
+                == "revision 149 was compacted: the oldest restorable revision is 150")
+        #expect(
+            ReplayBase.refusal(snapshots, entries: nil, goal: .revision(281))
+                == "revision 281 is not available: the sources end at 280")
         // The log begins after the earlier one, so only taking back reaches between them.
-        #expect(choose(snapshots, 200...400, .revision(200)) == .rewind(1))
+        #expect(choose(snapshots, 200...400, .revision(200)) == [alone(1)])
+        #expect(choose(snapshots, 200...400, .index(250)) == [])
         // From the first entry on, nothing else is needed.
-        #expect(choose([], 1...400, .latest) == .replay(from: nil))
-        #expect(choose([snapshots[1]], 1...400, .revision(5)) == .replay(from: nil))
+        #expect(choose([], 1...400, .latest) == [replay(from: nil)])
+        #expect(choose([snapshots[1]], 1...400, .revision(5)) == [replay(from: nil)])
         // A gap after the newest, and a log of another history.
-        for choice in [choose(snapshots, 302...400, .latest), choose(snapshots, 1...400, .latest, term: 9)] {
-            guard case .unreachable = choice else {
-                Issue.record("\(choice)")
-                continue
-            }
-        }
+        #expect(choose(snapshots, 302...400, .latest) == [] && choose(snapshots, 1...400, .latest, term: 9) == [])
+        #expect(choose(snapshots, 301...400, .latest) == [replay(from: 1)])
     }
 
     @Test func aBumpPassesAllThatWasSeenOrImplied() {

@@ -115,17 +115,13 @@ struct EngineTests {
         #expect(try await store.list() == SnapshotListing(snapshots: [manifest], damaged: [:]))
         try await store.verify(manifest)
 
-        let byHand = try await SnapshotLocation.parse(path).verified(Self.disk, inspect: SnapshotInspector.inspect)
+        let byHand = try SnapshotInspector.verify(path, Self.disk)
         #expect(byHand.contents == manifest.contents && byHand.sha256 == manifest.sha256)
         // The database it was taken of has the same keys, and no hash at its end.
         member.kill()
         let database = try SnapshotInspector.inspect("\(member.dataDirectory)/member/snap/db", Self.disk)
         #expect(database == manifest.contents)
 
-        var steps: [SnapshotInspector.Progress] = []
-        _ = try SnapshotInspector.verify(path, Self.disk) { steps.append($0) }
-        #expect(steps.filter { $0.step == .hashing }.last?.done == offset)
-        #expect(steps.last?.step == .walking && steps.last?.done == steps.last?.total)
         if let binary = try? EtcdBinary.find(.v35) {
             let tool = try await snapshotStatus(String(manifest.uri.dropFirst("file://".count)), binary)
             #expect(tool["revision"]?.int == Int128(manifest.contents.revision))
@@ -179,5 +175,15 @@ struct EngineTests {
             #expect(throws: BackupError.self, "cut at \(length)") { try SnapshotInspector.verify("s.db", disk) }
             _ = try? SnapshotInspector.inspect("s.db", disk)
         }
+    }
+}
+
+extension SnapshotInspector {
+    /// Checks the hash and then the contents, as a store does with a new snapshot.
+    static func verify(
+        _ path: String, _ disk: any Disk
+    ) throws(BackupError) -> (contents: SnapshotContents, sizeBytes: Int64, sha256: String) {
+        let (size, hash) = try SavedSnapshot.verify(path, disk)
+        return (try self.inspect(path, disk), size, hash)
     }
 }

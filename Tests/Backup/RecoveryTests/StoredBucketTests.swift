@@ -55,6 +55,25 @@ import WALArchive
         #expect(error?.what.contains("in the gap") == true)
     }
 
+    @Test("The end of a sound timeline is restored without accepting damage")
+    func endOfTimeline() throws {
+        let directory = try TemporaryDirectory()
+        let bucket = try self.load("089f8db", in: directory)
+        let reader = BackupDisk(RealDisk(), stores: bucket, scratch: "\(directory.path)/scratch", keeps: nil)
+        let source = try #require(try BackupSource(store: "s3://backups", disk: reader))
+        let verified = try StoreVerification(source, scratch: "\(directory.path)/replay", disk: reader)
+        let earlier = verified.catalog.timelines[0].clusterID
+        let end = try #require(verified.ends[earlier]?.writtenBy)
+        var request = RestoreRequest(from: ["s3://backups"], to: "\(directory.path)/out", target: .time(end))
+        #expect(try Restore.resolve(request, disk: reader).revision == 13)
+        // Nothing shows what was written in the gap, so the user must choose the timeline.
+        request.target = .time(end + .seconds(2))
+        let error = try #require(throws: RecoveryError.self) { try Restore.resolve(request, disk: reader) }
+        #expect(error.code != .damaged && error.what.contains("--timeline \(earlier)") && !error.what.contains("damaged"))
+        request.timeline = earlier
+        #expect(try Restore.resolve(request, disk: reader).revision == 13)
+    }
+
     @Test("After a rollback, the latest point needs a timeline, and other targets name the one that they leave out")
     func rollback() throws {
         let directory = try TemporaryDirectory()

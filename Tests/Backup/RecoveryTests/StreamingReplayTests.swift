@@ -43,9 +43,8 @@ struct StreamingReplayTests {
 
     /// A replay of a member's whole WAL into `/db`.
     private static func replay(of wal: String, on disk: any Disk) throws -> Replay {
-        let evidence = try RestoreEvidence([wal], disk: disk, progress: nil)
-        let plan = try RestorePlan(RestoreRequest(from: [wal], to: ""), evidence)
-        return Replay(database: "/db", evidence: evidence, plan: plan, disk: disk, progress: nil)
+        let part = try HistoryPart(HistoryInput([wal]), backups: nil, scratch: "/scratch", disk: disk, progress: nil)
+        return Replay(database: "/db", part: part)
     }
 
     @Test("A transaction is bounded by bytes, however few entries it has")
@@ -119,7 +118,7 @@ struct StreamingReplayTests {
 
         try made.disk.remove("/db")
         var steps: [Replay.Change] = []
-        for goal in [.revision(last.header.revision / 2), .latest] as [BaseChoice.Goal] {
+        for goal in [.revision(last.header.revision / 2), .latest] as [Replay.Goal] {
             var outcome: Replay.Outcome
             repeat {
                 outcome = try replay.run(to: goal, watching: everything) { change in

@@ -1,3 +1,5 @@
+import Backups
+import Domain
 import Platform
 import Testing
 
@@ -16,11 +18,28 @@ import Testing
             proof.sentences == [
                 "between 2026-11-22T23:02:00Z, when the member that proposed it had started, and "
                     + "2026-11-22T23:02:56Z, when the WAL archive recorded it",
-                "nothing was written after it until 2026-11-22T23:03:00Z, according to the WAL archive",
+                "it was still the latest state at 2026-11-22T23:03:00Z, according to the WAL archive",
                 "12 later entries are not restored, although some may have been written before the target; the "
                     + "next timestamp is 2026-11-22T23:03:05Z: a.wal was last written to",
             ])
         (proof.nextAt, proof.undecided) = (nil, 1)
         #expect(proof.sentences.last == "1 later entry is not restored, although it may have been written before the target")
+    }
+
+    @Test("A report leaves later entries in doubt only if the archive does not show the cluster idle until the target")
+    func idleUntilTarget() async throws {
+        let disk = SimulatedDisk(seed: 1)
+        let backups = try await ScriptedBackups(in: "/b", disk: disk, segmentBytes: 1 << 20)
+        try backups.put("k", bytes: 1)
+        let (index, written) = (backups.index, backups.now)
+        try backups.put("k", bytes: 2)
+        func sentences(after seconds: Int) throws -> String {
+            var request = RestoreRequest(from: [backups.path], to: "/out", target: .time(written + .seconds(seconds)))
+            request.timeMarks = [TimeMark(index: index, time: written + .seconds(5))]
+            return try #require(try Restore.resolve(request, disk: disk).time).sentences.joined(separator: "; ")
+        }
+        let (idle, unknown) = (try sentences(after: 3), try sentences(after: 8))
+        #expect(idle.contains("nothing was written after it") && !idle.contains("may have been"), "\(idle)")
+        #expect(unknown.contains("may have been") && !unknown.contains("nothing was written after it"), "\(unknown)")
     }
 }

@@ -32,7 +32,6 @@ import WriteAheadLog
         let report = try Restore.run(RestoreRequest(from: ["/m/wal"], to: "/new", bump: .by(0)), disk: disk)
         #expect(report.isAuthEnabled == isEnabled)
         #expect(report.notes.contains { $0.contains("authentication is enabled") } == isEnabled, "\(report.notes)")
-        #expect(try SnapshotInspector.isAuthEnabled("/new/member/snap/db", disk) == isEnabled)
         #expect(try SnapshotInspector.inspect("/new/member/snap/db", disk).isAuthEnabled == isEnabled)
     }
 }

@@ -31,7 +31,7 @@ import Testing
         let (database, path) = ("\(made.path)/member/snap/db", "/backups/s.snapshot")
         let image = try made.disk.open(database, .read)
         let size = try image.size()
-        let sha256 = try SavedSnapshot.verify(database, made.disk, takesDatabase: true).sha256
+        let sha256 = Backups.sha256(try image.read(at: 0, count: Int(size)))
         let digits = Array(sha256)
         try made.disk.makeDirectory("/backups")
         let file = try made.disk.open(path, .create)

@@ -1,13 +1,13 @@
 import Backups
 import Domain
 import Platform
-import Recovery
 import Resources
 import Testing
 
 @testable import ClusterState
 @testable import Operator
 @testable import Planning
+@testable import Recovery
 
 @Suite("What a cluster can be restored from")
 struct BackupAccountTests {
@@ -139,12 +139,8 @@ struct BackupAccountTests {
             if let before, before.labels.takenAt <= time { return true }
             let bounds = self.marks.map { TimeChoice.Bound(index: $0.index, time: $0.time, evidence: "", isRepeatable: true) }
             guard let choice = TimeChoice.choose(bounds, at: time) else { return false }
-            let databases = self.snapshots.map(\.contents).map {
-                BaseChoice.Candidate(index: $0.raftIndex, term: 1, revision: $0.revision, compactRevision: 0)
-            }
-            let base = BaseChoice.choose(databases, entries: (self.after + 1)...last.index, goal: .index(choice.index))
-            if case .replay = base { return true }
-            return false
+            let (databases, entries) = (self.snapshots.map(\.contents), (self.after + 1)...last.index)
+            return !ReplayBase.choose(databases, entries: entries, goal: .index(choice.index), term: { _ in nil }).isEmpty
         }
     }
 

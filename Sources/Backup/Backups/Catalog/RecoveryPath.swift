@@ -26,9 +26,11 @@ public struct RecoveryPath: Sendable, Hashable {
     /// The last entry of its files.
     public var lastEntry: UInt64 { max(self.snapshot?.lastEntry ?? 0, self.segments.last?.last ?? 0) }
 
-    /// An external cluster may have been written to between two timelines. A managed one is down from a restore on.
+    /// Whether it has entries after its snapshot.
+    package var replays: Bool { self.lastEntry > self.snapshot?.lastEntry ?? 0 }
+
     fileprivate var gapBeforeNextTimeline: Timeline.Gap? {
-        guard self.snapshot?.labels.externalClusterID != nil else { return nil }
+        guard self.unit.continuesInNextTimeline else { return nil }
         return Timeline.Gap(
             cause: .notArchived, after: self.lastEntry,
             message: "the backups have a gap between revision \(self.lastEntry) and the first snapshot of the next timeline")
@@ -60,9 +62,9 @@ extension BackupCatalog {
             return [path]
         case .beforeDelete:
             let candidates = newestFirst.lazy.map(\.pathsFromEachBase).filter { !$0.isEmpty }
-            // An external cluster's history continues across a gap, so the deletion may be in an earlier timeline.
-            let isExternal = candidates.first?.first?.snapshot?.labels.externalClusterID != nil
-            return isExternal ? Array(candidates.joined()) : candidates.first ?? []
+            // If the history continues across a gap, the deletion may be in an earlier timeline.
+            let continues = candidates.first?.first?.unit.continuesInNextTimeline == true
+            return continues ? Array(candidates.joined()) : candidates.first ?? []
         }
     }
 
@@ -109,6 +111,12 @@ extension Timeline {
         path.segments = Array(segments[first...].prefix { $0.after < next ?? .max })
         if next == nil { path.gap = self.gap(after: range?.last ?? index) }
         return path
+    }
+
+    /// The path from the newest snapshot at or before an entry, or else from the first entry; nil if there is neither.
+    package func path(toEntry index: UInt64) -> RecoveryPath? {
+        let base = self.snapshots.last { $0.lastEntry <= index }
+        return base != nil || self.ranges.first?.isFromStart == true ? self.path(from: base) : nil
     }
 
     /// Replays onto the newest snapshot at or before the revision. If the archive does not reach it, a later snapshot may still

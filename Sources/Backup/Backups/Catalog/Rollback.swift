@@ -59,8 +59,8 @@ extension BackupCatalog {
     /// - Parameter detected: The ID of a rollback that the controller has seen, and that may have no snapshot yet.
     package func lastRollback(detected: String? = nil) -> Rollback? {
         let chained = self.timelines.filter(\.isChained)
-        guard detected != nil || chained.last?.isExternal == true else { return nil }
-        let timelines = chained.filter(\.isExternal)
+        guard detected != nil || chained.last?.unit.continuesInNextTimeline == true else { return nil }
+        let timelines = chained.filter(\.unit.continuesInNextTimeline)
         var starts: [(id: String, place: Int)] = []
         for (place, timeline) in timelines.enumerated() {
             let named = timeline.manifests.compactMap(\.labels.rollbackID).last { id in !starts.contains { $0.id == id } }
@@ -85,10 +85,6 @@ extension Timeline {
     /// Also those of damaged snapshots, in the order of their revisions.
     fileprivate var manifests: [SnapshotManifest] {
         (self.snapshots + self.damagedSnapshots).filter(\.hasManifest).oldestFirst
-    }
-
-    fileprivate var isExternal: Bool {
-        (self.snapshots + self.damagedSnapshots).contains { $0.labels.externalClusterID != nil }
     }
 
     /// False if the backups show that more than a gap lies between the two.

@@ -130,7 +130,7 @@ public struct BackupSource: Sendable, Hashable {
     /// Adds files that `etcdctl snapshot save` wrote, or whose manifest is lost. Their members tell which cluster they are of.
     private mutating func add(unlabelled files: [String], _ disk: any Disk) throws(RecoveryError) {
         // All timelines of an external cluster have the same members, so those identify none of them.
-        var clusters = self.snapshots.filter { $0.labels.externalClusterID == nil }.map {
+        var clusters = self.snapshots.filter { $0.labels.unit == .raftEntries }.map {
             (id: $0.labels.clusterID, members: Set($0.contents.members))
         }
         var archived: [ArchivedCluster]?
@@ -158,16 +158,12 @@ public struct BackupSource: Sendable, Hashable {
     /// What a manifest would say; nil if the file is no database.
     private mutating func describe(_ file: String, _ disk: any Disk) throws(RecoveryError) -> SnapshotManifest? {
         do throws(RecoveryError) {
-            guard let database = try RecoverySource.open(file, disk: disk).database,
-                let look = try DatabaseSummary(database, source: 0, disk: disk)
-            else { throw RecoveryError(.damaged, file, "it holds no data") }
-            let contents = SnapshotContents(
-                revision: look.revision, compactRevision: look.compactRevision, raftIndex: look.index, raftTerm: look.term,
-                keys: 0, rows: 0, members: look.members.map { String($0, radix: 16) })
-            return SnapshotManifest(
-                name: String(file.split(separator: "/").last ?? ""), uri: SnapshotLocation(path: file).uri,
-                labels: SnapshotLabels(cluster: "", clusterID: "", member: "", takenAt: database.modified),
-                sizeBytes: database.imageSize, sha256: "", contents: contents, previous: "")
+            let database = try DatabaseSummary.open(file, disk: disk)
+            var manifest = SnapshotManifest(
+                unlabelled: String(file.split(separator: "/").last ?? ""), uri: SnapshotLocation(path: file).uri,
+                database.contents)
+            (manifest.labels.takenAt, manifest.sizeBytes) = (database.file.modified, database.file.imageSize)
+            return manifest
         } catch {
             guard error.code != .disk else { throw error }
             self.notes.append("\(error); it has no manifest either, and is skipped")
@@ -212,6 +208,14 @@ public struct BackupSource: Sendable, Hashable {
             }
         }
         return clusters.values.sorted { $0.id < $1.id }
+    }
+}
+
+extension SnapshotManifest {
+    /// The catalog entry of a database that has no manifest.
+    init(unlabelled name: String, uri: String, _ contents: SnapshotContents) {
+        let labels = SnapshotLabels(cluster: "", clusterID: "", member: "", takenAt: Timestamp(seconds: 0))
+        self.init(name: name, uri: uri, labels: labels, sizeBytes: 0, sha256: "", contents: contents, previous: "")
     }
 }
 

@@ -1,4 +1,5 @@
 public import Backups
+internal import Domain
 public import Platform
 internal import WALArchive
 
@@ -41,6 +42,40 @@ public struct CatalogReader {
             }
         }
         self.catalog = BackupCatalog(self.contents, self.results)
+    }
+
+    /// Chooses a path, reads what decides where it ends, and chooses again, until reading shows nothing new.
+    /// - Parameters:
+    ///   - readsAll: Whether to read every segment. Otherwise the replay checks all but the last, so that the WAL is
+    ///     downloaded once.
+    ///   - choose: Must not return a path from a snapshot that the catalog has as damaged, if hashes are checked.
+    /// - Returns: Also a path that cannot be decrypted; see ``missingIdentity(along:)``.
+    mutating func verifiedPath(
+        checksHash: Bool = false, readsAll: Bool = false, _ choose: (BackupCatalog) -> RecoveryPath?
+    ) throws(RecoveryError) -> RecoveryPath? {
+        while let path = choose(self.catalog) {
+            if self.missingIdentity(along: path) != nil { return path }
+            if try self.dateSnapshots(of: path) { continue }
+            // If the last segment is damaged, the recovery window ends in the one before it.
+            let lastSound = path.segments.lastIndex { $0.damage == nil && !$0.lacksTimes }
+            var unread = path
+            if !readsAll { unread.segments.removeFirst(lastSound ?? 0) }
+            if try !self.verify(unread, checksHash: checksHash) { return path }
+        }
+        return nil
+    }
+
+    /// Replays a path whose gap, if any, is known to the caller. The database exists while `body` runs.
+    /// - Parameter scratch: A path that does not exist. Nothing is left there.
+    func withState<Value>(
+        at target: RestoreTarget, along path: RecoveryPath, scratch: String, _ body: (BuiltState) throws(RecoveryError) -> Value
+    ) throws(RecoveryError) -> Value {
+        let part = try HistoryPart(
+            HistoryInput(), backups: ChosenBackups(path: path), scratch: scratch, disk: self.inventory.disk,
+            progress: self.progress)
+        try part.evidence.checkCluster(part.input, hasCatalogedSnapshot: path.snapshot != nil)
+        defer { try? part.writer.abandon() }
+        return try body(try StateBuilder.build(target, from: part))
     }
 
     /// Looks up when the archive saw the last entries of a path's snapshot and of the next one. A listing dates most snapshots

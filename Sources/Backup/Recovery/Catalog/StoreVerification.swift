@@ -1,4 +1,5 @@
 public import Backups
+internal import Domain
 public import Platform
 internal import WALArchive
 
@@ -7,7 +8,6 @@ public struct ReplayResult: Sendable, Hashable {
     /// The revision that was reached, and a time by which it had been written; nil if nothing records one.
     public var revision: Int64
     public var writtenBy: Timestamp?
-
 }
 
 /// Verifies backups by doing what a restore would do, in a scratch directory. Every call blocks; the store is only read.
@@ -57,12 +57,10 @@ public struct StoreVerification: Sendable {
             }
         }
         self.unopened = reader.unopened.sorted { $0.key < $1.key }.map(\.value.description)
-        for timeline in self.catalog.timelines { try self.replay(timeline, scratch, reader, progress) }
+        for timeline in self.catalog.timelines { try self.replay(timeline, scratch, reader) }
     }
 
-    private mutating func replay(
-        _ timeline: Timeline, _ scratch: String, _ reader: CatalogReader, _ progress: ProgressReport?
-    ) throws(RecoveryError) {
+    private mutating func replay(_ timeline: Timeline, _ scratch: String, _ reader: CatalogReader) throws(RecoveryError) {
         let newest = timeline.snapshots.last
         self.ends[timeline.clusterID] = newest.map {
             ReplayResult(revision: $0.contents.reached, writtenBy: timeline.time(of: $0).roundedUp)
@@ -73,10 +71,9 @@ public struct StoreVerification: Sendable {
             path.segments = range.segments.filter { $0.last >= first }
             guard reader.missingIdentity(along: path) == nil else { continue }
             do throws(RecoveryError) {
-                let result = try Self.replay(path, scratch, reader.inventory.disk, progress)
-                if let labels = range.snapshots.last?.labels, labels.externalClusterID != nil, let hash = labels.memberHash,
-                    let mismatch = try ArchiveHashCheck.mismatch(
-                        along: path, with: hash, scratch, reader.inventory.disk, progress)
+                let result = try Self.replay(path, scratch, reader)
+                if timeline.unit == .revisions, let hash = range.snapshots.last?.labels.memberHash,
+                    let mismatch = try ArchiveHashCheck.mismatch(along: path, with: hash, scratch, reader)
                 {
                     self.problems.append("the WAL archive of timeline \(timeline.clusterID) is wrong: \(mismatch)")
                 }
@@ -98,22 +95,19 @@ public struct StoreVerification: Sendable {
     ) throws(RecoveryError) -> (damaged: [SegmentSummary], replay: ReplayResult?, missingIdentity: RecoveryError?) {
         var reader = CatalogReader(source, disk: disk, progress: progress)
         if let unreadable = reader.unreadableRoots.first { throw RecoveryError(unreadable) }
-        var path = RecoveryPath(clusterID: snapshot.labels.clusterID)
-        repeat {
-            path = reader.catalog[path.clusterID]?.path(from: snapshot) ?? path
-        } while try reader.verify(path, checksHash: false)
+        let found = try reader.verifiedPath(readsAll: true) { $0[snapshot.labels.clusterID]?.path(from: snapshot) }
+        guard let path = found else { return ([], nil, nil) }
         let damaged = reader.contents.segments.filter { $0.isVerified && ($0.damage != nil || $0.lacksTimes) }
         let missing = reader.missingIdentity(along: path)
-        guard let scratch, missing == nil, path.lastEntry > snapshot.lastEntry else { return (damaged, nil, missing) }
-        return (damaged, try self.replay(path, scratch, reader.inventory.disk, progress), nil)
+        guard let scratch, missing == nil, path.replays else { return (damaged, nil, missing) }
+        return (damaged, try self.replay(path, scratch, reader), nil)
     }
 
     private static func replay(
-        _ path: RecoveryPath, _ scratch: String, _ disk: any Disk, _ progress: ProgressReport?
+        _ path: RecoveryPath, _ scratch: String, _ reader: CatalogReader
     ) throws(RecoveryError) -> ReplayResult {
-        var request = RestoreRequest(from: [], to: scratch)
-        request.chosen = ChosenBackups(path: path, acceptsGap: true)
-        let report = try Restore.resolve(request, disk: disk, progress: progress)
-        return ReplayResult(revision: report.revision, writtenBy: report.writtenBy)
+        try reader.withState(at: .latest, along: path, scratch: scratch) {
+            ReplayResult(revision: $0.report.revision, writtenBy: $0.report.writtenBy)
+        }
     }
 }

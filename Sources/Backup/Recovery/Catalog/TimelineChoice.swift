@@ -74,7 +74,7 @@ struct TimelineChoice {
         let texts = ids.compactMap { self.catalog[$0] }.map { timeline -> String in
             guard let last = timeline.snapshots.last else { return "\(timeline.clusterID) (no usable snapshot)" }
             let time = max(timeline.windows.last?.upperBound ?? last.labels.takenAt, last.labels.takenAt)
-            guard last.labels.externalClusterID != nil else { return "\(timeline.clusterID) (until \(time))" }
+            guard timeline.unit == .revisions else { return "\(timeline.clusterID) (until \(time))" }
             let side = self.rollback.map { $0.earlierTimelines.contains(timeline.clusterID) ? "before" : "after" }
             return "\(timeline.clusterID) (\(side.map { "\($0) the rollback, " } ?? "")up to revision "
                 + "\(timeline.lastKnownEntry) at \(time))"

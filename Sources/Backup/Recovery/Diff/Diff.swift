@@ -21,8 +21,8 @@ public struct Diff: Sendable {
         }
     }
 
-    public let from: DiffPoint
-    public let to: DiffPoint
+    public private(set) var from: DiffPoint
+    public private(set) var to: DiffPoint
     /// The revisions that were compared.
     public let fromRevision: Int64
     public let toRevision: Int64
@@ -32,8 +32,7 @@ public struct Diff: Sendable {
     let deletedBefore: [Int64]
     /// Leases that are there in the later state.
     public let leases: Set<Int64>
-    private let old: OpenedPoint
-    private let new: OpenedPoint
+    private let old: PastState
 
     /// - Parameters:
     ///   - keys: Which keys are compared.
@@ -42,12 +41,16 @@ public struct Diff: Sendable {
         from: DiffPoint, to: DiffPoint, keys: KeyRange = KeyRange(prefix: []), scratch: String, disk: any Disk,
         progress: ProgressReport? = nil
     ) throws(RecoveryError) -> Diff {
-        let old = try OpenedPoint(from, scratch: scratch + "/from", disk: disk, progress: progress)
-        let new = try OpenedPoint(to, scratch: scratch + "/to", disk: disk, progress: progress)
-        return try Diff(from: old, to: new, keys: keys, progress: progress)
+        func state(_ point: DiffPoint, _ name: String) throws(RecoveryError) -> PastState {
+            try HistoryReader(HistoryInput([point.path]), scratch: "\(scratch)/\(name)", disk: disk, progress: progress)
+                .uncheckedState(at: point.revision)
+        }
+        var diff = try Diff(from: try state(from, "from"), to: try state(to, "to"), keys: keys, progress: progress)
+        (diff.from, diff.to) = (from, to)
+        return diff
     }
 
-    init(from old: OpenedPoint, to new: OpenedPoint, keys: KeyRange, progress: ProgressReport?) throws(RecoveryError) {
+    init(from old: PastState, to new: PastState, keys: KeyRange, progress: ProgressReport?) throws(RecoveryError) {
         let before = try old.keys(in: keys, progress: progress).live
         let after = try new.keys(in: keys, progress: progress)
         var changes: [Change] = []
@@ -61,10 +64,9 @@ public struct Diff: Sendable {
         }
         changes.sort { $0.key.lexicographicallyPrecedes($1.key) }
         self.old = old
-        self.new = new
         self.changes = changes
-        self.from = old.point
-        self.to = new.point
+        self.from = DiffPoint(old.file.path)
+        self.to = DiffPoint(new.file.path)
         self.fromRevision = old.revision
         self.toRevision = new.revision
         self.deletedBefore = after.deleted.filter { after.live[$0.key] == nil && before[$0.key] == nil }.map(\.value)

@@ -76,7 +76,8 @@ public struct Undeletion: Sendable {
     public static func fromHistory(
         _ question: Question, of snapshot: String, disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) -> Undeletion? {
-        let now = try OpenedPoint(DiffPoint(snapshot), scratch: "", disk: disk, progress: progress)
+        let history = try HistoryReader(HistoryInput(), liveSnapshot: snapshot, scratch: "", disk: disk)
+        let now = try history.state(at: .latest)
         let revision: Int64
         var reasons: [String] = []
         switch question.target {
@@ -89,19 +90,19 @@ public struct Undeletion: Sendable {
             revision = wanted
         case .beforeDelete(let text):
             let key = KeyText.bytes(text)
-            let tracker = try PastState(file: now.file, revision: now.revision, disk: disk).trace(key).tracker
-            guard !tracker.isTerminating else {
+            let deletion = try history.lastDeletion(of: key, in: nil) { trace throws(RecoveryError) in
+                guard trace.tracker.isTerminating else { return }
                 throw RecoveryError(
                     .refused, "",
                     "\(KeyText.printable(key)) is a Kubernetes object that is still being deleted, and --prefix does not "
                         + "overwrite keys. Use `quorate objects undelete`")
             }
-            guard let deleted = tracker.revision else { return nil }
+            guard let deleted = deletion?.revision else { return nil }
             revision = deleted - 1
             reasons = ["\(KeyText.printable(key)) was last deleted by revision \(deleted)"]
         }
-        guard let old = try now.earlier(revision) else { return nil }
-        return try Undeletion(question, from: old, to: now, reasons, disk: disk, progress: progress)
+        guard let old = now.at(revision) else { return nil }
+        return try Undeletion(question, from: old, to: now, reasons, progress: progress)
     }
 
     /// Restores the moment in a directory from backups and logs, and compares the cluster with it.
@@ -113,33 +114,31 @@ public struct Undeletion: Sendable {
         _ question: Question, of snapshot: String, sources: [String], backups: BackupSource? = nil, scratch: String,
         disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) -> Undeletion {
-        let now = try OpenedPoint(DiffPoint(snapshot), scratch: "", disk: disk, progress: progress)
-        var request = RestoreRequest(from: sources, to: scratch, target: question.target)
-        request.backups = backups
-        request.toleratesHiddenDeletions = true
+        let now = PastState(try .open(snapshot, disk: disk), disk: disk)
+        var input = HistoryInput(sources, backups: backups)
+        input.toleratesHiddenDeletions = true
+        let history = try HistoryReader(input, scratch: scratch, disk: disk, progress: progress)
         // A key that existed at the limit and is missing now was deleted later, also if its tombstone is compacted.
         var survivors: Set<[UInt8]> = []
-        if let until = question.deletedUntil, until < (try now.compactRevision()) {
-            var history = try KeyHistory(request, disk: disk, progress: progress)
+        if let until = question.deletedUntil, until < now.compactRevision {
             survivors = Set(try history.state(at: .revision(until)).rows { question.keys.contains($0) }.keys)
         }
-        let (file, report) = try Restore.materialize(request, disk: disk, progress: progress)
-        let old = OpenedPoint(file, revision: report.revision, disk: disk)
+        let built = try history.build(question.target)
+        let (old, report) = (built.state, built.report)
         let reasons =
             [report.meaning].compactMap(\.self) + (report.time?.sentences ?? [])
             + report.parts.map { "\($0.file): \($0.what)" } + report.omitted
-        return try Undeletion(question, from: old, to: now, reasons, survivors: survivors, disk: disk, progress: progress)
+        return try Undeletion(question, from: old, to: now, reasons, survivors: survivors, progress: progress)
     }
 
     /// - Parameter survivors: Keys that are known to have existed at ``Question/deletedUntil``.
     private init(
-        _ question: Question, from old: OpenedPoint, to now: OpenedPoint, _ reasons: [String], survivors: Set<[UInt8]> = [],
-        disk: any Disk, progress: ProgressReport?
+        _ question: Question, from old: PastState, to now: PastState, _ reasons: [String], survivors: Set<[UInt8]> = [],
+        progress: ProgressReport?
     ) throws(RecoveryError) {
-        self.earlierState = PastState(file: old.file, revision: old.revision, disk: disk)
-        let compacted = try now.compactRevision()
+        self.earlierState = old
         self.question = question
-        self.compactRevision = compacted
+        self.compactRevision = now.compactRevision
         let diff = try Diff(from: old, to: now, keys: question.keys, progress: progress)
         self.diff = diff
         self.revision = old.revision

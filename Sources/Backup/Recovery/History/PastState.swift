@@ -7,7 +7,7 @@ package import Platform
 package struct PastState: Sendable {
     /// Where a value is stored.
     package struct Row: Sendable, Hashable {
-        fileprivate var id: [UInt8]
+        var id: [UInt8]
         /// Bytes of the key, the value and their revisions.
         package var size: Int
     }
@@ -21,10 +21,33 @@ package struct PastState: Sendable {
     }
 
     let file: DatabaseFile
-    package let revision: Int64
+    package private(set) var revision: Int64
+    /// The database has no earlier state than this one.
+    let compactRevision: Int64
     let disk: any Disk
     /// For the state before a deletion: when the WAL archive saw the deletion, if it has it.
     package var deletionTime: Timestamp?
+
+    /// The last state of a database.
+    init(_ database: DatabaseSummary, disk: any Disk) {
+        (self.file, self.disk) = (database.file, disk)
+        (self.revision, self.compactRevision) = (database.revision, database.compactRevision)
+    }
+
+    /// - Parameter file: Has the revision in its history.
+    init(_ file: DatabaseFile, revision: Int64, disk: any Disk) throws(RecoveryError) {
+        self.compactRevision = try file.read(on: disk) { database throws(BoltError) in try MetaBucket(database).compactRevision
+        }
+        (self.file, self.revision, self.disk) = (file, revision, disk)
+    }
+
+    /// The same database at an earlier revision; nil if that is compacted, or not earlier.
+    func at(_ revision: Int64) -> PastState? {
+        guard self.compactRevision <= revision, revision <= self.revision else { return nil }
+        var state = self
+        state.revision = revision
+        return state
+    }
 
     /// The rows of the matching keys that exist. Memory grows with their number.
     package func rows(where isWanted: ([UInt8]) -> Bool) throws(RecoveryError) -> [[UInt8]: Row] {
@@ -38,13 +61,36 @@ package struct PastState: Sendable {
 
     /// Reads rows in the given order.
     package func read(_ rows: [Row], _ body: (KeyValue) -> Void) throws(RecoveryError) {
-        try OpenedPoint(self.file, revision: self.revision, disk: self.disk).values(rows.map(\.id)) { body($1) }
+        try self.values(rows.map(\.id)) { body($1) }
+    }
+
+    /// Reads the rows that have these keys in bucket `key`, in the given order.
+    func values(_ ids: [[UInt8]], _ body: (_ place: Int, KeyValue) -> Void) throws(RecoveryError) {
+        try self.file.read(on: self.disk) { database throws(BoltError) in
+            guard let bucket = try database.root.bucket("key") else { return }
+            for (place, id) in ids.enumerated() {
+                guard let entry = try bucket.entry(id), let value = try? KeyValue(decoding: entry.value) else {
+                    throw BoltError(file: self.file.path, offset: 0, what: "a row disappeared while the database was read")
+                }
+                body(place, value)
+            }
+        }
+    }
+
+    /// The IDs of the database's leases.
+    func leases() throws(RecoveryError) -> Set<Int64> {
+        try self.file.read(on: self.disk) { database throws(BoltError) in
+            var (leases, cursor) = (Set<Int64>(), try database.root.bucket("lease")?.cursor())
+            while let entry = try cursor?.next() {
+                leases.insert(Int64(bitPattern: entry.key.reduce(0) { $0 << 8 | UInt64($1) }))
+            }
+            return leases
+        }
     }
 
     /// Visits the changes of all keys since the last compaction, oldest first.
     package func forEachChangeSinceCompaction(_ body: (WatchEvent) -> Void) throws(RecoveryError) {
-        let compacted = try OpenedPoint(self.file, revision: self.revision, disk: self.disk).compactRevision()
-        try self.forEachVersion(in: KeyRange(prefix: []), after: compacted, body)
+        try self.forEachVersion(in: KeyRange(prefix: []), after: self.compactRevision, body)
     }
 
     /// Visits the versions that are not compacted, oldest first.
@@ -72,11 +118,10 @@ package struct PastState: Sendable {
         return trace
     }
 
-    private func scan(after first: Int64 = 0, _ body: (KeyRow, BoltEntry) throws(BoltError) -> Void) throws(RecoveryError) {
-        let opened = try RecoveryError.onDisk { () throws(DiskError) in try self.disk.open(self.file.path, .read) }
-        defer { try? opened.close() }
-        try inDatabase { () throws(BoltError) in
-            guard let bucket = try BoltFile(opened, size: self.file.imageSize).root.bucket("key") else { return }
+    /// Visits the rows up to the revision, oldest first.
+    func scan(after first: Int64 = 0, _ body: (KeyRow, BoltEntry) throws(BoltError) -> Void) throws(RecoveryError) {
+        try self.file.read(on: self.disk) { database throws(BoltError) in
+            guard let bucket = try database.root.bucket("key") else { return }
             var cursor = bucket.cursor()
             var next = try cursor.seek(ClusterIdentity.bigEndian(UInt64(clamping: first) + 1))
             while let entry = next {

@@ -45,9 +45,7 @@ public enum Inspect {
             goesOn = visit(
                 EntryFacts(entry, content, file: "\(log)/\(item.segment)", offset: item.offset, replaces: replaces))
         }
-        if let damage = facts.findings.first(where: \.isDamage) {
-            throw RecoveryError(.damaged, damage.file, at: damage.offset, damage.what)
-        }
+        try facts.findings.requireNoDamage()
     }
 }
 

@@ -24,21 +24,19 @@ public struct KineSource {
     }
 
     /// Nil where no source is such a file.
-    init?(_ request: RestoreRequest, disk: any Disk, progress: ProgressReport?) throws(RecoveryError) {
+    init?(_ sources: [String], beside dataDirectory: String, disk: any Disk, progress: ProgressReport?) throws(RecoveryError) {
         let found = try RecoveryError.onDisk { () throws(DiskError) in
-            for source in request.sources where try Self.isOne(source, disk: disk) { return source as String? }
+            for source in sources where try Self.isOne(source, disk: disk) { return source as String? }
             return nil
         }
         guard let found else { return nil }
-        guard request.sources.count == 1 else {
+        guard sources.count == 1 else {
             throw RecoveryError(
                 .refused, found, "this is a kine database, which cannot be combined with other sources")
         }
         self.path = found
         self.disk = disk
-        // Refuses a directory that is in use before the work begins, not after it.
-        _ = try DataDirectoryWriter(request.dataDirectory, disk: disk)
-        self.scratch = try DataDirectoryWriter(Self.trimmed(request.dataDirectory) + ".kine", disk: disk)
+        self.scratch = try DataDirectoryWriter(RecoverySource.withoutTrailingSlash(dataDirectory) + ".kine", disk: disk)
         self.notes = []
         try self.scratch.begin()
         do throws(RecoveryError) {
@@ -47,12 +45,6 @@ public struct KineSource {
             self.remove()
             throw error
         }
-    }
-
-    private static func trimmed(_ path: String) -> String {
-        var path = path
-        while path.utf8.count > 1, path.utf8.last == UInt8(ascii: "/") { path.removeLast() }
-        return path
     }
 
     /// Removes what was made. What cannot be removed now is by the next restore into the same directory.

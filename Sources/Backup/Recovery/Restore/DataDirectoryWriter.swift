@@ -15,8 +15,7 @@ struct DataDirectoryWriter {
 
     /// - Throws: Where something is at the path already.
     init(_ path: String, disk: any Disk) throws(RecoveryError) {
-        var path = path
-        while path.utf8.count > 1, path.utf8.last == UInt8(ascii: "/") { path.removeLast() }
+        let path = RecoverySource.withoutTrailingSlash(path)
         self.path = path
         self.disk = disk
         self.parent = Self.parent(of: path)
@@ -77,18 +76,20 @@ struct DataDirectoryWriter {
         }
     }
 
-    /// Copies the image of a database.
-    func copy(_ source: DatabaseFile, progress: ProgressReport?) throws(RecoveryError) {
-        try Self.copy(source, to: self.database, disk: self.disk, progress: progress)
+    /// The database as it is now.
+    func databaseFile() throws(RecoveryError) -> DatabaseFile {
+        guard let info = try RecoveryError.onDisk({ () throws(DiskError) in try self.disk.stat(self.database) }) else {
+            throw RecoveryError(.disk, self.database, "the database is gone")
+        }
+        return DatabaseFile(path: self.database, imageSize: info.size, hasHash: false, modified: info.modified)
     }
 
-    static func copy(
-        _ source: DatabaseFile, to path: String, disk: any Disk, progress: ProgressReport?
-    ) throws(RecoveryError) {
+    /// Copies the image of a database.
+    func copy(_ source: DatabaseFile, progress: ProgressReport?) throws(RecoveryError) {
         try RecoveryError.onDisk { () throws(DiskError) in
-            let from = try disk.open(source.path, .read)
+            let from = try self.disk.open(source.path, .read)
             defer { try? from.close() }
-            let to = try disk.open(path, .createNew)
+            let to = try self.disk.open(self.database, .createNew)
             var offset: Int64 = 0
             while offset < source.imageSize {
                 let bytes = try from.read(at: offset, count: Int(min(1 << 20, source.imageSize - offset)))

@@ -1,3 +1,4 @@
+internal import Backups
 internal import Bolt
 internal import Platform
 
@@ -15,19 +16,27 @@ struct DatabaseSummary {
     /// Former members.
     var removedMembers: [UInt64]
 
-    var candidate: BaseChoice.Candidate {
-        BaseChoice.Candidate(
-            index: self.index, term: self.term, revision: self.revision, compactRevision: self.compactRevision)
+    /// What a manifest would say of it, without the counts of keys and rows.
+    var contents: SnapshotContents {
+        SnapshotContents(
+            revision: self.revision, compactRevision: self.compactRevision, raftIndex: self.index, raftTerm: self.term, keys: 0,
+            rows: 0, members: self.members.map { String($0, radix: 16) })
+    }
+
+    /// The database of a snapshot or of a data directory.
+    static func open(_ path: String, disk: any Disk) throws(RecoveryError) -> DatabaseSummary {
+        guard let file = try RecoverySource.open(path, disk: disk).database,
+            let summary = try DatabaseSummary(file, source: 0, disk: disk)
+        else { throw RecoveryError(.damaged, path, "it holds no data") }
+        return summary
     }
 
     /// Nil if nothing was ever committed to the database, as right after its member was started: the log has everything.
     init?(_ file: DatabaseFile, source: Int, disk: any Disk) throws(RecoveryError) {
         self.file = file
         self.source = source
-        let opened = try RecoveryError.onDisk { () throws(DiskError) in try disk.open(file.path, .read) }
-        defer { try? opened.close() }
-        let found = try inDatabase { () throws(BoltError) -> (MetaBucket, String?, Int64, [UInt64], [UInt64])? in
-            let database = try BoltFile(opened, size: file.imageSize)
+        typealias Facts = (MetaBucket, String?, Int64, [UInt64], [UInt64])
+        let found = try file.read(on: disk) { database throws(BoltError) -> Facts? in
             var buckets = database.root.cursor()
             guard try buckets.next() != nil else { return nil }
             let meta = try MetaBucket(database)

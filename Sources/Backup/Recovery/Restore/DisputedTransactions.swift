@@ -13,19 +13,12 @@ internal import WALArchive
 ///
 /// Without either the restore is refused: a guess would add or lose a write, and shift every later revision.
 final class DisputedTransactions {
-    private let evidence: RestoreEvidence
-    private let parts: [LogChoice.Part]
-    private let releases: [String]
-    private let disk: any Disk
+    private let part: HistoryPart
     /// The entries that were decided, by the outcome and its evidence.
     private var decided: [String: [UInt64]] = [:]
 
-    /// - Parameter releases: See ``RestoreRequest/sourceReleases``.
-    init(_ evidence: RestoreEvidence, _ parts: [LogChoice.Part], releases: [String], disk: any Disk) {
-        self.evidence = evidence
-        self.parts = parts
-        self.releases = releases
-        self.disk = disk
+    init(_ part: HistoryPart) {
+        self.part = part
     }
 
     /// What was decided, for the report.
@@ -42,7 +35,7 @@ final class DisputedTransactions {
             store.admits(txn, by: request.header, under: []), !Store.isReadOnly(txn)
         else { return false }
         var verdicts: Set<Bool> = []
-        for rules in self.releases.compactMap({ TxnRules(release: $0) }) {
+        for rules in self.part.input.sourceReleases.compactMap({ TxnRules(release: $0) }) {
             verdicts.insert(store.admits(txn, by: request.header, under: rules))
         }
         let byRelease = verdicts.count == 1 ? verdicts.first : nil
@@ -57,7 +50,8 @@ final class DisputedTransactions {
         }
         let basis =
             byDatabase != nil
-            ? "as a later database shows" : "as by etcd \(Set(self.releases).sorted().joined(separator: " and "))"
+            ? "as a later database shows"
+            : "as by etcd \(Set(self.part.input.sourceReleases).sorted().joined(separator: " and "))"
         self.decided["\(isCarriedOut ? "applied" : "rejected"), \(basis)", default: []].append(index)
         return !isCarriedOut
     }
@@ -66,14 +60,14 @@ final class DisputedTransactions {
     private func verdictOfDatabase(
         _ request: InternalRaftRequest, at index: UInt64, after revision: Int64
     ) throws(RecoveryError) -> Bool? {
-        let later = self.evidence.databases.filter { $0.index >= index && $0.compactRevision <= revision }
+        let later = self.part.evidence.databases.filter { $0.index >= index && $0.compactRevision <= revision }
         guard let database = later.min(by: { $0.index < $1.index }) else { return nil }
-        let file = try RecoveryError.onDisk { () throws(DiskError) in try self.disk.open(database.file.path, .read) }
+        let file = try RecoveryError.onDisk { () throws(DiskError) in try self.part.disk.open(database.file.path, .read) }
         defer { try? file.close() }
         var rows = try inDatabase { () throws(BoltError) in try LoggedRevisions(file, database.file, after: revision) }
         guard let next = try rows.next(), EntryContent.request(request).couldHaveMade(next.events) else { return false }
         // The client may have repeated the transaction once it had the permission.
-        var stream = EntryStream(self.evidence, self.parts, after: index, disk: self.disk)
+        var stream = EntryStream(self.part, after: index)
         for _ in 0..<Self.maxLookAhead {
             guard stream.next <= database.index else { return true }
             guard let entry = try stream.nextEntry(), (try? EntryContent(entry))?.couldHaveMade(next.events) != true else {

@@ -7,6 +7,15 @@ internal import WALArchive
 /// A run starts after the last entry that the database has, and ends between two entries with everything committed. The file
 /// is the only state, so a run that was stopped is resumed by running again, with the same goal or a later one.
 struct Replay {
+    /// How far to go.
+    enum Goal: Hashable {
+        case latest
+        /// Not beyond this revision.
+        case revision(Int64)
+        /// Not beyond this entry.
+        case index(UInt64)
+    }
+
     /// What one revision did to the watched keys.
     struct Change {
         var revision: Int64
@@ -44,10 +53,7 @@ struct Replay {
 
     /// The path of the database. It is created if it does not exist.
     let database: String
-    let evidence: RestoreEvidence
-    let plan: RestorePlan
-    let disk: any Disk
-    let progress: ProgressReport?
+    let part: HistoryPart
     /// How many bytes of rows a transaction holds in memory before it is committed.
     var batchBytes = 8 << 20
 
@@ -55,16 +61,14 @@ struct Replay {
     ///   - keys: The keys whose changes are reported; nil for none.
     ///   - shouldContinue: Receives each change up to the goal, in order, including those that a later compaction removes.
     func run(
-        to goal: BaseChoice.Goal, watching keys: KeyRange? = nil, shouldContinue: (Change) -> Bool = { _ in true }
+        to goal: Goal, watching keys: KeyRange? = nil, shouldContinue: (Change) -> Bool = { _ in true }
     ) throws(RecoveryError) -> Outcome {
-        let parts = self.plan.log?.parts ?? []
-        let staleRevokes = StaleRevokes(self.evidence, parts, disk: self.disk)
-        let disputed = DisputedTransactions(self.evidence, parts, releases: self.plan.request.sourceReleases, disk: self.disk)
+        let (staleRevokes, disputed) = (StaleRevokes(self.part), DisputedTransactions(self.part))
         let store = try StoreReplay(
-            self.database, disk: self.disk, staleRevokes: staleRevokes, disputed: disputed, batchBytes: self.batchBytes)
-        store.takesRevisionRecords = self.evidence.hasRevisionRecords
+            self.database, disk: self.part.disk, staleRevokes: staleRevokes, disputed: disputed, batchBytes: self.batchBytes)
+        store.takesRevisionRecords = self.part.evidence.hasRevisionRecords
         if let keys { store.watch(keys) }
-        var stream = EntryStream(self.evidence, parts, after: store.appliedIndex, disk: self.disk)
+        var stream = EntryStream(self.part, after: store.appliedIndex)
         stream.prefetches = true
         var outcome = Outcome(revision: store.revision)
         let start = (index: store.appliedIndex, revision: store.revision)
@@ -74,7 +78,7 @@ struct Replay {
                 outcome.ending = .goal
                 break
             }
-            try self.plan.request.cancellation?.check()
+            try self.part.input.cancellation?.check()
             guard let entry = try stream.nextEntry() else { break }
             let content = store.takesRevisionRecords ? nil : try? EntryContent(entry)
             guard try self.apply(entry, content, to: store, upTo: goal) else {
@@ -92,7 +96,7 @@ struct Replay {
             }
             if store.isBatchFull { try store.commit() }
             if interval.isDue(after: entry.data.count) {
-                self.progress?(self.position(of: outcome, from: start, to: goal, in: stream.file))
+                self.part.progress?(self.position(of: outcome, from: start, to: goal, in: stream.file))
             }
         }
         // Otherwise the store holds one entry too many, and everything before that entry is committed.
@@ -108,9 +112,9 @@ struct Replay {
 
     /// How far a run has come. The entry that makes a revision is not known in advance, so that goal is counted in revisions.
     private func position(
-        of outcome: Outcome, from start: (index: UInt64, revision: Int64), to goal: BaseChoice.Goal, in file: String
+        of outcome: Outcome, from start: (index: UInt64, revision: Int64), to goal: Goal, in file: String
     ) -> RecoveryProgress {
-        var last = self.plan.entries?.upperBound ?? 0
+        var last = self.part.entries?.upperBound ?? 0
         switch goal {
         case .revision(let revision):
             return RecoveryProgress(
@@ -125,7 +129,7 @@ struct Replay {
 
     /// - Returns: False if the entry made a revision beyond the goal. The store must then be closed without a commit.
     private func apply(
-        _ entry: RaftEntry, _ content: EntryContent?, to store: StoreReplay, upTo goal: BaseChoice.Goal
+        _ entry: RaftEntry, _ content: EntryContent?, to store: StoreReplay, upTo goal: Goal
     ) throws(RecoveryError) -> Bool {
         guard case .revision(let revision) = goal, store.revision >= revision, content?.mayWrite ?? true else {
             try store.apply(entry, content)

@@ -1,128 +1,126 @@
+internal import Backups
 internal import Domain
-public import Platform
+package import Platform
+internal import YAML
 
 /// Makes a data directory that etcd boots from as a new cluster, from backups or from the remains of members.
 ///
-/// It begins with the newest database at or before the target, applies the entries of the chosen log after it, as a member
-/// would, and then makes it the first state of a new cluster: new members, new ids, a new log. It writes nothing into its
-/// sources. Every call blocks.
-public enum Restore {
-    public static func run(
+/// A ``HistoryReader`` builds the state at the target, which then becomes the first state of a new cluster: new members, new
+/// IDs, a new WAL. It writes nothing into its sources. Every call blocks.
+package enum Restore {
+    package static func run(
         _ request: RestoreRequest, disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) -> RestoreReport {
-        try self.work(request, disk, progress) { work throws(RecoveryError) in try work.run() }
+        var built = try self.build(request, disk, progress)
+        try built.chooseBump(request)
+        let identity = try built.chooseIdentity(request.cluster)
+        try built.becomeNewCluster(identity, release: request.release)
+        try built.writer.writeLog(identity)
+        built.report.clusterID = hexadecimal(identity.clusterID)
+        built.report.memberID = hexadecimal(identity.memberID)
+        try built.writer.publish(report: built.report.node.json(isPretty: true))
+        return built.report
     }
 
     /// Restores into one snapshot file with its SHA-256 and the revision bump inside, for `etcdutl snapshot restore` and the
-    /// tools that are built on it.
+    /// tools that are built on it. The work directory is removed, also on failure.
     /// - Parameter request: Its `dataDirectory` is the path of the file, which must not exist. Its `cluster` is not used.
     package static func writeSnapshot(
         _ request: RestoreRequest, disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) -> RestoreReport {
         let output = SnapshotFileWriter(path: request.dataDirectory, disk: disk)
         try output.checkIsFree()
-        return try self.work(request, disk, progress) { work throws(RecoveryError) in try work.writeSnapshot(output) }
+        var built = try self.build(request, disk, progress)
+        defer { try? built.writer.abandon() }
+        try built.chooseBump(request)
+        try built.becomeNewCluster(ClusterIdentity(SnapshotFileWriter.cluster), release: request.release)
+        built.report.snapshotSHA256 = try output.publish(built.writer.database, progress: progress)
+        return built.report
     }
 
-    /// Tries a restore, and reports its result: restores the data, without making a new cluster, and removes it again. So a
-    /// target that cannot be reached is found before anything else is touched.
+    /// Tries a restore, and reports its result: restores the data, without making a new cluster, and removes it again.
     /// - Parameter request: The trial uses its data directory.
-    public static func resolve(
+    package static func resolve(
         _ request: RestoreRequest, disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) -> RestoreReport {
-        try self.work(request, disk, progress) { work throws(RecoveryError) in try work.tryOut() }
+        let built = try self.build(request, disk, progress)
+        try built.writer.abandon()
+        return built.report
     }
 
     /// Restores the data alone, as a database that a later restore can start from. It stays below the data directory's
     /// temporary name, for the caller to remove.
-    public static func materialize(
+    package static func materialize(
         _ request: RestoreRequest, disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) -> (file: DatabaseFile, report: RestoreReport) {
-        try self.work(request, disk, progress) { work throws(RecoveryError) in try work.materialize() }
+        let built = try self.build(request, disk, progress)
+        return (built.state.file, built.report)
     }
 
-    /// Where the sources include backups, the catalog chooses the files first.
-    private static func work<Value>(
-        _ request: RestoreRequest, _ disk: any Disk, _ progress: ProgressReport?,
-        _ body: (inout RestoreWork) throws(RecoveryError) -> Value
-    ) throws(RecoveryError) -> Value {
+    private static func build(
+        _ request: RestoreRequest, _ disk: any Disk, _ progress: ProgressReport?
+    ) throws(RecoveryError) -> BuiltState {
         // Refuses a directory that is in use before any backup is read.
-        _ = try DataDirectoryWriter(request.dataDirectory, disk: disk)
-        guard var restore = try CatalogRestore(request, disk: disk, progress: progress) else {
-            return try self.work(onFiles: request, disk, progress, body)
-        }
-        var earliest: Int64 = 0
-        return try restore.run { request, disk throws(RecoveryError) in
-            try self.work(onFiles: request, disk, progress, body)
-        } findDeletion: { request, disk throws(RecoveryError) in
-            let (evidence, plan, writer) = try self.examine(request, disk, progress)
-            defer { try? writer.abandon() }
-            return try self.deletion(evidence, plan, writer, disk, progress, notBefore: &earliest) ?? 0
-        }
-    }
-
-    /// Where the source is kine's table, makes a database of it first, which goes when the work is done.
-    private static func work<Value>(
-        onFiles request: RestoreRequest, _ disk: any Disk, _ progress: ProgressReport?,
-        _ body: (inout RestoreWork) throws(RecoveryError) -> Value
-    ) throws(RecoveryError) -> Value {
-        guard let table = try KineSource(request, disk: disk, progress: progress) else {
-            var work = try self.prepare(request, disk, progress)
-            return try body(&work)
-        }
-        defer { table.remove() }
-        var request = request
-        request.sources = [table.database]
-        do throws(RecoveryError) {
-            var work = try self.prepare(request, disk, progress)
-            work.table = table
-            return try body(&work)
-        } catch {
-            throw table.named(error)
-        }
-    }
-
-    private static func prepare(
-        _ request: RestoreRequest, _ disk: any Disk, _ progress: ProgressReport?
-    ) throws(RecoveryError) -> RestoreWork {
-        var (evidence, plan, writer) = try self.examine(request, disk, progress)
-        var earliest: Int64 = 0
-        if case .beforeDelete(let text) = request.target,
-            let deleted = try self.deletion(evidence, plan, writer, disk, progress, notBefore: &earliest)
-        {
-            plan.mean("\(KeyText.printable(KeyText.bytes(text))) was last deleted by revision \(deleted)")
-            try plan.choose(.revision(deleted - 1), evidence)
-        }
-        try writer.begin()
-        return RestoreWork(request: request, evidence: evidence, plan: plan, writer: writer, disk: disk, progress: progress)
-    }
-
-    static func examine(
-        _ request: RestoreRequest, _ disk: any Disk, _ progress: ProgressReport?
-    ) throws(RecoveryError) -> (RestoreEvidence, RestorePlan, DataDirectoryWriter) {
-        guard !request.sources.isEmpty || request.chosen != nil else {
-            throw RecoveryError(.notFound, "", "there is nothing to restore from")
-        }
         let writer = try DataDirectoryWriter(request.dataDirectory, disk: disk)
-        let evidence = try RestoreEvidence(request.sources, backups: request.chosen?.path, disk: disk, progress: progress)
-        try evidence.checkCluster(request)
-        try evidence.checkLogs()
-        return (evidence, try RestorePlan(request, evidence), writer)
+        var built: BuiltState
+        do throws(RecoveryError) {
+            built = try HistoryReader(request.input, scratch: request.dataDirectory, disk: disk, progress: progress)
+                .build(request.target)
+        } catch {
+            try? writer.abandon()
+            throw error
+        }
+        built.bumpEvidence.highestSeen = max(built.bumpEvidence.highestSeen, request.lastSeen)
+        built.report.highestRevision = built.report.revision + RevisionBump.ahead(built.bumpEvidence)
+        built.report.dataDirectory = request.dataDirectory
+        return built
+    }
+}
+
+extension BuiltState {
+    fileprivate mutating func chooseBump(_ request: RestoreRequest) throws(RecoveryError) {
+        self.report.bump = RevisionBump.amount(request.bump, self.bumpEvidence)
+        self.report.bumpReason = request.bump == .fromEvidence ? self.bumpReason : "as requested"
+        self.report.isMarkedCompacted = request.marksCompacted && self.report.bump > 0
+        let (start, overflow) = self.report.revision.addingReportingOverflow(self.report.bump)
+        guard !overflow, start < Int64.max / 2 else {
+            throw RecoveryError(.refused, "", "--bump-revision \(self.report.bump) leaves no room for further revisions")
+        }
+        self.report.startRevision = start
     }
 
-    /// The revision that deleted the key of the target last; nil for any other target.
-    private static func deletion(
-        _ evidence: RestoreEvidence, _ plan: RestorePlan, _ writer: DataDirectoryWriter, _ disk: any Disk,
-        _ progress: ProgressReport?, notBefore earliest: inout Int64
-    ) throws(RecoveryError) -> Int64? {
-        guard case .beforeDelete(let text) = plan.request.target else { return nil }
-        if let known = plan.request.deletedAt { return known }
-        try writer.begin()
-        let search = DeletionSearch(evidence: evidence, plan: plan, writer: writer, disk: disk, progress: progress)
-        let key = KeyText.bytes(text)
-        if let deletion = try search.lastDeletion(of: key, notBefore: &earliest) { return deletion.revision }
-        throw RecoveryError(
-            .unreachable, "",
-            "the sources' history has no deletion of \(KeyText.printable(key)); a very recent one may not be archived yet")
+    private var bumpReason: String {
+        let evidence = self.bumpEvidence
+        let margin = evidence.hasMajority ? RevisionBump.marginWithMajority : RevisionBump.marginWithoutMajority
+        let why =
+            evidence.hasMajority
+            ? "the WALs of a majority are here, so no other write was acknowledged"
+            : "members whose WALs are not here may have acknowledged more"
+        return
+            "the highest revision seen is \(max(evidence.restored, evidence.highestSeen)), "
+            + "\(evidence.entriesAfter) entries that were not restored may each have added one, and a margin of "
+            + "\(margin) is added: \(why)"
+    }
+
+    /// The IDs of the new cluster. They are etcd's, except that the cluster ID of several members depends on the restored
+    /// state. An unchanged snapshot keeps etcd's cluster ID, so that `etcdutl` can restore the other members from it.
+    fileprivate mutating func chooseIdentity(_ cluster: NewCluster) throws(RecoveryError) -> ClusterIdentity {
+        let identity = ClusterIdentity(cluster)
+        guard identity.members.count > 1 else { return identity }
+        let restored = try RestoredState(self.state.file, report: self.report, disk: self.state.disk)
+        // etcdutl keeps the alarm NOSPACE, which is dropped here.
+        let isAsByEtcdutl = self.isUnchangedSnapshot && self.report.bump == 0 && !restored.hasAlarms
+        self.report.peerCheck = isAsByEtcdutl ? .unchecked : .clusterID
+        return isAsByEtcdutl ? identity : identity.bound(to: restored)
+    }
+
+    fileprivate mutating func becomeNewCluster(_ identity: ClusterIdentity, release: EtcdLevel?) throws(RecoveryError) {
+        let cluster = NewClusterWriter(
+            identity: identity, bumpedRevision: self.report.bump > 0 ? self.report.startRevision : nil,
+            marksCompacted: self.report.isMarkedCompacted, release: release)
+        self.report.notes += try cluster.run(self.writer.database, disk: self.state.disk)
+        if self.report.isAuthEnabled {
+            self.report.notes.append("authentication is enabled in it: users and passwords are restored too")
+        }
     }
 }

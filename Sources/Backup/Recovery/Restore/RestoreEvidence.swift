@@ -75,7 +75,7 @@ struct RestoreEvidence {
             }
         }
         for source in others { try self.add(source, disk, progress) }
-        if backups?.snapshot?.labels.externalClusterID != nil || self.logFacts.contains(where: \.hasRevisionRecords) {
+        if backups?.unit == .revisions || self.logFacts.contains(where: \.hasRevisionRecords) {
             try self.indexByRevision()
         }
     }
@@ -177,9 +177,7 @@ struct RestoreEvidence {
             let changed =
                 "this WAL segment ends at entry \(last), but held entries up to \(segment.last) when it was verified: it was "
                 + "changed while the WAL was read; try again"
-            let error =
-                damage.map { RecoveryError(.damaged, $0.file, at: $0.offset, $0.what) }
-                ?? RecoveryError(.disk, segment.path, changed)
+            let error = damage.map { RecoveryError($0) } ?? RecoveryError(.disk, segment.path, changed)
             self.missingEntries.append(Shortfall(segment: segment, error: error))
         }
     }
@@ -240,8 +238,8 @@ struct RestoreEvidence {
     }
 
     /// Refuses sources of different clusters. A log names its cluster in its metadata, a database lists its members.
-    func checkCluster(_ request: RestoreRequest) throws(RecoveryError) {
-        guard !request.allowsForeignSources, let first = self.clusters.first else { return }
+    func checkCluster(_ input: HistoryInput, hasCatalogedSnapshot: Bool) throws(RecoveryError) {
+        guard !input.allowsForeignSources, let first = self.clusters.first else { return }
         let remedy = "; give those of one cluster, or --allow-foreign-sources"
         for other in self.clusters where other.id != first.id {
             throw RecoveryError(
@@ -254,7 +252,7 @@ struct RestoreEvidence {
             // A database beside a log must belong to the cluster of that log.
             let known = self.sources[database.source].log == nil ? all : logged
             // The catalog has matched it, and a part of an archive need not mention any member of the snapshot.
-            if database.source == 0, request.chosen?.path.snapshot != nil { continue }
+            if database.source == 0, hasCatalogedSnapshot { continue }
             guard !known.isEmpty, known.isDisjoint(with: database.members + database.removedMembers) else { continue }
             let members = database.members.map { hexadecimal($0) }.joined(separator: ", ")
             throw RecoveryError(
@@ -298,10 +296,10 @@ struct EntryStream {
     }
 
     /// - Parameter index: The entry after it comes first.
-    init(_ evidence: RestoreEvidence, _ parts: [LogChoice.Part], after index: UInt64, disk: any Disk) {
-        self.evidence = evidence
-        self.parts = parts
-        self.disk = disk
+    init(_ part: HistoryPart, after index: UInt64) {
+        self.evidence = part.evidence
+        self.parts = part.log?.parts ?? []
+        self.disk = part.disk
         self.next = index + 1
     }
 

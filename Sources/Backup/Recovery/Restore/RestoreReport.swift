@@ -33,7 +33,10 @@ public struct RestoreReport: Sendable, Hashable {
         public var sentences: [String] {
             let start = self.notBefore.map { "between \($0), when the member that proposed it had started, and" }
             var lines = ["\(start ?? "by") \(self.notAfter), when \(self.evidence)"]
-            if let quietUntil { lines.append("nothing was written after it until \(quietUntil), according to the WAL archive") }
+            if let quietUntil {
+                let fact = self.undecided == 0 ? "nothing was written after it until" : "it was still the latest state at"
+                lines.append("\(fact) \(quietUntil), according to the WAL archive")
+            }
             let undecided: String? =
                 switch self.undecided {
                 case 0: nil
@@ -59,13 +62,13 @@ public struct RestoreReport: Sendable, Hashable {
     public var target: RestoreTarget
     /// What the target means, where that had to be found out.
     public var meaning: String?
-    public var dataDirectory: String
+    public var dataDirectory = ""
     /// Of the database before it is moved on.
     public var revision: Int64 = 0
     public var compactRevision: Int64 = 0
     /// The recovery point: a time by which `revision` had been written. Nil if no source records one.
     public var writtenBy: Timestamp?
-    /// The highest revision that the sources hold or imply. Set only where no new cluster is made.
+    /// The highest revision that the sources hold or imply.
     public var highestRevision: Int64 = 0
     /// The timeline and the snapshot that the catalog chose; nil if the sources had no backups.
     public var clusterOfBackups: String?
@@ -105,11 +108,20 @@ public struct RestoreReport: Sendable, Hashable {
     /// The hash at the end of the snapshot file, in hexadecimal, if one was written. `dataDirectory` is then that file's path.
     package var snapshotSHA256: String?
 
-    init(target: RestoreTarget, dataDirectory: String) {
+    init(target: RestoreTarget) {
         self.target = target
-        // However the key was typed, the report spells it as it spells all keys.
-        if case .beforeDelete(let key) = target { self.target = .beforeDelete(KeyText.printable(KeyText.bytes(key))) }
-        self.dataDirectory = dataDirectory
+    }
+
+    /// Says what the target was found to mean.
+    mutating func explain(_ meaning: String) {
+        self.meaning = meaning
+        self.choices.append(meaning)
+    }
+
+    /// Records a loss that the target does not ask for.
+    mutating func omit(_ loss: String) {
+        self.losses.append(loss)
+        self.omitted.append(loss)
     }
 
     /// What a member's place keeps of the report.

@@ -1,59 +1,38 @@
-public import Backups
-public import Domain
+package import Backups
+package import Domain
 
-/// What to restore, from which sources, and into which cluster.
-public struct RestoreRequest: Sendable, Hashable {
-    /// Paths of snapshots, databases, data directories, logs and backup stores, in no particular order.
-    public var sources: [String]
-    /// Backups that the caller has listed already, to be used with the sources.
-    public var backups: BackupSource?
-    /// The cluster whose backups are meant, if a store among the sources is shared by several.
-    public var sourceClusterName: String?
-    /// The ID of the only timeline of the backups to restore from; nil to let the target decide.
-    package var timeline: String?
+/// What to restore, from which sources, and into which cluster. The properties of its input can be set on it directly.
+@dynamicMemberLookup
+package struct RestoreRequest: Sendable, Hashable {
+    package var input: HistoryInput
     /// The data directory to make: absent, or empty.
-    public var dataDirectory: String
-    public var target: RestoreTarget
-    public var cluster: NewCluster
+    package var dataDirectory: String
+    package var target: RestoreTarget
+    package var cluster: NewCluster
     /// The release of etcd that is to start on the directory. Nil leaves the versions of the sources, which older ones refuse.
-    public var release: EtcdLevel?
-    /// The releases, such as `3.5.30`, that the members ran which wrote the WAL. Empty if they are not known. They decide on
-    /// transactions that releases disagree about.
-    public var sourceReleases: [String] = []
-    /// Whether ``sourceReleases`` counts alone. Otherwise the release in the snapshot's manifest is added.
-    public var overridesRecordedRelease = false
-    public var bump: RevisionBump.Request
+    package var release: EtcdLevel?
+    package var bump: RevisionBump.Request
     /// The highest revision that is known from elsewhere than the sources; 0 if none is.
-    public var lastSeen: Int64 = 0
+    package var lastSeen: Int64 = 0
     /// Whether revisions up to the bump are marked as compacted, so that no watch resumes from an old one.
-    public var marksCompacted: Bool
-    /// Times at which entries were seen, from an archive.
-    public var timeMarks: [TimeMark]
-    /// Restores a snapshot whose hash is missing or wrong.
-    public var skipsHashCheck = false
-    /// Uses sources of different clusters as if they were of one.
-    public var allowsForeignSources = false
-    /// Uses a damaged log, or an archive with a gap, up to the damage.
-    public var allowsDamagedLog = false
-    package var cancellation: Cancellation?
-    /// Whether damage that may hide a later deletion is only reported. That suits work which overwrites nothing.
-    package var toleratesHiddenDeletions = false
-    /// What the catalog chose of the backups.
-    var chosen: ChosenBackups?
-    /// For a target before a deletion: its revision, if that is known already.
-    var deletedAt: Int64?
+    package var marksCompacted: Bool
 
-    public init(
+    package init(
         from sources: [String], to dataDirectory: String, target: RestoreTarget = .latest, cluster: NewCluster = NewCluster(),
         bump: RevisionBump.Request = .fromEvidence, marksCompacted: Bool? = nil, timeMarks: [TimeMark] = []
     ) {
-        self.sources = sources
+        self.input = HistoryInput(sources)
+        self.input.timeMarks = timeMarks
         self.dataDirectory = dataDirectory
         self.target = target
         self.cluster = cluster
         self.bump = bump
-        self.timeMarks = timeMarks
         self.marksCompacted = marksCompacted ?? (bump != .by(0))
+    }
+
+    package subscript<Value>(dynamicMember keyPath: WritableKeyPath<HistoryInput, Value>) -> Value {
+        get { self.input[keyPath: keyPath] }
+        set { self.input[keyPath: keyPath] = newValue }
     }
 }
 

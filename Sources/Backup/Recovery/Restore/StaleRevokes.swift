@@ -10,9 +10,7 @@ internal import Platform
 ///    that expired. It was refused.
 /// 3. Else it was carried out, as by all releases since September 2023.
 final class StaleRevokes {
-    private let evidence: RestoreEvidence
-    private let parts: [LogChoice.Part]
-    private let disk: any Disk
+    private let part: HistoryPart
     /// Where the log revokes and grants each lease; read once there is cause.
     private var later: [Int64: Mentions]?
     /// What was decided, for the report.
@@ -23,10 +21,8 @@ final class StaleRevokes {
         var granted: UInt64 = 0
     }
 
-    init(_ evidence: RestoreEvidence, _ parts: [LogChoice.Part], disk: any Disk) {
-        self.evidence = evidence
-        self.parts = parts
-        self.disk = disk
+    init(_ part: HistoryPart) {
+        self.part = part
     }
 
     /// - Parameter index: The entry that revokes the lease.
@@ -42,7 +38,7 @@ final class StaleRevokes {
     /// What shows that the lease was there still.
     private func proof(_ lease: Int64, at index: UInt64) throws(RecoveryError) -> String? {
         let mentions = try self.mentions(after: index)[lease] ?? Mentions()
-        for database in self.evidence.databases where database.index >= index {
+        for database in self.part.evidence.databases where database.index >= index {
             // One that was granted anew says nothing.
             guard mentions.granted <= index || mentions.granted > database.index else { continue }
             if try self.has(lease, database) { return "\(database.file.path) has the lease" }
@@ -51,19 +47,15 @@ final class StaleRevokes {
     }
 
     private func has(_ lease: Int64, _ database: DatabaseSummary) throws(RecoveryError) -> Bool {
-        let opened = try RecoveryError.onDisk { () throws(DiskError) in try self.disk.open(database.file.path, .read) }
-        defer { try? opened.close() }
-        return try inDatabase { () throws(BoltError) in
-            let file = try BoltFile(opened, size: database.file.imageSize)
-            let key = ClusterIdentity.bigEndian(UInt64(bitPattern: lease))
-            return try file.root.bucket("lease")?.entry(key) != nil
+        try database.file.read(on: self.part.disk) { file throws(BoltError) in
+            try file.root.bucket("lease")?.entry(ClusterIdentity.bigEndian(UInt64(bitPattern: lease))) != nil
         }
     }
 
     private func mentions(after index: UInt64) throws(RecoveryError) -> [Int64: Mentions] {
         if let later { return later }
         var found: [Int64: Mentions] = [:]
-        var stream = EntryStream(self.evidence, self.parts, after: index, disk: self.disk)
+        var stream = EntryStream(self.part, after: index)
         while let entry = try stream.nextEntry() {
             guard case .request(let request)? = try? EntryContent(entry) else { continue }
             switch request.operation {

@@ -52,6 +52,11 @@ public struct RecoveryError: DiskFailure, Hashable, CustomStringConvertible {
 }
 
 extension RecoveryError {
+    /// - Parameter remedy: Follows the description of the damage.
+    init(_ damage: Finding, _ remedy: String = "") {
+        self.init(.damaged, damage.file, at: damage.offset, damage.what + remedy)
+    }
+
     public init(_ error: BoltError) {
         // What the disk says names the file itself.
         if let cause = error.cause { self.init(cause) } else { self.init(.damaged, error.file, at: error.offset, error.what) }
@@ -134,6 +139,13 @@ public struct Finding: Sendable, Hashable {
 
     init(_ error: RecoveryError) {
         self.init(error.file, at: error.offset ?? 0, error.what)
+    }
+}
+
+extension [Finding] {
+    /// Throws the first finding that is damage.
+    func requireNoDamage() throws(RecoveryError) {
+        if let damage = self.first(where: \.isDamage) { throw RecoveryError(damage) }
     }
 }
 

@@ -1,4 +1,5 @@
 internal import Backups
+internal import Bolt
 internal import KineTable
 public import Platform
 internal import WriteAheadLog
@@ -11,6 +12,13 @@ public struct DatabaseFile: Sendable, Hashable {
     public var hasHash: Bool
     /// When it was last written to.
     public var modified: Timestamp
+
+    /// Opens the database for the duration of `body`.
+    func read<Value>(on disk: any Disk, _ body: (BoltFile) throws(BoltError) -> Value) throws(RecoveryError) -> Value {
+        let file = try RecoveryError.onDisk { () throws(DiskError) in try disk.open(self.path, .read) }
+        defer { try? file.close() }
+        return try inDatabase { () throws(BoltError) in try body(try BoltFile(file, size: self.imageSize)) }
+    }
 }
 
 /// What a path given to a command is.

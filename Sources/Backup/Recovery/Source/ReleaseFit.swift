@@ -53,12 +53,9 @@ public struct ReleaseFit: Sendable, Hashable {
         let source = try RecoverySource.open(path, disk: disk)
         var fit = ReleaseFit()
         if readsDatabase, let file = source.database {
-            let opened = try RecoveryError.onDisk { () throws(DiskError) in try disk.open(file.path, .read) }
-            defer { try? opened.close() }
-            (fit.clusterVersion, fit.storageVersion) = try inDatabase { () throws(BoltError) in
-                let root = try BoltFile(opened, size: file.imageSize).root
+            (fit.clusterVersion, fit.storageVersion) = try file.read(on: disk) { database throws(BoltError) in
                 func version(_ bucket: String, _ key: String) throws(BoltError) -> EtcdLevel? {
-                    try root.bucket(bucket)?.entry(key).flatMap {
+                    try database.root.bucket(bucket)?.entry(key).flatMap {
                         EtcdLevel(validating: String(decoding: $0.value, as: UTF8.self))
                     }
                 }

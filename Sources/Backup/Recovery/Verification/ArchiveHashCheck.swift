@@ -1,7 +1,6 @@
 package import Backups
 internal import Domain
 package import Platform
-internal import WALArchive
 
 /// Compares the replay of an external cluster's archive with the HashKV that the cluster itself reported. Every call blocks.
 package enum ArchiveHashCheck {
@@ -13,11 +12,8 @@ package enum ArchiveHashCheck {
         progress: ProgressReport?
     ) throws(RecoveryError) -> SegmentSummary? {
         var reader = CatalogReader(source, disk: disk, progress: progress)
-        var path = RecoveryPath(clusterID: snapshot.labels.clusterID)
-        repeat {
-            path = reader.catalog[path.clusterID]?.path(from: snapshot) ?? path
-        } while try reader.verify(Array(path.segments.suffix(1)))
-        guard let mismatch = try self.mismatch(along: path, with: expected, scratch, reader.inventory.disk, progress),
+        guard let path = try reader.verifiedPath({ $0[snapshot.labels.clusterID]?.path(from: snapshot) }),
+            let mismatch = try self.mismatch(along: path, with: expected, scratch, reader),
             var segment = path.segments.first(where: { $0.last > snapshot.lastEntry })
         else { return nil }
         segment.damage = .init(mismatch, lostThrough: segment.last)
@@ -28,21 +24,20 @@ package enum ArchiveHashCheck {
 
     /// - Returns: A sentence without its full stop; nil if the hashes are equal, or cannot be compared.
     static func mismatch(
-        along path: RecoveryPath, with expected: MemberHash, _ scratch: String, _ disk: any Disk, _ progress: ProgressReport?
+        along path: RecoveryPath, with expected: MemberHash, _ scratch: String, _ reader: CatalogReader
     ) throws(RecoveryError) -> String? {
         guard let start = path.snapshot?.lastEntry, start < expected.revision, expected.revision <= path.lastEntry else {
             return nil
         }
-        var request = RestoreRequest(from: [], to: scratch, target: .revision(expected.revision))
-        request.chosen = ChosenBackups(path: path, acceptsGap: true)
-        let writer = try DataDirectoryWriter(scratch, disk: disk)
-        defer { try? writer.abandon() }
-        let (file, report) = try Restore.materialize(request, disk: disk, progress: progress)
-        guard report.compactRevision <= expected.compactRevision else { return nil }
-        let found = try KeyHash.totals(file.path, at: expected.revision, compactedTo: expected.compactRevision, disk: disk)
-        // Without a live key, etcd hashes whatever its compaction has not removed yet.
-        guard found.hash != expected.hash, found.live > 0 || expected.compactRevision == 0 else { return nil }
-        return "replaying revisions \(start + 1) to \(expected.revision) gives HashKV \(found.hash ?? 0), but the cluster "
-            + "reported \(expected.hash)"
+        return try reader.withState(at: .revision(expected.revision), along: path, scratch: scratch) {
+            built throws(RecoveryError) in
+            guard built.report.compactRevision <= expected.compactRevision else { return nil }
+            let found = try KeyHash.totals(
+                built.state.file.path, at: expected.revision, compactedTo: expected.compactRevision, disk: built.state.disk)
+            // Without a live key, etcd hashes whatever its compaction has not removed yet.
+            guard found.hash != expected.hash, found.live > 0 || expected.compactRevision == 0 else { return nil }
+            return "replaying revisions \(start + 1) to \(expected.revision) gives HashKV \(found.hash ?? 0), but the cluster "
+                + "reported \(expected.hash)"
+        }
     }
 }

@@ -25,10 +25,7 @@ public enum KeyHash {
         guard let source = try RecoverySource.open(path, disk: disk).database else {
             throw RecoveryError(.notFound, path, "there is no database here")
         }
-        let file = try RecoveryError.onDisk { () throws(DiskError) in try disk.open(source.path, .read) }
-        defer { try? file.close() }
-        return try inDatabase { () throws(BoltError) in
-            let database = try BoltFile(file, size: source.imageSize)
+        return try source.read(on: disk) { database throws(BoltError) in
             if let problem = database.metaProblem { throw problem }
             var meta = try MetaBucket(database)
             if let compactRevision {

@@ -19,9 +19,7 @@ public enum SnapshotTrial {
     ) throws(RecoveryError) {
         if manifest.hasManifest { try self.checkHashWithProgress(manifest, path, disk, progress) }
         let verdict = try Verify.run(path, disk: disk, progress: progress)
-        if let damage = verdict.findings.first(where: \.isDamage) {
-            throw RecoveryError(.damaged, damage.file, at: damage.offset, damage.what)
-        }
+        try verdict.findings.requireNoDamage()
     }
 
     /// Makes a data directory of a snapshot, as a restore does, and compares its keys with what the member said of them.

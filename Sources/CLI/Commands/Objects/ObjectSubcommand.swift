@@ -28,13 +28,14 @@ extension ObjectSubcommand {
         let (disk, output) = (try files.keyring.backupDisk(), Output.standard())
         let scratch = try ScratchDirectory.make(prefix: "quorate-objects-", for: "a copy of the database")
         defer { try? RealDisk().removeTree(scratch) }
-        var sources = RestoreRequest(from: files.from, to: "\(scratch)/state")
+        var sources = HistoryInput(files.from)
         sources.sourceClusterName = self.options.clusterName
         sources.timeline = files.timeline
         var notes: [ObjectEvent] = []
         defer { for note in notes { try? self.print(note, to: output) } }
         let events = try output.run { progress throws(RecoveryError) in
-            var reader = ObjectHistoryReader(self.request, history: try KeyHistory(sources, disk: disk, progress: progress))
+            let history = try HistoryReader(sources, scratch: "\(scratch)/state", disk: disk, progress: progress)
+            var reader = ObjectHistoryReader(self.request, history: history)
             defer { notes = reader.notes }
             return try reader.read()
         }

@@ -57,7 +57,7 @@ private struct ObjectWork: Sendable {
         let isCustom = self.request.resource != nil && self.request.resources(among: []).isEmpty
         let definitions = isCustom ? try await live.definitions() : []
 
-        var files = RestoreRequest(from: [], to: "\(scratch.path)/then")
+        var files = HistoryInput()
         files.cancellation = self.cancellation
         var isArchived = false
         if try await !self.isInClusterHistory(live, definitions) {
@@ -74,9 +74,9 @@ private struct ObjectWork: Sendable {
         let snapshot = isArchived && self.request.verb != .usage ? nil : try await self.sources.snapshot(members, in: scratch)
 
         guard [.undelete, .revert].contains(self.request.verb) else {
-            return try await self.read(files, snapshot, definitions) { try $0.read() }.forEach(self.emit)
+            return try await self.read(files, snapshot, scratch.path, definitions) { try $0.read() }.forEach(self.emit)
         }
-        let past = try await self.read(files, snapshot, definitions) { try $0.pastObjects() }
+        let past = try await self.read(files, snapshot, scratch.path, definitions) { try $0.pastObjects() }
         let recovery = ObjectWriteBack(self.request, past, client: client, clock: self.sources.executor.clock, emit: self.emit)
         {
             try self.sources.checkQuota(for: $0, members)
@@ -101,12 +101,13 @@ private struct ObjectWork: Sendable {
     }
 
     private func read<Value: Sendable>(
-        _ files: RestoreRequest, _ snapshot: String?, _ definitions: [ResourceDefinition],
+        _ files: HistoryInput, _ snapshot: String?, _ scratch: String, _ definitions: [ResourceDefinition],
         _ body: @escaping @Sendable (inout ObjectHistoryReader) throws -> Value
     ) async throws -> Value {
         let (disk, progress) = (self.sources.backupDisk, self.sources.makeProgressReport())
         return try await blocking {
-            let history = try KeyHistory(files, snapshot: snapshot, disk: disk, progress: progress)
+            let history = try HistoryReader(
+                files, liveSnapshot: snapshot, scratch: "\(scratch)/then", disk: disk, progress: progress)
             var reader = ObjectHistoryReader(self.request, history: history, definitions: definitions)
             defer { reader.notes.forEach(self.emit) }
             return try body(&reader)

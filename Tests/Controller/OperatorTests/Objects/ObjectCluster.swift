@@ -109,7 +109,7 @@ final class ObjectCluster {
 
     func reader(_ request: ObjectRequest) throws -> ObjectHistoryReader {
         ObjectHistoryReader(
-            request, history: try KeyHistory(RestoreRequest(from: [Self.source], to: "/scratch"), disk: self.disk))
+            request, history: try HistoryReader(HistoryInput([Self.source]), scratch: "/scratch", disk: self.disk))
     }
 
     func read(_ request: ObjectRequest) throws -> [ObjectEvent] {

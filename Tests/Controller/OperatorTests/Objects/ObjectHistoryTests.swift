@@ -75,7 +75,7 @@ struct ObjectHistoryTests {
             try await cluster.put("configmaps/shop/a")
             let file = try Restore.materialize(RestoreRequest(from: [ObjectCluster.source], to: "/now"), disk: cluster.disk)
                 .file
-            let history = try KeyHistory(RestoreRequest(from: [file.path], to: "/scratch"), disk: cluster.disk)
+            let history = try HistoryReader(HistoryInput([file.path]), scratch: "/scratch", disk: cluster.disk)
             var reader = ObjectHistoryReader(ObjectRequest(.history, "cm/a"), history: history)
             guard case .history(let report)? = try reader.read().last else { throw UnexpectedEvent() }
             let found = try report.versions.map { version in

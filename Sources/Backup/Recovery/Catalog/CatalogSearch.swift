@@ -1,0 +1,433 @@
+internal import Backups
+internal import Domain
+internal import Platform
+internal import WALArchive
+
+/// Offers a reader the paths of a catalog, best first.
+///
+/// The files of a path are checked as they are read. Damage goes into the catalog, which then offers another path, such
+/// as an older snapshot and more of the archive. A path that ends short of its target is taken only if the input allows that.
+final class CatalogSearch {
+    /// Either end is nil if it is open.
+    struct Period {
+        var start: Timestamp?
+        var end: Timestamp?
+    }
+
+    /// The sources besides the backups, such as the data of surviving members.
+    let files: [String]
+    private let source: BackupSource
+    private let input: HistoryInput
+    private let distrusted: DistrustedBackups
+    private var reader: CatalogReader
+    /// The paths that the last walk is done with, and why each was of no use if it failed.
+    private var visited: [(path: RecoveryPath, error: RecoveryError?)] = []
+
+    /// Opens the files of the paths.
+    var disk: any Disk { self.reader.inventory.disk }
+
+    /// Nil if the input has no backups, and none of its sources is a backup store.
+    init?(_ input: HistoryInput, disk: any Disk, progress: ProgressReport?) throws(RecoveryError) {
+        var (backups, others) = (input.backups, [String]())
+        for path in input.sources {
+            guard let store = try BackupSource(store: path, disk: disk) else {
+                others.append(path)
+                continue
+            }
+            if backups == nil { backups = store } else { backups?.merge(store) }
+        }
+        guard var source = backups else {
+            guard input.timeline == nil else {
+                throw RecoveryError(.refused, "", "only a backup store has timelines: name one, or leave out the timeline")
+            }
+            return nil
+        }
+        // Sources that were named determine the cluster.
+        if input.backups == nil, !input.allowsForeignSources, let id = try Self.clusterID(of: others, disk) {
+            guard !source.snapshots.contains(where: { $0.labels.externalClusterID == id }) else {
+                throw RecoveryError.mixedArchives(others.joined(separator: ", "))
+            }
+            if source.snapshots.contains(where: { !$0.hasManifest }) {
+                let members = try RestoreEvidence(others, disk: disk, progress: nil).knownMembers().map {
+                    String($0, radix: 16)
+                }
+                for place in source.snapshots.indices
+                where source.snapshots[place].contents.members.contains(where: members.contains) {
+                    if !source.snapshots[place].hasManifest { source.snapshots[place].labels.clusterID = id }
+                }
+            }
+            source.notes += source.snapshots.filter { $0.labels.clusterID != id }.map(Self.leftOut)
+            source.snapshots.removeAll { $0.labels.clusterID != id }
+            (source.currentClusterID, source.clusterIDs) = (id, [id])
+        }
+        if let name = input.sourceClusterName { source.select(cluster: name) }
+        // The newest backups of a shared store may be those of any of its clusters.
+        guard source.clusterNames.count < 2 || source.currentClusterID != nil || input.timeline != nil else {
+            throw RecoveryError(
+                .refused, "",
+                "the store has backups of several clusters: \(source.clusterNames.joined(separator: ", ")). Name "
+                    + "one of their snapshots, or add --cluster NAME to restore-files or rehearse")
+        }
+        source.skipsUnreadableFiles = input.allowsDamagedLog
+        self.distrusted = DistrustedBackups(source.snapshots)
+        if !input.allowsDamagedLog {
+            source.results.damagedSnapshots.merge(self.distrusted.skippedSnapshots) { found, _ in found }
+        }
+        (self.files, self.source, self.input) = (others, source, input)
+        self.reader = CatalogReader(source, disk: disk, progress: progress)
+        if let timeline = input.timeline { try TimelineChoice(self.reader.catalog).require(timeline) }
+    }
+
+    private static func clusterID(of paths: [String], _ disk: any Disk) throws(RecoveryError) -> String? {
+        for path in paths {
+            guard let log = try RecoverySource.open(path, disk: disk).log else { continue }
+            if let id = LogIdentity.clusterID(ofLog: log, disk) { return String(id, radix: 16) }
+        }
+        return nil
+    }
+
+    private static func leftOut(_ snapshot: SnapshotManifest) -> String {
+        "\((try? snapshot.path) ?? snapshot.uri) belongs to another cluster, and is skipped"
+    }
+
+    /// Calls `work` with each path of a plan until it returns a value. The plan is made again whenever reading shows damage.
+    /// - Parameter skipsShortPaths: Whether to try the next path if one does not reach the target, instead of throwing.
+    private func walk<Value>(
+        to target: RestoreTarget, skipsShortPaths: Bool, _ plan: (BackupCatalog) -> [RecoveryPath],
+        _ work: (RecoveryPath) throws(RecoveryError) -> Value?
+    ) throws(RecoveryError) -> Value? {
+        self.visited = []
+        func next(in catalog: BackupCatalog) -> RecoveryPath? {
+            let done = Set(self.visited.map(\.path.extent))
+            return plan(catalog).first { !done.contains($0.extent) }
+        }
+        while let path = try self.reader.verifiedPath(checksHash: !self.input.skipsHashCheck, next) {
+            if let error = self.reader.missingIdentity(along: path) {
+                // The data of surviving members may be enough without the backups.
+                guard !self.files.isEmpty else { throw error }
+                self.visited.append((path, error))
+                continue
+            }
+            if let error = self.unreadableFile(lowering: path, to: target) { throw error }
+            do throws(RecoveryError) {
+                if let value = try work(path) { return value }
+                self.visited.append((path, nil))
+            } catch {
+                if error.needsVerification, try self.reader.verify(path.segments) { continue }
+                if let snapshot = path.snapshot, error.file == (try snapshot.path), [.damaged, .disk].contains(error.code) {
+                    try self.reader.reject(snapshot, error)
+                    continue
+                }
+                guard skipsShortPaths, error.code == .unreachable else { throw error }
+                self.visited.append((path, error))
+            }
+        }
+        return nil
+    }
+
+    /// Runs work on the first path that reaches a target.
+    /// - Parameters:
+    ///   - asked: What the user asked for, if the target is the revision before a deletion. Otherwise the target again.
+    ///   - timeline: The timeline that has the target, if that is known.
+    ///   - work: Gets the latest point instead of a revision beyond a gap, if the input allows that loss.
+    func read<Value>(
+        to target: RestoreTarget, askedFor asked: RestoreTarget, preferring timeline: String?,
+        _ work: (ChosenBackups, RestoreTarget) throws(RecoveryError) -> Value
+    ) throws(RecoveryError) -> Value {
+        var preferred = timeline
+        if self.input.timeline == nil, self.source.currentClusterID == nil {
+            preferred = try TimelineChoice(self.reader.catalog).preferred(for: asked) ?? timeline
+        }
+        let value = try self.walk(to: target, skipsShortPaths: true) {
+            self.paths(in: $0, to: target, preferring: preferred)
+        } _: { path throws(RecoveryError) -> Value? in
+            if !self.input.allowsDamagedLog { try self.distrusted.requireTrustedArchive(along: path, to: target) }
+            return try work(self.choose(path, to: target, askedFor: asked), target)
+        }
+        if let value { return value }
+        if let error = self.storeFailure(target) { throw error }
+        let (path, error) = (self.visited[0].path, self.visited[0].error ?? self.nothing(reaches: target))
+        guard case .revision = target, error.code != .needsIdentity, let gap = path.gap, gap.cause != .damagedSnapshot else {
+            throw error
+        }
+        guard self.input.allowsDamagedLog else { throw RecoveryError(gap) }
+        guard asked == target else { throw error }
+        return try work(self.choose(path, to: .latest, askedFor: asked), .latest)
+    }
+
+    /// Runs work on the path from each snapshot to the next, until it returns false.
+    /// - Parameters:
+    ///   - period: The paths must overlap it. Nil for all that a restore can reach.
+    ///   - newestFirst: For the search of a deletion.
+    /// - Returns: The gaps at the ends of those paths, and what could not be read: a sentence each.
+    func forEachPath(
+        in period: Period?, newestFirst: Bool, shouldContinue: (ChosenBackups) throws(RecoveryError) -> Bool
+    ) throws(RecoveryError) -> [String] {
+        if period != nil {
+            guard self.files.isEmpty else {
+                throw RecoveryError(.refused, "", "give either a backup store or a member's files, not both")
+            }
+            if let unreadable = self.reader.unreadableRoots.first { throw RecoveryError(unreadable) }
+        }
+        // Any key may have been deleted anywhere, so this target has a path from each snapshot.
+        let target = RestoreTarget.beforeDelete("")
+        let (timeline, limits) = period.map { self.timeline(from: $0.start, to: $0.end) } ?? (nil, [])
+        let refusesDamage = period == nil && !self.input.toleratesHiddenDeletions && !self.input.allowsDamagedLog
+        var notes: [String] = []
+        let isStopped = try self.walk(to: target, skipsShortPaths: false) { catalog in
+            let paths = self.paths(in: catalog, to: target, preferring: timeline).filter { path in
+                (timeline ?? path.clusterID) == path.clusterID && period?.end.map(path.starts(by:)) != false
+            }
+            let first = period?.start.flatMap { start in paths.firstIndex { $0.starts(by: start) } } ?? paths.count
+            return newestFirst ? Array(paths.prefix(first + 1)) : paths.prefix(first + 1).reversed()
+        } _: { path throws(RecoveryError) -> Bool? in
+            // Members' files may bridge the gap. Otherwise the lost entries may hold a later deletion than any that is found.
+            let gap = self.files.isEmpty ? path.gap : nil
+            if let gap, gap.cause == .damagedArchive, refusesDamage { throw RecoveryError(gap) }
+            let isWanted = try shouldContinue(self.choose(path, to: target, askedFor: target))
+            notes += self.distrusted.warnings(along: path, to: target).filter { !notes.contains($0) }
+            if let gap, !path.segments.isEmpty || gap.cause != .notArchived {
+                notes.append(gap.message + (newestFirst ? "; the key may have been deleted again after that" : ""))
+            }
+            return isWanted ? nil : true
+        }
+        // A search from the newest path is limited only if it runs out of paths.
+        guard isStopped == nil else { return newestFirst ? notes : limits + notes }
+        if let unreadable = self.reader.unreadableSnapshot { notes.append("\(unreadable)") }
+        return limits + notes + (self.visited.isEmpty ? ["no backup covers this period"] : [])
+    }
+
+    /// Why the last walk may have missed a deletion that exists.
+    func explain(noDeletion error: RecoveryError, _ target: RestoreTarget) -> RecoveryError {
+        if let cause = self.storeFailure(target) ?? self.visited[0].error { return cause }
+        guard let earlier = self.visited.first(where: { $0.path.clusterID != self.visited[0].path.clusterID })?.path,
+            earlier.unit.continuesInNextTimeline
+        else { return error }
+        let hint = ". It may also be in the gap after revision \(earlier.lastEntry): try --to-revision \(earlier.lastEntry)"
+        return RecoveryError(.unreachable, error.file, error.what + hint)
+    }
+
+    /// Why the last walk found nothing, if it had no path or could not read all of the store.
+    private func storeFailure(_ target: RestoreTarget) -> RecoveryError? {
+        if let unreadable = self.reader.unreadableSnapshot { return unreadable.withRemedyForUnreadable }
+        return self.visited.isEmpty
+            ? self.nothing(reaches: target) : self.reader.unreadableRoots.first.map { RecoveryError($0) }
+    }
+
+    /// The timeline at the end of a period, and a note if the period begins in an earlier one. The ID is nil if the
+    /// history continues across timelines.
+    private func timeline(from start: Timestamp?, to end: Timestamp?) -> (id: String?, notes: [String]) {
+        let (catalog, current) = (self.reader.catalog, self.source.currentClusterID)
+        if let chosen = self.input.timeline { return (chosen, []) }
+        guard catalog.usableSnapshots.last?.labels.unit.continuesInNextTimeline != true else { return (nil, []) }
+        let atEnd = end.flatMap { catalog.paths(to: .time($0), preferring: current).first?.clusterID }
+        let id = atEnd ?? current ?? catalog.paths(to: .latest).first?.clusterID
+        guard let earlier = catalog.timelines.prefix(while: { $0.clusterID != id }).last,
+            let last = earlier.windows.last?.upperBound ?? earlier.snapshots.last.map(earlier.time), start ?? last <= last
+        else { return (id, []) }
+        let note =
+            "the history from before the cluster's restore was not read. List it with --until \(last), and select a point in "
+            + "it by time"
+        return (id, [note])
+    }
+
+    /// The error of a file that could not be read, if the path may end earlier because of it. Nil if the user accepts that.
+    private func unreadableFile(lowering path: RecoveryPath, to target: RestoreTarget) -> RecoveryError? {
+        guard !self.input.allowsDamagedLog else { return nil }
+        // A replay that does not reach its revision fails by itself.
+        if case .revision = target { return nil }
+        if let error = self.reader.unreadableSnapshot, path.gap != nil { return error.withRemedyForUnreadable }
+        guard let error = self.reader.unreadableRoots.first, self.source.replaysArchive, self.files.isEmpty,
+            path.segments.isEmpty || path.gap != nil
+        else { return nil }
+        return RecoveryError(error).withRemedyForUnreadable
+    }
+
+    /// The catalog's paths, within the chosen timeline, and those that only the other sources complete.
+    private func paths(in catalog: BackupCatalog, to target: RestoreTarget, preferring timeline: String?) -> [RecoveryPath] {
+        let (chosen, current) = (self.input.timeline, self.source.currentClusterID)
+        var paths = catalog.paths(to: target, preferring: chosen ?? timeline ?? current)
+        paths.removeAll { chosen ?? $0.clusterID != $0.clusterID }
+        if target == .latest, !self.source.replaysArchive {
+            let newest = catalog[chosen ?? current]?.snapshots.last ?? (chosen == nil ? catalog.usableSnapshots.last : nil)
+            paths = catalog.timelines.filter { $0.clusterID == newest?.labels.clusterID }.map { timeline in
+                var path = timeline.path(from: timeline.snapshots.last)
+                (path.segments, path.isSnapshotAlone) = ([], true)
+                if path.gap?.cause != .damagedSnapshot { path.gap = nil }
+                return path
+            }
+        }
+        guard !self.files.isEmpty, chosen == nil || chosen == current else { return paths }
+        // The other sources may bridge a gap of the archive, or need no snapshot at all.
+        let own = paths.filter { current == nil || $0.clusterID == current }
+        let ranges = catalog[current]?.ranges ?? []
+        let bridged = own.filter { $0.gap != nil }.map { path in
+            var longer = path
+            longer.segments += ranges.filter { $0.after > path.lastEntry }.flatMap(\.segments)
+            return longer
+        }
+        var alone = RecoveryPath(clusterID: current ?? "")
+        alone.segments = ranges.last?.segments ?? []
+        let rest = [alone, RecoveryPath(clusterID: current ?? "")]
+        // An earlier timeline is an answer only to a target that lies in it.
+        return own.isEmpty && !paths.isEmpty && target != .latest ? paths + rest : bridged + own + rest
+    }
+
+    private func choose(_ path: RecoveryPath, to target: RestoreTarget, askedFor asked: RestoreTarget) -> ChosenBackups {
+        let catalog = self.reader.catalog
+        var chosen = ChosenBackups(path: path, notes: self.notes(along: path, to: asked))
+        if self.source.currentClusterID ?? path.clusterID == path.clusterID { chosen.files = self.files }
+        chosen.lastKnownEntry = catalog[path.clusterID]?.lastKnownEntry ?? 0
+        chosen.highestRevision = catalog.timelines.map(\.highestRevision).max() ?? 0
+        chosen.gapRefusal = path.gap.flatMap { self.refusal(of: $0, in: catalog[path.clusterID], to: target) }
+        chosen.missingIdentity = self.visited.compactMap(\.error).first { $0.code == .needsIdentity }
+        if target == .latest, !self.source.replaysArchive, let note = self.unreplayed(after: path) { chosen.losses = [note] }
+        if let notice = TimelineChoice(catalog).notice(restoring: path.clusterID) {
+            if notice.isLoss, self.input.timeline == nil {
+                chosen.losses.append(notice.text)
+            } else {
+                chosen.notes.append(notice.text)
+            }
+        }
+        chosen.losses += self.distrusted.warnings(along: path, to: target)
+        return chosen
+    }
+
+    /// Why a restore must not end at a gap; nil if it may.
+    private func refusal(of gap: Timeline.Gap, in timeline: Timeline?, to target: RestoreTarget) -> RecoveryError? {
+        if self.input.allowsDamagedLog || self.source.skipsDamagedSnapshots && gap.cause == .damagedSnapshot { return nil }
+        guard gap.cause == .notArchived, let timeline else { return RecoveryError(gap) }
+        // Reports give the end of a timeline in whole seconds, rounded up, and that time must be restorable.
+        if case .time(let time) = target,
+            timeline.windows.contains(where: { time > $0.upperBound && time <= $0.upperBound.roundedUp })
+        {
+            return nil
+        }
+        guard timeline.unit.continuesInNextTimeline, !timeline.gaps.contains(gap) else { return RecoveryError(gap) }
+        let remedy = "To restore the end of the earlier timeline, add --timeline \(timeline.clusterID) (in a spec: timeline)"
+        return RecoveryError(.unreachable, "", "\(gap.message). \(remedy)")
+    }
+
+    /// Says what the archive holds beyond a snapshot that is restored alone.
+    private func unreplayed(after path: RecoveryPath) -> String? {
+        guard let timeline = self.reader.catalog[path.clusterID],
+            let range = timeline.ranges.last(where: { $0.last > max(path.lastEntry, $0.after) })
+        else { return nil }
+        let until = range.segments.compactMap { $0.times?.upperBound }.max().map { ", up to \($0)," } ?? ""
+        return "the WAL archive has later entries\(until) that are not restored"
+    }
+
+    private func notes(along path: RecoveryPath, to target: RestoreTarget) -> [String] {
+        var notes = self.source.notes
+        notes += self.reader.unreadableRoots.map { "a WAL archive could not be read, so only other copies were used: \($0)" }
+        let timelines = self.reader.catalog.timelines
+        for (place, timeline) in timelines.enumerated() {
+            if timeline.clusterID == path.clusterID {
+                let skipped = timeline.damagedSnapshots.filter {
+                    $0.lastEntry >= path.snapshot?.lastEntry ?? 0
+                }
+                notes += skipped.map {
+                    "the snapshot \($0.name) is skipped: \(self.reader.results.damagedSnapshots[$0.name] ?? "")"
+                }
+                guard target == .latest, self.input.timeline == nil,
+                    self.source.currentClusterID != path.clusterID
+                else { continue }
+                notes += timelines[(place + 1)...].filter(\.snapshots.isEmpty).map {
+                    "the later cluster \($0.clusterID) has no usable snapshot, so what was written to it is lost"
+                }
+            } else {
+                notes += timeline.snapshots.filter { !$0.hasManifest }.map(Self.leftOut)
+                notes += self.sameRevision(as: target, in: timeline).map { [$0] } ?? []
+            }
+        }
+        return notes
+    }
+
+    /// Warns that a timeline besides the chosen one has the target revision, as after an owner's restore without a bump.
+    private func sameRevision(as target: RestoreTarget, in timeline: Timeline) -> String? {
+        guard case .revision(let revision) = target, let first = timeline.snapshots.first,
+            timeline.unit == .revisions, first.lastEntry <= revision, revision <= timeline.lastKnownEntry
+        else { return nil }
+        let end = timeline.windows.last?.upperBound ?? (timeline.snapshots.last ?? first).labels.takenAt
+        return "the timeline from \(first.labels.takenAt) to \(end) also has a revision \(revision), whose data differs if the "
+            + "cluster was restored in between. To restore from that timeline, add --timeline \(timeline.clusterID)"
+    }
+
+    /// Why the catalog has no path to a target.
+    private func nothing(reaches target: RestoreTarget) -> RecoveryError {
+        if let error = self.reader.firstError { return error }
+        if let unreadable = self.reader.unreadableRoots.first { return RecoveryError(unreadable) }
+        let chosen = self.input.timeline
+        let timelines = self.reader.catalog.timelines.filter { chosen ?? $0.clusterID == $0.clusterID }
+        let snapshots = self.reader.catalog.usableSnapshots.filter { chosen ?? $0.labels.clusterID == $0.labels.clusterID }
+        guard let oldest = snapshots.first else {
+            let damaged = self.reader.results.damagedSnapshots.min { $0.key < $1.key }.map { "; \($0.key): \($0.value)" } ?? ""
+            return RecoveryError(.notFound, "", "there is no usable snapshot to restore from\(damaged)")
+        }
+        if case .revision(let revision) = target {
+            let lowest = snapshots.map { max($0.contents.compactRevision, 1) }.min() ?? 1
+            return RecoveryError(
+                .unreachable, "", "revision \(revision) was compacted: the oldest restorable revision is \(lowest)")
+        }
+        let windows = timelines.flatMap(\.windows).map { "\($0.lowerBound.rfc3339) to \($0.upperBound)" }
+        let offered =
+            windows.isEmpty
+            ? "the oldest snapshot is from \(oldest.labels.takenAt)"
+            : "the recovery window is \(windows.joined(separator: ", and "))"
+        return RecoveryError(.unreachable, "", "no backup can restore \(target); \(offered)")
+    }
+}
+
+extension RecoveryPath {
+    /// Differs if a path starts or ends elsewhere, but not if more is known of the same files.
+    fileprivate var extent: String {
+        "\(self.snapshot?.uri ?? self.clusterID) \(self.segments.count) \(self.segments.last?.path ?? "") \(self.lastEntry)"
+    }
+
+    fileprivate func starts(by time: Timestamp) -> Bool { self.snapshotTime.map { $0 <= time } ?? true }
+}
+
+/// A path that the catalog chose, and what a reader must know about the rest of the store.
+struct ChosenBackups {
+    var path: RecoveryPath
+    /// For the report: a sentence each.
+    var notes: [String] = []
+    var losses: [String] = []
+    /// See ``Timeline/lastKnownEntry``.
+    var lastKnownEntry: UInt64 = 0
+    /// The highest revision of any timeline. A new cluster continues above it, also if an old timeline is restored.
+    var highestRevision: Int64 = 0
+    /// The other sources that belong to the path's timeline.
+    var files: [String] = []
+    /// Why the restore must not end at the path's gap; nil if it may.
+    var gapRefusal: RecoveryError?
+    /// Why a better path was not taken. The restore must then reach ``lastKnownEntry`` without it.
+    var missingIdentity: RecoveryError?
+}
+
+extension RecoveryError {
+    /// The error of a backup that could not be read, with what to do about it.
+    fileprivate var withRemedyForUnreadable: RecoveryError {
+        var error = self
+        error.what +=
+            ". That does not show that the backup is damaged: fix the cause and try again. To restore without it, and lose "
+            + "what only it holds, add --allow-damaged-log (in a spec: allowDamagedLog: true)"
+        return error
+    }
+
+    /// Raft entries and revisions are numbered differently.
+    static func mixedArchives(_ path: String) -> RecoveryError {
+        RecoveryError(
+            .refused, path,
+            "a member's WAL cannot be combined with an external cluster's backup store. Restore from the store alone, or give "
+                + "one of its snapshot files with the member's data")
+    }
+
+    /// Refuses a restore that would end at a gap.
+    init(_ gap: Timeline.Gap) {
+        self.init(
+            .damaged, "",
+            "\(gap.message). To restore everything before that, and lose what follows, add --allow-damaged-log "
+                + "(in a spec: allowDamagedLog: true)")
+    }
+}

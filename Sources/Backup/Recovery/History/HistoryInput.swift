@@ -1,0 +1,34 @@
+package import Backups
+
+/// The backups and files that a ``HistoryReader`` reads, and what it accepts of them.
+package struct HistoryInput: Sendable, Hashable {
+    /// Paths of snapshots, databases, data directories, WALs and backup stores, in no particular order.
+    package var sources: [String]
+    /// Backups that the caller has listed already, to be used with the sources.
+    package var backups: BackupSource?
+    /// The cluster whose backups are meant, if a store among the sources is shared by several.
+    package var sourceClusterName: String?
+    /// The ID of the only timeline of the backups to read; nil to let the target decide.
+    package var timeline: String?
+    /// The releases, such as `3.5.30`, that the members ran which wrote the WAL. Empty if they are not known. They decide on
+    /// transactions that releases disagree about.
+    package var sourceReleases: [String] = []
+    /// Whether ``sourceReleases`` counts alone. Otherwise the release in the snapshot's manifest is added.
+    package var overridesRecordedRelease = false
+    /// Times at which entries were seen, from an archive.
+    package var timeMarks: [TimeMark] = []
+    /// Uses a snapshot whose hash is missing or wrong.
+    package var skipsHashCheck = false
+    /// Uses sources of different clusters as if they were of one.
+    package var allowsForeignSources = false
+    /// Uses a damaged WAL, or an archive with a gap, up to the damage.
+    package var allowsDamagedLog = false
+    /// Whether damage that may hide a later deletion is only reported. That suits work which overwrites nothing.
+    package var toleratesHiddenDeletions = false
+    package var cancellation: Cancellation?
+
+    package init(_ sources: [String] = [], backups: BackupSource? = nil) {
+        self.sources = sources
+        self.backups = backups
+    }
+}

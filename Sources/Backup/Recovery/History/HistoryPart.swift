@@ -1,0 +1,168 @@
+internal import Backups
+internal import Domain
+internal import Platform
+
+/// A part of a history, opened for replay: the files of one ``RecoveryPath``, members' files, or both.
+struct HistoryPart {
+    let input: HistoryInput
+    let backups: ChosenBackups?
+    let evidence: RestoreEvidence
+    /// The WAL that Raft would choose among them; nil if there is none.
+    let log: LogChoice.Choice?
+    let candidates: [LogChoice.Candidate]
+    /// Holds the database that entries are replayed onto.
+    let writer: DataDirectoryWriter
+    let disk: any Disk
+    let progress: ProgressReport?
+
+    init(
+        _ input: HistoryInput, backups: ChosenBackups?, scratch: String, disk: any Disk, progress: ProgressReport?
+    ) throws(RecoveryError) {
+        var input = input
+        if let backups { input.sources = backups.files }
+        if let release = backups?.path.snapshot?.labels.etcdVersion, !input.overridesRecordedRelease {
+            input.sourceReleases.append(release)
+        }
+        self.writer = try DataDirectoryWriter(scratch, disk: disk)
+        let evidence = try RestoreEvidence(input.sources, backups: backups?.path, disk: disk, progress: progress)
+        (self.input, self.backups, self.evidence, self.disk, self.progress) = (input, backups, evidence, disk, progress)
+        self.candidates = evidence.candidates
+        do throws(LogChoice.Refusal) {
+            self.log = try LogChoice.choose(self.candidates)
+        } catch {
+            guard case .contradiction(let log, let other, let index) = error else { preconditionFailure("no other refusal") }
+            throw RecoveryError(
+                .refused, "",
+                "\(evidence.logs[other].facts.directory) knows entry \(index) to be committed, and "
+                    + "\(evidence.logs[log].facts.directory), which has the last term, has a different entry there, or none: "
+                    + "their histories differ; restore from one of them"
+            )
+        }
+    }
+
+    /// Replays onto a copy of a base, without checking the data. A base that needs no entries is not copied.
+    /// - Parameter keys: The keys whose changes `onChange` receives.
+    func replay(
+        from base: ReplayBase, to goal: Replay.Goal, watching keys: KeyRange? = nil,
+        onChange: (Replay.Change) -> Void = { _ in }
+    ) throws(RecoveryError) -> PastState {
+        let database = base.database.map { self.evidence.databases[$0] }
+        if let database, !base.replays { return PastState(database, disk: self.disk) }
+        try self.writer.begin()
+        if let database { try self.writer.copy(database.file, progress: self.progress) }
+        let outcome = try Replay(database: self.writer.database, part: self).run(to: goal, watching: keys) { change in
+            onChange(change)
+            return true
+        }
+        return try PastState(try self.writer.databaseFile(), revision: outcome.revision, disk: self.disk)
+    }
+
+    /// Refuses damage that may have lost acknowledged entries, unless the input allows it.
+    func checkDamage() throws(RecoveryError) {
+        // Without a chosen WAL, nothing at all can be read of the damaged one.
+        let damage = if let log { self.evidence.logs[log.log].stretch.damage } else { self.firstLogDamage }
+        guard let damage, !self.input.allowsDamagedLog else { return }
+        throw RecoveryError(damage, "; --allow-damaged-log restores what comes before the damage")
+    }
+
+    private var firstLogDamage: Finding? { self.evidence.logFacts.flatMap(\.findings).first(where: \.isDamage) }
+
+    /// Refuses if the target may depend on entries or time marks that the chosen path should have, and that no source yielded.
+    /// A revision needs no such check: the replay reaches it, or fails.
+    /// - Returns: What is lost, if that is because of damage which the input allows.
+    func checkPath(to target: RestoreTarget) throws(RecoveryError) -> String? {
+        if case .revision = target { return nil }
+        var missing = self.evidence.missingEntries.filter { $0.segment.last > self.lastEntry }
+        if case .time(let time) = target {
+            missing = (missing + self.evidence.missingMarks).filter { $0.segment.times.map { $0.lowerBound <= time } ?? true }
+        }
+        if let changed = missing.first(where: { $0.error.code != .damaged }) { throw changed.error }
+        guard var error = missing.first?.error else { return nil }
+        if self.input.allowsDamagedLog { return "the WAL archive is damaged: \(error)" }
+        error.what += "; --allow-damaged-log restores what comes before the damage"
+        throw error
+    }
+
+    /// The last entry that the chosen log or any database has.
+    var lastEntry: UInt64 { max(self.entries?.upperBound ?? 0, self.evidence.databases.map(\.index).max() ?? 0) }
+
+    /// The bases that may reach a goal, best first; at least one.
+    func bases(for goal: Replay.Goal) throws(RecoveryError) -> [ReplayBase] {
+        let databases = self.evidence.databases.map(\.contents)
+        let bases = ReplayBase.choose(databases, entries: self.entries, goal: goal, term: self.term(at:))
+        guard let first = bases.first else { throw self.refusal(of: goal) }
+        // A restore without the unreadable database would lose nothing, but that is for the user to decide.
+        if first.database == nil, let finding = self.evidence.unreadable.first {
+            throw RecoveryError(
+                finding, "; the WAL is complete from its first entry, so give only the directory of *.wal files")
+        }
+        return bases
+    }
+
+    /// Why a goal is out of reach: the damage that may explain it, or else what the files cover.
+    /// - Parameter reached: The revision at which a replay ended, if there was one.
+    func refusal(of goal: Replay.Goal, reached: Int64 = 0) -> RecoveryError {
+        if var error = self.evidence.missingEntries.first?.error {
+            // Another path may have the revision. For any other goal, another path may end earlier.
+            if case .revision = goal, error.code == .damaged { error.code = .unreachable }
+            return error
+        }
+        if self.evidence.databases.isEmpty, let finding = self.evidence.unreadable.first { return RecoveryError(finding) }
+        let what = ReplayBase.refusal(
+            self.evidence.databases.map(\.contents), entries: self.entries, goal: goal, reached: reached)
+        return self.firstLogDamage.map { RecoveryError($0, "; without it, \(what)") } ?? RecoveryError(.unreachable, "", what)
+    }
+
+    /// Every proof of a time among the sources.
+    var bounds: [TimeChoice.Bound] {
+        var bounds: [TimeChoice.Bound] = []
+        if let path = self.backups?.path, let snapshot = path.snapshot, let time = path.snapshotTime,
+            self.evidence.cataloged.contains(0)
+        {
+            let what =
+                time == snapshot.labels.takenAt ? "the snapshot \(snapshot.name) was taken" : "the WAL archive recorded it"
+            bounds.append(.init(index: snapshot.lastEntry, time: time, evidence: what))
+        }
+        for log in self.evidence.logs where !self.evidence.cataloged.contains(log.source) {
+            let segments = log.facts.segments
+            for place in log.stretch.segments {
+                // An entry that a later segment replaces was not final before that segment was written.
+                let reached = log.stretch.segments.lowerBound...place
+                let highest = reached.map { segments[$0].lastIndex }.max() ?? 0
+                let later = segments[(place + 1)...].filter { $0.entries > 0 }.map(\.firstIndex).min() ?? .max
+                let index = min(highest, log.stretch.lastIndex, later == .max ? .max : later &- 1)
+                let term = log.stretch.runs.first { $0.first <= index && index <= $0.last }?.term
+                guard index > 0, let term, term == self.term(at: index) else { continue }
+                bounds.append(
+                    .init(index: index, time: segments[place].modified, evidence: "\(segments[place].path) was last written to")
+                )
+            }
+        }
+        for database in self.evidence.databases where !self.evidence.cataloged.contains(database.source) {
+            let term = self.term(at: database.index)
+            guard database.index > 0, database.term == 0 || term == nil || term == database.term else { continue }
+            bounds.append(
+                .init(
+                    index: database.index, time: database.file.modified, evidence: "\(database.file.path) was last written to"))
+        }
+        // Marks of entries that are lost say nothing about what is restored.
+        let last = self.lastEntry
+        for mark in self.input.timeMarks + self.evidence.marks.filter({ $0.index <= last }) {
+            bounds.append(
+                .init(index: mark.index, time: mark.time, evidence: "the WAL archive recorded it", isRepeatable: true))
+        }
+        return bounds
+    }
+
+    // MARK: The chosen log
+
+    var entries: ClosedRange<UInt64>? {
+        guard let log, let first = log.parts.first?.first, let last = log.parts.last?.last else { return nil }
+        return first...last
+    }
+
+    func term(at index: UInt64) -> UInt64? {
+        guard let log, let part = log.parts.first(where: { $0.first <= index && index <= $0.last }) else { return nil }
+        return self.candidates[part.log].term(at: index)
+    }
+}

@@ -1,0 +1,322 @@
+internal import Backups
+internal import Domain
+internal import EtcdWire
+internal import Platform
+
+/// A checked database that ends at a target, and how it was made.
+struct BuiltState {
+    let state: PastState
+    var report: RestoreReport
+    /// Its scratch directory.
+    let writer: DataDirectoryWriter
+    var bumpEvidence: RevisionBump.Evidence
+    /// Whether the only source is a snapshot file, and nothing was replayed or rolled back.
+    let isUnchangedSnapshot: Bool
+}
+
+/// Copies the base of a ``HistoryPart``, replays its WAL up to a target, and checks both the sources and the result.
+struct StateBuilder {
+    private let part: HistoryPart
+    private var report: RestoreReport
+    private var goal = Replay.Goal.latest
+    /// The entry that a target time stands for.
+    private var time: TimeChoice.Choice?
+    /// The entry that made the restored revision, or a later one.
+    private var lastWrite: UInt64 = 0
+
+    private var evidence: RestoreEvidence { self.part.evidence }
+
+    /// If it fails, the partial copy is removed.
+    /// - Parameter target: Not a deletion, which ``HistoryReader`` turns into a revision.
+    static func build(_ target: RestoreTarget, from part: HistoryPart) throws(RecoveryError) -> BuiltState {
+        var builder = StateBuilder(part: part, report: RestoreReport(target: target))
+        do throws(RecoveryError) { return try builder.build() } catch {
+            try? part.writer.abandon()
+            throw error
+        }
+    }
+
+    private mutating func build() throws(RecoveryError) -> BuiltState {
+        self.describeSources()
+        try self.chooseGoal()
+        let bases = try self.part.bases(for: self.goal)
+        try self.checkGap()
+        let acceptedLoss = try self.part.checkPath(to: self.report.target)
+        let initial = self.report
+        if try !self.reachGoal(from: bases[0]) {
+            // The WAL ends before the revision, which a later database may still have in its history.
+            guard bases.count > 1 else { throw self.part.refusal(of: self.goal, reached: self.report.revision) }
+            (self.report, self.lastWrite) = (initial, 0)
+            _ = try self.reachGoal(from: bases[1])
+        }
+        if let acceptedLoss { self.report.omit(acceptedLoss) } else { try self.checkResult() }
+        self.report.writtenBy = self.part.bounds.filter { $0.index >= self.lastWrite }.map(\.time).min()?.roundedUp
+        self.report.clusterOfBackups = self.part.backups?.path.clusterID
+        self.report.snapshot = self.part.backups?.path.snapshot
+        let file = try self.part.writer.databaseFile()
+        // A plain copy has the hash of its source.
+        if self.report.hashKV == nil { try self.survey(file) }
+        let (databases, last) = (self.evidence.databases, self.part.entries?.upperBound ?? 0)
+        let isSnapshot =
+            self.part.backups == nil && self.evidence.sources.count == 1 && self.evidence.logs.isEmpty
+            && databases.first?.file.hasHash == true
+        return BuiltState(
+            state: try PastState(file, revision: self.report.revision, disk: self.part.disk), report: self.report,
+            writer: self.part.writer,
+            bumpEvidence: .init(
+                restored: self.report.revision,
+                highestSeen: databases.map(\.revision).reduce(self.part.backups?.highestRevision ?? 0, max),
+                entriesAfter: last - min(last, self.report.index), hasMajority: self.evidence.hasMajority),
+            isUnchangedSnapshot: isSnapshot && databases.first?.revision == self.report.revision)
+    }
+
+    private mutating func describeSources() {
+        let candidates = self.part.candidates
+        for (place, candidate) in candidates.enumerated() {
+            guard let chosen = self.part.log?.log else { break }
+            let (path, end) = (
+                self.evidence.logs[place].facts.directory, "entry \(candidate.last) of term \(candidate.lastTerm)"
+            )
+            if place != chosen {
+                self.report.notes.append("\(path) ends at \(end)")
+            } else if candidates.count == 1 {
+                self.report.choices.append("the WAL of \(path) is used: it ends at \(end)")
+            } else {
+                self.report.choices.append(
+                    "of \(candidates.count) WALs, that of \(path) is used: it reaches furthest, to \(end)")
+            }
+        }
+        self.report.notes += self.evidence.logFacts.flatMap(\.findings).map { RecoveryError($0).description }
+        self.report.notes += (self.part.backups?.notes ?? []) + self.evidence.unreadable.map { RecoveryError($0).description }
+    }
+
+    private mutating func chooseGoal() throws(RecoveryError) {
+        switch self.report.target {
+        case .beforeDelete: preconditionFailure("the reader finds the deletion first")
+        case .latest: try self.part.checkDamage()
+        case .revision(let revision):
+            guard revision >= 1 else { throw RecoveryError(.unreachable, "", "revisions start at 1") }
+            self.goal = .revision(revision)
+        case .time(let time):
+            let bounds = self.part.bounds
+            guard let earliest = bounds.min(by: { $0.time < $1.time }) else {
+                throw RecoveryError(.refused, "", "no source records when any entry was written")
+            }
+            guard let choice = TimeChoice.choose(bounds, at: time) else {
+                throw RecoveryError(
+                    .refused, "",
+                    "no entry is known to have been written by \(time): the earliest timestamp is \(earliest.time), "
+                        + "from \(earliest.evidence); give a later time, a revision, or a WAL archive with timestamps")
+            }
+            (self.time, self.goal) = (choice, .index(choice.index))
+            self.report.explain(
+                "entry \(choice.index) is the last one known to have been written by \(time): "
+                    + "\(choice.bound.evidence), \(choice.bound.time)")
+        }
+    }
+
+    /// Compares the last entry that was applied with the one that the goal and the chosen path call for. It does not rely on
+    /// how the files were read, so it also catches causes that nothing else knows.
+    private func checkResult() throws(RecoveryError) {
+        let expected: UInt64
+        switch self.goal {
+        case .revision: return
+        case .latest: expected = self.part.backups?.path.lastEntry ?? 0
+        case .index(let index): expected = self.part.backups == nil ? 0 : min(index, self.part.lastEntry)
+        }
+        guard self.report.index < expected else { return }
+        throw RecoveryError(
+            .disk, "",
+            "the replay ended at entry \(self.report.index), but the backups that were chosen reach entry \(expected); "
+                + "try again, and check the store with quorate verify")
+    }
+
+    /// Refuses to end at a gap in the backups, unless other sources have the missing entries or the request allows it.
+    private mutating func checkGap() throws(RecoveryError) {
+        guard let backups = self.part.backups else { return }
+        for loss in backups.losses { self.report.omit(loss) }
+        let reached = self.part.lastEntry
+        if let error = backups.missingIdentity {
+            guard reached >= backups.lastKnownEntry else { throw error }
+            self.report.notes.append("encrypted backups were not read, and hold no later entries than the other sources")
+        }
+        // A replay that does not reach its revision fails by itself.
+        if case .revision = self.goal { return }
+        guard let gap = backups.path.gap else { return }
+        let isBridged = !backups.files.isEmpty && reached > gap.after && reached >= backups.lastKnownEntry
+        guard !isBridged || gap.cause == .lostTimes else { return self.report.notes.append(gap.message) }
+        if let refusal = backups.gapRefusal { throw refusal }
+        self.report.omit(gap.message)
+    }
+
+    /// Checks a database and copies it.
+    private mutating func copy(_ database: DatabaseSummary) throws(RecoveryError) {
+        var file = database.file
+        if self.part.input.skipsHashCheck {
+            file.hasHash = false
+        } else if !file.hasHash, self.evidence.sources[database.source].kind == .database {
+            self.report.notes.append("\(file.path) has no hash; its pages and rows were checked")
+        }
+        let facts = try DatabaseSurvey.run(file, disk: self.part.disk, progress: self.part.progress)
+        try facts.findings.requireNoDamage()
+        if !self.part.input.skipsHashCheck, let damage = try self.disagreement(facts, file) {
+            let remedy = "; give an older snapshot, or only the WAL of a data directory; --skip-hash-check uses it anyway"
+            throw RecoveryError(damage, remedy)
+        }
+        try self.part.writer.copy(file, progress: self.part.progress)
+        let index = self.evidence.hasRevisionRecords ? database.index : facts.consistentIndex
+        self.report.parts.append(
+            .init(
+                file: file.path, entries: nil, what: "revisions up to \(facts.revision), entries up to \(index)"
+            ))
+        (self.report.index, self.report.term, self.lastWrite) = (index, facts.term, index)
+        self.record(facts)
+    }
+
+    private mutating func record(_ facts: DatabaseFacts) {
+        self.report.hashKV = facts.hashKV
+        self.report.revision = facts.revision
+        self.report.compactRevision = facts.compactRevision
+        self.report.isAuthEnabled = facts.isAuthEnabled
+        self.report.databaseBytes = facts.size
+    }
+
+    /// Finds rows of a database that differ from the chosen log.
+    private func disagreement(_ facts: DatabaseFacts, _ file: DatabaseFile) throws(RecoveryError) -> Finding? {
+        guard !self.part.input.allowsForeignSources, !self.evidence.hasRevisionRecords, let entries = self.part.entries,
+            entries.contains(facts.consistentIndex)
+        else { return nil }
+        let rows = LoggedRows(file, index: facts.consistentIndex, revision: facts.revision, disk: self.part.disk)
+        return try rows.disagreement(
+            holdsAll: entries.lowerBound == 1 && self.evidence.logFacts.allSatisfy(\.isFromTheStart),
+            hasAlarm: !facts.alarms.isEmpty,
+            entries: { EntryStream(self.part, after: entries.lowerBound - 1) },
+            next: { stream throws(RecoveryError) in try stream.nextEntry() })
+    }
+
+    /// - Returns: False if the WAL ends before the goal's revision.
+    private mutating func reachGoal(from base: ReplayBase) throws(RecoveryError) -> Bool {
+        try self.part.writer.begin()
+        self.report.revision = 1
+        if let database = base.database.map({ self.evidence.databases[$0] }) {
+            let start = "it starts from \(database.file.path), at revision \(database.revision)"
+            try self.copy(database)
+            if case .revision(let revision) = self.goal, self.report.revision > revision {
+                self.report.choices.append(
+                    "\(start), and rolls back to the target: the WAL does not continue from any earlier database")
+                try self.rewind(to: revision)
+                return true
+            }
+            self.report.choices.append("\(start), entry \(database.index): the newest database at or before the target")
+        } else {
+            self.report.choices.append("it starts from an empty store: the WAL is complete from its first entry")
+        }
+        guard base.replays, let log = self.part.log, let last = self.part.entries?.upperBound else {
+            try self.describeTime(0, last: self.report.index)
+            guard case .revision(let revision) = self.goal else { return true }
+            return self.report.revision == revision
+        }
+        let outcome = try Replay(database: self.part.writer.database, part: self.part).run(to: self.goal)
+        (self.report.hashKV, self.report.revision) = (nil, outcome.revision)
+        if case .revision(let revision) = self.goal, outcome.ending == .endOfLog {
+            // All was read and the revision not passed: it is the last, or damage or the log's end came before it.
+            try self.part.checkDamage()
+            if outcome.revision < revision { return false }
+        }
+        self.lastWrite = max(self.lastWrite, outcome.lastWrite)
+        self.report.notes += outcome.notes
+        self.describe(outcome, last, commit: log.commit)
+        try self.describeTime(outcome.requestID, last: last)
+        return true
+    }
+
+    private mutating func describe(_ outcome: Replay.Outcome, _ last: UInt64, commit: UInt64) {
+        if outcome.index > 0 {
+            self.report.index = outcome.index
+            self.report.term = outcome.term
+        }
+        for origin in outcome.origins where origin.first <= outcome.index {
+            let entries = origin.first...min(origin.last, outcome.index)
+            self.report.parts.append(
+                .init(
+                    file: self.evidence.logs[origin.log].facts.directory, entries: entries,
+                    what: "entries \(entries.lowerBound) to \(entries.upperBound)"))
+        }
+        let known = max(commit, self.evidence.databases.map(\.index).max() ?? 0)
+        if outcome.index > known {
+            let unconfirmed = known + 1...outcome.index
+            self.report.unconfirmed = unconfirmed
+            self.report.notes.append(
+                "entries \(unconfirmed.lowerBound) to \(unconfirmed.upperBound) are kept, although they are not "
+                    + "known to have been committed: a client may have been told that they were")
+        }
+        if self.report.index < last {
+            let leftOut = self.report.index + 1...last
+            self.report.leftOut = leftOut
+            let why = self.time == nil ? "after the target" : "not known to be before the target"
+            self.report.losses.append("entries \(leftOut.lowerBound) to \(leftOut.upperBound) are \(why), and are not restored")
+        }
+    }
+
+    /// - Parameter requestID: Of the last entry; 0 where it is to be looked up.
+    private mutating func describeTime(_ requestID: UInt64, last: UInt64) throws(RecoveryError) {
+        guard let time, let entries = self.part.entries else { return }
+        var requestID = requestID
+        if requestID == 0 {
+            // The last few entries may have none.
+            let first = max(entries.lowerBound, self.report.index > 100 ? self.report.index - 100 : 1)
+            var stream = EntryStream(self.part, after: first - 1)
+            while stream.next <= self.report.index, let entry = try stream.nextEntry() {
+                if let id = (try? EntryContent(entry))?.requestID, id != 0 { requestID = id }
+            }
+        }
+        var proof = RestoreReport.TimeEvidence(notAfter: time.bound.time, evidence: time.bound.evidence)
+        proof.notBefore = TimeChoice.earliest(requestID: requestID, before: time.bound.time)
+        proof.quietUntil = time.quietUntil
+        proof.nextAt = time.next?.time
+        proof.nextEvidence = time.next?.evidence
+        // If the archive saw nothing new until the target, all later entries are after it.
+        let isQuiet = time.quietUntil.map(RestoreTarget.time) == self.report.target
+        proof.undecided = isQuiet ? 0 : last - min(last, time.index)
+        self.report.time = proof
+    }
+
+    /// Removes everything after a revision from the copy.
+    private mutating func rewind(to revision: Int64) throws(RecoveryError) {
+        let newest = self.report.revision
+        (self.report.hashKV, self.report.revision) = (nil, revision)
+        self.report.losses.append(
+            revision + 1 == newest
+                ? "revision \(newest) is after the target, and is not restored"
+                : "revisions \(revision + 1) to \(newest) are after the target, and are not restored")
+        self.report.notes.append("users, roles and alarms are those of revision \(newest): a database keeps no history of them")
+        try Rewind(path: self.part.writer.database, disk: self.part.disk).run(to: revision, leases: self.grants()) { note in
+            self.report.notes.append(note)
+        }
+    }
+
+    /// Leases that the logs say were granted, with their TTL.
+    private func grants() throws(RecoveryError) -> [Int64: Int64] {
+        var grants: [Int64: Int64] = [:]
+        for log in self.evidence.logFacts {
+            _ = try LogWalk.run(
+                log.directory, segments: log.segments.map { "\($0.name)" }, disk: self.part.disk,
+                visit: { entry, _, _ in
+                    guard case .request(let request)? = try? EntryContent(entry),
+                        case .leaseGrant(let grant) = request.operation
+                    else { return }
+                    grants[grant.id] = grant.ttl
+                })
+        }
+        return grants
+    }
+
+    /// Reads the new database again, and checks it.
+    private mutating func survey(_ file: DatabaseFile) throws(RecoveryError) {
+        let facts = try DatabaseSurvey.run(file, disk: self.part.disk, progress: self.part.progress)
+        if let damage = facts.findings.first(where: \.isDamage) {
+            throw RecoveryError(.damaged, damage.file, at: damage.offset, "the restored data is damaged: \(damage.what)")
+        }
+        self.record(facts)
+    }
+}
