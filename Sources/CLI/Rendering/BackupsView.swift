@@ -43,6 +43,8 @@ package enum BackupsView {
         if showsProven { table.header.append("PROVEN") }
         let showsRecipients = report.snapshots.contains { !$0.recipientIDs.isEmpty }
         if showsRecipients { table.header.append("ENCRYPTED FOR") }
+        let showsTimelines = report.isExternal && Set(report.snapshots.map(\.clusterID)).count > 1
+        if showsTimelines { table.header.append("TIMELINE") }
         table.header.append("SNAPSHOT")
         table.rows = report.snapshots.map { row in
             var cells: [TextTable.Cell] = [
@@ -52,6 +54,7 @@ package enum BackupsView {
             ]
             if showsProven { cells.append(.init(row.verifiedAt.map { "\($0)" } ?? "-")) }
             if showsRecipients { cells.append(.init(row.recipientIDs.isEmpty ? "-" : row.recipientIDs.joined(separator: ","))) }
+            if showsTimelines { cells.append(.init(row.clusterID)) }
             return cells + [.init(row.uri)]
         }
         return table

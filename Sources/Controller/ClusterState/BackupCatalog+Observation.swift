@@ -70,9 +70,11 @@ extension SegmentSummary {
             self.damage = .init("it no longer has the size that it was written with", lostThrough: self.last)
             self.last = self.after
             self.runs = []
+            self.seenAt = [:]
         } else if resized.contains(self.path + ".times") {
             self.lacksTimes = true
             self.runs = []
+            self.seenAt = [:]
         }
     }
 

@@ -2,7 +2,7 @@ package import Backups
 
 extension [SegmentSummary] {
     /// The same archives with each run of ordinary segments as one summary, named after its first segment. A catalog of them
-    /// has the same recovery windows, gaps and verdicts, but its cost does not grow with the archive. It cannot be restored from.
+    /// has the same recovery windows, gaps and verdicts, but its cost does not grow with the archive. It is not for restores.
     /// - Parameter kept: The paths of segments that must keep a summary of their own.
     package func mergingRuns(except kept: Set<String>) -> [SegmentSummary] {
         var merged: [SegmentSummary] = []

@@ -104,8 +104,11 @@ private final class AgedStore {
 
     /// Commits an entry, which closes a segment.
     func write(with archiver: LogArchiver) throws {
-        try self.log.write(1, using: &self.random)
         self.now = self.now + .seconds(600)
+        // Without this report, the ten idle minutes would be an outage.
+        let idle = LogArchiver.Commit(index: UInt64(self.log.entries.count), at: self.now - .seconds(1))
+        _ = try archiver.round(following: self.log.path, commit: idle, now: idle.time)
+        try self.log.write(1, using: &self.random)
         _ = try archiver.round(following: self.log.path, now: self.now)
     }
 

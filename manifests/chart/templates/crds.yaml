@@ -1944,7 +1944,22 @@ spec:
                         type: string
                         format: date-time
                         description: The latest point in time that can be restored.
-                    description: The period that point-in-time recovery covers.
+                      byRevision:
+                        type: object
+                        required:
+                        - revision
+                        - time
+                        properties:
+                          revision:
+                            type: integer
+                            format: int64
+                            description: The earliest of those revisions.
+                          time:
+                            type: string
+                            format: date-time
+                            description: When it had been written.
+                        description: "How far back every revision can be restored, if that is before an outage or a jump of the controller's clock."
+                    description: The newest period in which every point in time can be restored from the backup store.
                   archiveLag:
                     type: object
                     required:

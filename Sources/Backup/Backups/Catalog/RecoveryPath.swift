@@ -15,6 +15,9 @@ public struct RecoveryPath: Sendable, Hashable {
     /// What keeps the path from reaching the target, or for a revision may keep it; nil if nothing does.
     public var gap: Timeline.Gap?
 
+    /// See ``TrustedTimes/backdated``.
+    package var backdated: [TimeRun] = []
+
     /// Whether the archive is not wanted, as opposed to not being there.
     public var isSnapshotAlone = false
 
@@ -109,6 +112,7 @@ extension Timeline {
             if segments[middle].last < index { first = middle + 1 } else { end = middle }
         }
         path.segments = Array(segments[first...].prefix { $0.after < next ?? .max })
+        path.backdated = range?.times.backdated ?? []
         if next == nil { path.gap = self.gap(after: range?.last ?? index) }
         return path
     }
@@ -152,6 +156,8 @@ extension Timeline {
                 cause: .lostTimes, after: lost.after,
                 message: "the timestamps of \(lost.path) are damaged or missing, so its entries can be restored only by "
                     + "revision")
+        } else if let gap = self.gap(at: time, from: base?.lastEntry ?? 0) {
+            path.gap = gap
         } else if path.gap?.cause == .damagedSnapshot {
             let skipped = self.damagedSnapshots.last { $0.lastEntry > path.lastEntry && self.time(of: $0) <= time }
             path.gap = skipped.map { self.gap(of: $0, after: path.lastEntry) }

@@ -118,7 +118,7 @@ public struct Timeline: Sendable, Hashable {
         self.ranges.first { $0.after <= index && index <= $0.last }
     }
 
-    /// Why a replay onto a database whose last entry this is cannot find a time; nil if it can, or if the time is after its end.
+    /// Why a replay onto a database whose last entry this is cannot find a time; nil if it can, or the time is after its end.
     func gap(at time: Timestamp, from index: UInt64) -> Gap? {
         guard let times = self.range(continuing: index)?.times else { return nil }
         let (before, after) = (times.periods.last { $0.first.time <= time }, times.periods.first { $0.last.time >= time })

@@ -10,7 +10,7 @@ package struct TrustedTimes: Sendable, Hashable {
     private(set) var periods: [TimeRun] = []
     /// The highest entry that a wrong clock has dated; nil if there is none.
     private(set) var lastMisdated: UInt64?
-    /// The runs of a clock that was behind. A restore must ignore their marks, or it would include writes from after its target.
+    /// The runs of a clock that was behind. Their marks would make a restore include writes from after its target.
     package private(set) var backdated: [TimeRun] = []
 
     /// - Parameter runs: In the order of the log.

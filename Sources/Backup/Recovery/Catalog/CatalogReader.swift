@@ -48,14 +48,15 @@ public struct CatalogReader {
     /// - Parameters:
     ///   - readsAll: Whether to read every segment. Otherwise the replay checks all but the last, so that the WAL is
     ///     downloaded once.
+    ///   - readsTimes: Whether to read the time marks of every segment, any of which may show an outage or a wrong clock.
     ///   - choose: Must not return a path from a snapshot that the catalog has as damaged, if hashes are checked.
     /// - Returns: Also a path that cannot be decrypted; see ``missingIdentity(along:)``.
     mutating func verifiedPath(
-        checksHash: Bool = false, readsAll: Bool = false, _ choose: (BackupCatalog) -> RecoveryPath?
+        checksHash: Bool = false, readsAll: Bool = false, readsTimes: Bool = false, _ choose: (BackupCatalog) -> RecoveryPath?
     ) throws(RecoveryError) -> RecoveryPath? {
         while let path = choose(self.catalog) {
             if self.missingIdentity(along: path) != nil { return path }
-            if try self.dateSnapshots(of: path) { continue }
+            if try self.dateSnapshots(of: path, readsAll: readsTimes) { continue }
             // If the last segment is damaged, the recovery window ends in the one before it.
             let lastSound = path.segments.lastIndex { $0.damage == nil && !$0.lacksTimes }
             var unread = path
@@ -81,23 +82,21 @@ public struct CatalogReader {
     /// Looks up when the archive saw the last entries of a path's snapshot and of the next one. A listing dates most snapshots
     /// only by when they were begun.
     /// - Returns: Whether anything was read. The catalog may then offer another path.
-    mutating func dateSnapshots(of path: RecoveryPath) throws(RecoveryError) -> Bool {
+    mutating func dateSnapshots(of path: RecoveryPath, readsAll: Bool = false) throws(RecoveryError) -> Bool {
         // Every restore begins here. It must not continue without an archive that only needs more scratch space.
         if let error = self.unreadableRoots.first(where: \.isOutOfSpace) { throw RecoveryError(error) }
         let first = path.snapshot?.lastEntry ?? 0
         let next = self.catalog[path.clusterID]?.snapshots.first { $0.lastEntry > first }?.lastEntry ?? first
-        let places = self.contents.segments.indices.filter { place in
-            let segment = self.contents.segments[place]
-            return [first, next].contains { segment.after < $0 && $0 <= segment.last } && segment.clusterID == path.clusterID
-                && segment.times == nil && !self.dated.contains(segment.path)
+        let segments = self.contents.segments
+        let places = segments.indices.filter { place in
+            let segment = segments[place]
+            let isWanted = [first, next].contains { segment.after < $0 && $0 <= segment.last }
+            return (isWanted || readsAll && first <= segment.last && segment.after < path.lastEntry)
+                && segment.clusterID == path.clusterID && segment.runs.isEmpty && self.dated.insert(segment.path).inserted
         }
-        for place in places {
-            let (inventory, segment) = (self.inventory, self.contents.segments[place])
-            self.dated.insert(segment.path)
-            self.contents.segments[place] = try RecoveryError.inStore { () throws(BackupError) in
-                try inventory.addingTimes(to: segment)
-            }
-        }
+        let (inventory, unread) = (self.inventory, places.map { segments[$0] })
+        let read = try RecoveryError.inStore { () throws(BackupError) in try inventory.addingTimes(to: unread) }
+        for (place, segment) in zip(places, read) { self.contents.segments[place] = segment }
         if !places.isEmpty { self.catalog = BackupCatalog(self.contents, self.results) }
         return !places.isEmpty
     }

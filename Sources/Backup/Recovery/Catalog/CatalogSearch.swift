@@ -101,7 +101,8 @@ final class CatalogSearch {
             let done = Set(self.visited.map(\.path.extent))
             return plan(catalog).first { !done.contains($0.extent) }
         }
-        while let path = try self.reader.verifiedPath(checksHash: !self.input.skipsHashCheck, next) {
+        let isByTime = if case .time = target { true } else { false }
+        while let path = try self.reader.verifiedPath(checksHash: !self.input.skipsHashCheck, readsTimes: isByTime, next) {
             if let error = self.reader.missingIdentity(along: path) {
                 // The data of surviving members may be enough without the backups.
                 guard !self.files.isEmpty else { throw error }

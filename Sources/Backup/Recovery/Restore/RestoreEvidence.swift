@@ -75,6 +75,9 @@ struct RestoreEvidence {
             }
         }
         for source in others { try self.add(source, disk, progress) }
+        for run in backups?.backdated ?? TrustedTimes(self.marks.map(TimeRun.init)).backdated {
+            self.marks.removeAll(where: run.contains)
+        }
         if backups?.unit == .revisions || self.logFacts.contains(where: \.hasRevisionRecords) {
             try self.indexByRevision()
         }

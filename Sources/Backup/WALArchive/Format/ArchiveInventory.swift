@@ -79,11 +79,7 @@ public struct ArchiveInventory {
         return inventory
     }
 
-    /// Reads the time marks of a segment that was only listed, which shows outages and dates the snapshots that end in it.
-    package func addingTimes(to segment: SegmentSummary) throws(BackupError) -> SegmentSummary {
-        try self.addingTimes(to: [segment])[0]
-    }
-
+    /// Reads the time marks of segments that were only listed, which shows outages and dates the snapshots that end in them.
     package func addingTimes(to segments: [SegmentSummary]) throws(BackupError) -> [SegmentSummary] {
         let (disk, skips) = (self.disk, self.skipsUnreadableFiles)
         let marks = try ConcurrentReads.map(segments, in: segments.first?.directory ?? "") { segment throws(BackupError) in
@@ -112,7 +108,14 @@ public struct ArchiveInventory {
         } catch {
             guard error.code != .unavailable, !error.isOutOfSpace else { throw error }
             if error.code == .needsIdentity {
-                guard let damage = try self.storedDamage(of: segment) else { throw error }
+                guard let damage = try self.storedDamage(of: segment) else {
+                    // Time marks are not encrypted, so their damage shows without the identity.
+                    guard timesFailure != nil, segment.last > segment.after else { throw error }
+                    verified.isVerified = true
+                    verified.lacksTimes = true
+                    self.add(marks, to: &verified)
+                    return verified
+                }
                 reason = damage
             } else if !error.provesDamage, !self.skipsUnreadableFiles, try self.exists(segment.path) {
                 throw error
@@ -224,8 +227,11 @@ public struct ArchiveInventory {
             return []
         }
         var first = try names.contains(ArchiveDirectory.startName) ? self.firstKept(in: directory) : ""
+        // Retention is removing the segments before the first, unless a snapshot still needs them, as in a copy of a store.
+        let oldest = self.snapshotEntries[String(location.clusterID, radix: 16)]?.min() ?? .max
+        var keepsEarlier = oldest < SegmentFile(first)?.after ?? 0
         while true {
-            let segments = try self.summarize(names, from: first, in: directory, location)
+            let segments = try self.summarize(names, from: first, keepsEarlier: keepsEarlier, in: directory, location)
             // The archive is not empty: retention always keeps a segment, so that one was begun after the listing.
             if segments.isEmpty, names.contains(where: { SegmentFile($0) != nil }) {
                 throw BackupError(.conflict, "\(directory): retention removed its segments while they were listed; try again")
@@ -235,18 +241,17 @@ public struct ArchiveInventory {
             let current = try self.firstKept(in: directory)
             guard current > first else { return segments }
             first = current
+            keepsEarlier = false
         }
     }
 
     private func summarize(
-        _ names: Set<String>, from first: String, in directory: String, _ location: ArchiveLocation
+        _ names: Set<String>, from first: String, keepsEarlier: Bool, in directory: String, _ location: ArchiveLocation
     ) throws(BackupError) -> [SegmentSummary] {
         let clusterID = String(location.clusterID, radix: 16)
-        // Retention is removing the segments before the first, unless a snapshot still needs them, as in a copy of a store.
-        let areNeeded = self.snapshotEntries[clusterID]?.min() ?? .max < SegmentFile(first)?.after ?? 0
         let files = Set(names.compactMap { SegmentFile($0) }).filter { file in
             file.name >= first
-                || areNeeded && names.isSuperset(of: [file.name, file.name + ArchiveDirectory.timesSuffix])
+                || keepsEarlier && names.isSuperset(of: [file.name, file.name + ArchiveDirectory.timesSuffix])
         }.sorted { $0.name < $1.name }
         var segments = files.indices.map { place in
             SegmentSummary(

@@ -75,8 +75,9 @@ function recoverability(cluster) {
   if (!window) return answer(tone, `Snapshot of ${ageOf(last.takenAt)} ago`,
     `Only snapshots; the oldest is ${ageOf(first)} old.`);
   const { byRevision } = window;
+  const start = byRevision?.time ?? window.earliest;
   const earlier = (byRevision ? ` Any revision of the last ${ageOf(byRevision.time)}.` : "")
-    + (parseTime(byRevision?.time ?? window.earliest) - parseTime(first) > 5 ? ` Older backups reach back ${ageOf(first)}.` : "");
+    + (parseTime(start) - parseTime(first) > 5 ? ` Older backups reach back ${ageOf(first)}.` : "");
   return answer(tone, `${ageOf(window.earliest)} ago to ${ageOf(window.latest)} ago`, `Any point in that time.${earlier}`);
 }
 

@@ -28,6 +28,7 @@ extension LiveExecutor {
             let progress = Self.progress(report)
             var proof = SnapshotVerification(manifest, .checked, at: clock.now())
             do throws(RecoveryError) {
+                try Self.checkManifest(manifest, at: path, disk)
                 switch level {
                 case .checksum: try SnapshotTrial.check(manifest, at: path, disk: disk, progress: progress)
                 case .restore:
@@ -47,6 +48,17 @@ extension LiveExecutor {
             proof.time = clock.now()
             return proof
         }
+    }
+
+    /// Reads a manifest again. A listing does that only if its size or tag has changed, but a restore cannot date the snapshot
+    /// without it.
+    private static func checkManifest(_ manifest: SnapshotManifest, at path: String, _ disk: any Disk) throws(RecoveryError) {
+        guard manifest.hasManifest else { return }
+        let stored: SnapshotManifest?
+        do { stored = try SnapshotManifest.beside(path, disk: disk) } catch { throw RecoveryError(error) }
+        // A snapshot that is gone altogether is not damaged.
+        guard stored == nil, (try? disk.stat(path)) != nil else { return }
+        throw RecoveryError(.damaged, path, "its manifest is missing or damaged")
     }
 
     /// Reads the archive in the backup store from a sound snapshot to the next one, and at level `Restore` replays it.

@@ -193,6 +193,11 @@ extension LiveExecutor {
     /// Observes, and keeps in order what it comes by: places and snapshots without a mark get one, and the archive follows what
     /// it is to follow.
     public func observe(_ cluster: EtcdCluster) async -> ObservedCluster {
+        await self.observe(cluster, archives: self.followedArchives)
+    }
+
+    /// - Parameter archives: Follows the cluster's WAL. A simulation passes one that it steps itself.
+    func observe(_ cluster: EtcdCluster, archives: any ArchiveReader) async -> ObservedCluster {
         var unsynchronized: String?
         do { if cluster.mode.runsMembers { try await self.authorities.synchronize(cluster) } } catch {
             unsynchronized = error.message
@@ -203,7 +208,7 @@ extension LiveExecutor {
             try? await blocking { [disk = self.disk] in try paths.migrateSpool(on: disk) }
         }
         let observedAt = self.clock.now()
-        var observed = await self.observer.observe(cluster)
+        var observed = await self.observer(archives).observe(cluster)
         if let unsynchronized {
             observed.authorities = nil
             observed.authorityFailure = unsynchronized
@@ -222,15 +227,17 @@ extension LiveExecutor {
     }
 
     public func unusedMarks(of cluster: EtcdCluster) async -> Set<String> {
-        await self.observer.unusedMarks(of: cluster)
+        await self.observer(self.followedArchives).unusedMarks(of: cluster)
     }
 
-    private var observer: LiveObserver {
+    private var followedArchives: FollowedArchives { FollowedArchives(archives: self.archives, connector: self.connector) }
+
+    private func observer(_ archives: any ArchiveReader) -> LiveObserver {
         let store = self.store
         var observer = LiveObserver(
             runtime: ClaimingRuntimeReader(runtime: self.runtime), connector: self.connector,
             store: { ClaimingSnapshotReader(store: store($0)) }, listings: { [listings] _ in listings },
-            archives: FollowedArchives(archives: self.archives, connector: self.connector), authorities: self.authorities,
+            archives: archives, authorities: self.authorities,
             credentials: self.credentials, clock: self.clock, clientScans: self.clientScans)
         observer.archiveListings = self.archiveListings
         observer.http = self.metrics.reader as? any HTTPProbe
