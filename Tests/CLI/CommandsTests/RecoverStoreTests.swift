@@ -62,7 +62,8 @@ struct RecoverStoreTests {
         try self.put(ClusterRecord(Self.cluster(), authorities: nil).fileBytes, in: "/mnt/copy")
         let found = try await self.takeover([.directory(store)]).find()
         var cluster = try #require(found.first).taken(at: Timestamp(seconds: 100)).cluster
-        #expect(ClusterPaths(cluster).backups == .directory("/mnt/copy") && ClusterPaths(cluster).spool == "/mnt/copy/archive")
+        #expect(
+            ClusterPaths(cluster).backups == .directory("/mnt/copy") && ClusterPaths(cluster).archives == "/mnt/copy/archive")
         #expect(ClusterPaths(cluster).snapshotOwner.writer.replacesEarlierTerm)
         let report = LostCluster.report(found, own: [], approval: "").joined(separator: "\n")
         for words in ["will write: /srv/data/orders ", "will write: /mnt/copy ", "will not write: /srv/backups/orders "] {

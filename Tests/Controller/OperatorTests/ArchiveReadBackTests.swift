@@ -177,9 +177,29 @@ struct ArchiveReadBackTests {
             #expect(await host.observation?.resizedFiles == ["\(host.source.store.path)/\(name)"])
             await host.restart()
         }
+        try await host.run(seconds: 4)
+        try host.files.remove([name])
+        try await host.run(seconds: 64)
+        try host.files.put(name, Array(bytes.dropLast(9)), if: .always)
+        try await host.run(seconds: 64)
+        #expect(await host.observation?.resizedFiles.count == 1, "it was away, as on an unmounted volume")
         try host.files.put(name, bytes, if: .always)
         try await host.run(seconds: 64)
         #expect(await host.observation?.resizedFiles == [])
+    }
+
+    @Test("An archive whose start.json is damaged is continued")
+    func damagedStart() async throws {
+        let host = try ArchivingHost(isBucket: true)
+        try await host.run(seconds: 12)
+        host.clock.advance(by: .seconds(600))
+        try await host.run(seconds: 12)
+        try host.files.put(ArchivingHost.folder + "start.json", [1], if: .always)
+        await host.restart()
+        try await host.run(seconds: 12)
+        try await host.run(seconds: 8, isWriting: false)
+        #expect(await host.observation?.position.index == host.last)
+        #expect(try host.bucket.archives.count == 1)
     }
 
     @Test("An open segment that verification found damaged is closed, and uploaded whole")

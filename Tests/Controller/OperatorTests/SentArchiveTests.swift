@@ -229,10 +229,14 @@ struct SentArchiveTests {
         await machine.finish()
         #expect(await machine.follower.observation?.position.index == 7)
         #expect(await machine.follower.unsent == nil)
-        // Nothing is left to do.
+        // Nothing is left to do but to read the store back.
         _ = bucket.memory.takeCalls()
         await machine.finish()
-        #expect(bucket.memory.takeCalls() == [:])
+        #expect(bucket.memory.takeCalls() == [.list: 1, .read: 1])
+        let piece = try #require(try bucket.memory.list("archive/").first).name
+        try bucket.memory.remove([piece])
+        await machine.finish()
+        #expect(try bucket.memory.stat(piece) != nil, "a lost piece is uploaded again")
     }
 
     @Test("The end waits for a bucket for so long, and says what that lacks", arguments: [false, true])

@@ -87,7 +87,7 @@ final class ArchiveHousekeeper {
     private func advanceStart(to start: LogPosition?) {
         guard let start, start.index > self.findings?.start?.index ?? 0 else { return }
         self.findings?.start = start
-        if let mark = self.findings?.mark, mark.index < start.index { self.findings?.mark = nil }
+        if let mark = self.findings?.mark, mark.index <= start.index { self.findings?.mark = nil }
     }
 
     // MARK: Retention

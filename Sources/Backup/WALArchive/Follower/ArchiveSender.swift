@@ -59,19 +59,26 @@ actor ArchiveSender {
     nonisolated func turn(with follower: LogArchiveFollower, _ clock: any WallClock) async -> String? {
         guard let errand = await follower.errand(now: clock.now()) else { return nil }
         var news = [await self.carryOut(errand, with: follower, clock)]
-        if let result = await self.confirm(after: follower.newestSnapshotEntry, at: clock.uptime()) {
-            await follower.receive(result, at: clock.now())
-            if (try? result.get())?.findings.isTailInDoubt == true {
-                news.append(
-                    "the end of the WAL archive in \(self.route.store.path) has changed, and is compared with the spool")
-            }
+        if await self.findsTailInDoubt(for: follower, clock) {
+            news.append("the end of the WAL archive in \(self.route.store.path) has changed, and is compared with the spool")
         }
         return news.allSatisfy { $0 == nil } ? nil : news.compactMap(\.self).joined(separator: "; ")
     }
 
-    /// Reads the store back; nil if that is not due.
-    private func confirm(after snapshotEntry: UInt64?, at uptime: Duration) -> Result<Confirmation, ArchiveError>? {
-        guard let mirror, let archive = mirror.liveArchive, uptime >= self.readBackDue else { return nil }
+    /// Reads the store back if that is due, and tells the follower the result.
+    /// - Returns: Whether the open segment must be compared with the spool.
+    private nonisolated func findsTailInDoubt(
+        for follower: LogArchiveFollower, _ clock: any WallClock, isLast: Bool = false
+    ) async -> Bool {
+        let entry = await follower.newestSnapshotEntry
+        guard let result = await self.confirm(after: entry, at: clock.uptime(), isLast: isLast) else { return false }
+        await follower.receive(result, at: clock.now())
+        return (try? result.get())?.findings.isTailInDoubt == true
+    }
+
+    private func confirm(after snapshotEntry: UInt64?, at uptime: Duration, isLast: Bool) -> Result<Confirmation, ArchiveError>?
+    {
+        guard let mirror, let archive = mirror.liveArchive, isLast || uptime >= self.readBackDue else { return nil }
         let isLate = uptime - self.readBackDue >= ArchiveReadBack.interval
         self.readBackDue = (isLate ? uptime : self.readBackDue) + ArchiveReadBack.interval
         do throws(BackupError) {
@@ -88,6 +95,12 @@ actor ArchiveSender {
     /// Sends all that the bucket lacks, whether it is due or not, and tries again until it is there. Ends once the follower is
     /// closed.
     nonisolated func finish(with follower: LogArchiveFollower, _ clock: any WallClock) async {
+        await self.sendRest(of: follower, clock)
+        // The spool may be deleted next, and is the only copy of a piece that the store has lost.
+        if await self.findsTailInDoubt(for: follower, clock, isLast: true) { await self.sendRest(of: follower, clock) }
+    }
+
+    private nonisolated func sendRest(of follower: LogArchiveFollower, _ clock: any WallClock) async {
         var isNewest = false
         if await follower.needsRound { await follower.catchUp(clock) }
         while let errand = await follower.errand(now: clock.now(), isLast: true) {

@@ -67,7 +67,6 @@ actor HousekeepingWorker {
             report.failure = error
         }
         report.findings = housekeeper.findings
-        if kept == nil { report.findings?.mark = nil }
         report.news = housekeeper.takeNews()
         return report
     }
@@ -88,7 +87,7 @@ struct HousekeepingState: Sendable {
     /// How long a failure lasts before it is reported. No entry waits for housekeeping.
     private static let failureThreshold: Duration = .seconds(60)
 
-    private var findings: ArchiveHousekeeper.Findings?
+    private(set) var findings: ArchiveHousekeeper.Findings?
     private var failure: (message: String, since: Timestamp)?
 
     mutating func receive(_ report: HousekeepingWorker.Report, at now: Timestamp) {

@@ -391,8 +391,11 @@ actor LogArchiveFollower {
     nonisolated func isWriting(_ location: ArchiveLocation) -> Bool { self.writing.withLock { $0 == location } }
 
     func receive(_ report: HousekeepingWorker.Report, at now: Timestamp) {
+        let before = self.housekeeping.findings
         self.housekeeping.receive(report, at: now)
-        if !report.news.isEmpty { self.remote.noteStoreChange() }
+        // A removed segment takes its time marks with it, which may have dated the oldest snapshot.
+        let hasRemoved = before != nil && before?.start != self.housekeeping.findings?.start
+        if hasRemoved || !report.news.isEmpty { self.remote.noteStoreChange() }
     }
 
     func takeLostSegment() -> UInt64? { self.lostSegment.take() }

@@ -31,7 +31,7 @@ struct SpoolPause: Sendable {
         observation.pausedAt = self.reported?.since
         guard let current, let reported, reported.until >= current.since else { return }
         let remedy =
-            uploadFailure.map { "It resumes when uploads succeed again: \($0)" }
+            uploadFailure.map { "It resumes when an upload completes. The last failure was: \($0)" }
             ?? "It resumes when the spool has been uploaded, or its volume has more free space"
         observation.isSpoolFull = true
         observation.failure =

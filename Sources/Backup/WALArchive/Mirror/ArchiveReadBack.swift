@@ -89,8 +89,9 @@ struct ArchiveReadBack {
                     expected[file.name] = version
                 }
             }
+            // A volume that is mounted again brings them back as they were.
+            missing.subtract(resized)
             for name in missing { expected[name] = nil }
-            resized.subtract(missing)
             changed.formUnion(missing)
             return end
         }

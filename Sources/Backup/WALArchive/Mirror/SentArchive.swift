@@ -98,8 +98,13 @@ final class SentArchive {
             self.follow(closed, found.manifest)
             found.isClosedEncoded = names.contains(closed.name + ArchiveDirectory.storedSuffix)
             // Those that the archive began with may have gone; see `check`.
-            let start = names.contains(ArchivedSegment.startName) ? try self.firstName() : ""
-            self.first = try self.segment(try self.firstClosed(from: start, firstPage) ?? closed.name)
+            do {
+                let start = names.contains(ArchivedSegment.startName) ? try self.firstName() : ""
+                self.first = try self.segment(try self.firstClosed(from: start, firstPage) ?? closed.name)
+            } catch let error as BackupError where error.code == .damaged {
+                // Damage at the start of an archive does not keep it from being continued.
+                self.first = closed
+            }
         }
         let marker = "\(ArchivePiece.folderSuffix)/"
         var pieces: Set<String> = []

@@ -162,7 +162,9 @@ struct Conditions {
                     + "member responds.")
         }
         let end = self.builder.spec.backup?.suspend == true ? " No more are taken: spec.backup.suspend is true." : ""
-        return self.make("BackupReady", .true, "SnapshotSucceeded", "The last one holds revision \(last.revision).\(end)")
+        let window = self.status.backup.recoveryWindow?.summary ?? ""
+        return self.make(
+            "BackupReady", .true, "SnapshotSucceeded", "The last one holds revision \(last.revision).\(window)\(end)")
     }
 
     private var stalledSnapshot: ClusterMemory.Failure? {

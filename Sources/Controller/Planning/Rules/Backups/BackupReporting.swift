@@ -41,7 +41,7 @@ extension BackupRules {
             self.state.backup.recoveryWindow = nil
             return
         }
-        guard let archive = self.input.observed.archive else {
+        guard let archive = self.input.observed.archive, !archive.clusterID.isEmpty else {
             // The old lag may be wrong by now. The old window holds until the store has been listed.
             let isListed = self.input.observed.archives.isCurrent && self.input.observed.snapshots != nil
             self.state.backup.archiveLag = nil
@@ -110,7 +110,8 @@ extension RuleContext {
         guard let spec = self.spec.backup?.archive else { return nil }
         if let archive = self.input.observed.archive, archive.isSpoolFull { return ("SpoolFull", archive.failure ?? "") }
         if let gap = self.archiveDamage, self.input.observed.archive?.loss == nil {
-            return ("ArchiveDamaged", "Later writes cannot be restored from the backup store: \(gap.message). Take a snapshot.")
+            let remedy = self.needsNewChain ? "A new snapshot begins another chain" : "Take a snapshot if this lasts"
+            return ("ArchiveDamaged", "Later writes cannot be restored from the backup store: \(gap.message). \(remedy).")
         }
         guard let archive = self.input.observed.archive else { return nil }
         let isCovered = self.catalog.usableSnapshots.contains {
@@ -138,7 +139,7 @@ extension RuleContext {
                 "\(loss.message). \(rest ?? "Take a snapshot: point-in-time recovery is possible from then on.")"
             )
         }
-        if let cause = self.uncoveredInterruption ?? (window == nil ? archive.began : nil) {
+        if let cause = self.uncoveredInterruption ?? self.chainBreak?.message ?? (window == nil ? archive.began : nil) {
             return ("ArchiveInterrupted", "\(cause). Point-in-time recovery resumes with the next snapshot.")
         }
         return nil
@@ -154,6 +155,7 @@ extension RuleContext {
         {
             return began
         }
+        if self.needsNewChain { return self.chainBreak?.message }
         // Archiving resumes once the spool is uploaded. Only then does a gap show, which would need a second snapshot.
         if archive.isSpoolFull, archive.spool?.position.index ?? 0 > archive.position.index { return nil }
         // After the clock was set back, no snapshot could be later than the pause.

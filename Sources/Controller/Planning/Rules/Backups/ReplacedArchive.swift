@@ -8,8 +8,8 @@ extension DecisionInput {
     private static let archiveSwitchTimeout = Duration.seconds(30)
 
     /// The input without a failure that a restore caused by moving the replaced cluster's WAL aside. The archiver reports it
-    /// until its first round on the new WAL, which may come after the restore has ended. A failure that lasts longer is about the
-    /// new WAL, and is kept.
+    /// until its first round on the new WAL, which may come after the restore has ended. A failure that lasts longer is about
+    /// the new WAL, and is kept.
     var withoutReplacedArchiveFailure: DecisionInput {
         let status = self.cluster.status
         guard let archive = self.observed.archive, archive.failure != nil, !archive.isSpoolFull,

@@ -123,3 +123,13 @@ extension RuleContext {
         return [archive.completeUntil, spool, recorded].compactMap(\.self).max().map { min($0, self.now) }
     }
 }
+
+extension RecoveryWindow {
+    /// Sentences for `BackupReady`, each after a space. They leave out the end, which would change the message all the time.
+    var summary: String {
+        // Rounded up, so that the time as printed is in the window.
+        let start = Timestamp(seconds: (self.earliest - .nanoseconds(1)).seconds + 1)
+        let revisions = self.byRevision.map { " Earlier writes can be restored by revision, from \($0.revision) on." }
+        return " The recovery window starts at \(start).\(revisions ?? "")"
+    }
+}

@@ -156,6 +156,8 @@ extension BackupRules {
             spec: EtcdSnapshotSpec(clusterRef: self.name))
         snapshot.metadata.namespace = self.cluster.metadata.namespace
         snapshot.metadata.labels[EtcdSnapshot.scheduleLabel] = "true"
+        // A store that keeps losing files must not push the intact older snapshots out of retention.
+        if self.needsNewChain { snapshot.metadata.labels[CheckpointPolicy.label] = "true" }
         self.write(snapshot)
         let missed = due.missed > 0 ? " (\(due.missed) earlier runs were missed)" : ""
         return self.wait("The snapshot scheduled for \(due.time) is due\(missed).", for: .milliseconds(10))

@@ -73,16 +73,18 @@ extension MembershipRules {
         return !snapshots.contains { $0.name == self.finalSnapshotName(at: $0.labels.takenAt) }
     }
 
-    /// How long a deleted cluster in pods waits for quorum.
+    /// How long a deleted cluster in pods waits for quorum, or for a missing backup store.
     private static let finalSnapshotTimeout: Duration = .seconds(300)
 
     /// Why `SnapshotThenDelete` keeps the claims instead. A deletion in Kubernetes must end: it holds up its whole namespace.
     private var whyFinalSnapshotIsSkipped: String? {
         guard self.runtime.collectsGarbage, self.spec.deletionPolicy == .snapshotThenDelete else { return nil }
         if let problem = self.ephemeralStore { return problem }
-        guard self.lacksFinalSnapshot, !self.view.isQuorate else { return nil }
-        if self.view.members.allSatisfy({ $0.process?.data != .present }) { return "no member has data" }
+        guard self.lacksFinalSnapshot else { return nil }
         let isOver = self.operation.map { self.now - $0.startedAt > Self.finalSnapshotTimeout } ?? false
+        if isOver, self.input.observed.snapshots?.conflict == .missing { return "its backup store is missing" }
+        guard !self.view.isQuorate else { return nil }
+        if self.view.members.allSatisfy({ $0.process?.data != .present }) { return "no member has data" }
         return isOver ? "the cluster had no quorum for five minutes" : nil
     }
 
