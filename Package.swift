@@ -178,9 +178,9 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("MonitoringTests", "Monitoring Operator Planning Platform Resources TestSupport YAML", exclude: ["Rules"]),
         Module(
             "OperatorTests",
-            "Backups CSQLite ClusterState Codecs ControllerRuntime Digests Domain EmbeddedStore EtcdAPI EtcdWire",
+            "Backups Bolt CSQLite ClusterState Codecs ControllerRuntime Digests Domain EmbeddedStore EtcdAPI EtcdWire",
             "FakeBackupStore KubernetesStorage ObjectRecovery Operator Planning Platform Recovery Resources Runtimes",
-            "TestSupport WALArchive WriteAheadLog YAML Logging"),
+            "Store TestSupport WALArchive WriteAheadLog YAML Logging"),
         Module("ResourcesTests", "Domain ManifestGenerator Platform Resources YAML"),
     ],
     "Runtimes": [

@@ -11,6 +11,7 @@ struct FakeConnector: EtcdConnector {
     var watchFailure: @Sendable (WatchCreateRequest) -> EtcdError? = { _ in nil }
     var status: Answer<StatusRequest, StatusResponse> = { _ throws(EtcdError) in throw FakeConnection.unknown }
     var range: Answer<RangeRequest, RangeResponse> = { _ throws(EtcdError) in throw FakeConnection.unknown }
+    var hashKV: Answer<HashKVRequest, HashKVResponse> = { _ throws(EtcdError) in throw FakeConnection.unknown }
     var authStatus: Answer<AuthStatusRequest, Bool> = { _ throws(EtcdError) in throw FakeConnection.unknown }
     var memberList: Answer<MemberListRequest, MemberListResponse> = { _ throws(EtcdError) in throw FakeConnection.unknown }
     var memberRemove: Answer<MemberRemoveRequest, MemberRemoveResponse> = { _ throws(EtcdError) in
@@ -21,6 +22,8 @@ struct FakeConnector: EtcdConnector {
     var rangeAs: (@Sendable (UserLogin?) throws(EtcdError) -> RangeResponse)?
     /// What it streams as its snapshot; nil where it has none.
     var image: [UInt8]?
+    /// Makes the snapshot when it is requested, instead of `image`.
+    var makeImage: (@Sendable () throws -> [UInt8])?
 
     func connect(
         to endpoints: [String], timeout: Duration, as credentials: ClientCredentials?
@@ -76,11 +79,11 @@ struct FakeConnection: EtcdConnection {
     func status() async throws(EtcdError) -> StatusResponse { try self.answers.status(StatusRequest()) }
     func alarm(_ request: AlarmRequest) async throws(EtcdError) -> AlarmResponse { throw Self.unknown }
     func defragment() async throws(EtcdError) -> DefragmentResponse { throw Self.unknown }
-    func hashKV(_ request: HashKVRequest) async throws(EtcdError) -> HashKVResponse { throw Self.unknown }
+    func hashKV(_ request: HashKVRequest) async throws(EtcdError) -> HashKVResponse { try self.answers.hashKV(request) }
     func moveLeader(_ request: MoveLeaderRequest) async throws(EtcdError) -> MoveLeaderResponse { throw Self.unknown }
     func downgrade(_ request: DowngradeRequest) async throws(EtcdError) -> DowngradeResponse { throw Self.unknown }
     func snapshot(onChunk: @escaping @Sendable (SnapshotResponse) async throws -> Void) async throws {
-        guard let image = self.answers.image else { throw Self.unknown }
+        guard let image = try self.answers.makeImage?() ?? self.answers.image else { throw Self.unknown }
         try await onChunk(SnapshotResponse(blob: image))
     }
 }

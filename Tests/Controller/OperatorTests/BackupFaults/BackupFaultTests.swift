@@ -1,0 +1,69 @@
+import Platform
+import Resources
+import TestSupport
+import Testing
+
+@Suite("The backup status under faults")
+struct BackupFaultTests {
+    @Test("Two minutes after a fault, every claimed point restores from the store alone, and archiving has healed or says why")
+    func seeds() async {
+        let first = ProcessEnvironment.variable("QUORATE_SEED").flatMap { UInt64($0) } ?? 1
+        let count = ProcessEnvironment.variable("QUORATE_BACKUP_SEEDS").flatMap { Int($0) } ?? (isLongRun ? 2000 : 9)
+        var unhealed: [UInt64] = []
+        for seed in first..<first + UInt64(count) where await Self.run(seed) == false { unhealed.append(seed) }
+        #expect(unhealed.count <= count / 20, "new writes are not protected at the end of these seeds: \(unhealed)")
+    }
+
+    /// - Returns: Whether new writes are protected at the end; nil after a failure.
+    private static func run(_ seed: UInt64) async -> Bool? {
+        var world: BackupFaultWorld?
+        defer { world?.killController() }
+        do {
+            let made = try BackupFaultWorld(seed: seed)
+            world = made
+            let isHealed = try await Self.play(made, seed: seed)
+            if !isHealed { print("seed \(seed) ends without protection:\n\(made.trace.joined(separator: "\n"))") }
+            return isHealed
+        } catch {
+            let files = (try? world?.store.names()) ?? []
+            let lines = [
+                "seed \(seed) (\(BackupFaultWorld.Configuration(seed: seed))): \(error)",
+                "To repeat it, set QUORATE_SEED=\(seed) QUORATE_BACKUP_SEEDS=1",
+            ]
+            Issue.record("\((lines + (world?.trace ?? []) + ["The store has:"] + files).joined(separator: "\n"))")
+            return nil
+        }
+    }
+
+    /// Two faults for each seed, dealt from shuffled decks, so that the first few seeds have every kind.
+    private static func faults(of seed: UInt64) -> [BackupFault] {
+        let count = UInt64(BackupFault.allCases.count)
+        return [2 &* seed &- 2, 2 &* seed &- 1].map { position in
+            var random = SeededRandom(seed: position / count)
+            return BackupFault.allCases.shuffled(using: &random)[Int(position % count)]
+        }
+    }
+
+    private static func play(_ world: BackupFaultWorld, seed: UInt64) async throws -> Bool {
+        world.startController()
+        try await world.run(for: .seconds(50))
+        guard world.backupReady?.status == .true, world.status.backup.recoveryWindow != nil else {
+            throw BrokenPromise("backups are not ready before the first fault")
+        }
+        let faults = Self.faults(of: seed)
+        var isHealed = true
+        for fault in faults {
+            // A segment is closed after ten minutes. After an hour its pieces are removed, and a snapshot is due.
+            for _ in 0..<Int.random(in: 0...2, using: &world.random) {
+                try await world.idle(for: .seconds(world.random.chance(0.3) ? 3600 : 600))
+                try await world.run(for: .seconds(Int.random(in: 5...45, using: &world.random)))
+            }
+            isHealed = try await world.inject(fault)
+        }
+        let limit = 1 + world.scheduledCount + 2 * faults.count
+        guard world.snapshotCount <= limit else {
+            throw BrokenPromise("\(world.snapshotCount) snapshots were taken, where \(limit) are enough")
+        }
+        return isHealed
+    }
+}

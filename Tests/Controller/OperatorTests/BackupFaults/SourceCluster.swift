@@ -1,0 +1,127 @@
+import Bolt
+import Digests
+import EtcdAPI
+import EtcdWire
+import Platform
+import Resources
+import Runtimes
+import Store
+import Testing
+import WriteAheadLog
+
+@testable import ClusterState
+@testable import Planning
+
+/// The cluster that is backed up: one member with a real database and WAL, on a disk that never fails. It serves the part of
+/// etcd's API that the observer, snapshots and the archive of an external cluster use.
+// Unchecked: the test awaits each call before it makes the next.
+final class SourceCluster: EtcdConnector, @unchecked Sendable {
+    /// The object of a managed cluster that has just become ready.
+    let object: EtcdCluster
+    let process: MemberProcess
+    let disk = SimulatedDisk(seed: 1)
+
+    private let membership: ObservedMembership
+    private let initialStatus: StatusResponse
+    private let backend: BoltBackend
+    private let log: WriteAheadLog
+    private var store: Store
+    private var index: UInt64 = 0
+    /// One for each revision.
+    private var events: [WatchEvent] = []
+
+    init() throws {
+        var play = Play(replicas: 1)
+        let isSettled = play.run { $0.isSettled }
+        try #require(isSettled)
+        let observed = play.input.observed
+        let status = try #require(observed.probes.first?.status)
+        let process = try #require(observed.processes.first)
+        let directory = "\(process.place.dataDirectory)/member"
+        let (clusterID, memberID) = (status.header.clusterID, status.header.memberID)
+        try self.disk.makeDirectory("\(directory)/snap")
+        let backend = try BoltBackend(BoltDatabase.open("\(directory)/snap/db", disk: self.disk))
+        self.object = play.cluster
+        self.process = process
+        self.membership = try #require(observed.membership)
+        self.initialStatus = status
+        self.backend = backend
+        self.log = try WriteAheadLog.create(
+            "\(directory)/wal", metadata: WALMetadata(nodeID: memberID, clusterID: clusterID).encoded(), disk: self.disk,
+            configuration: WALConfiguration(preallocates: false))
+        self.store = try Store(backend: backend, options: Store.Options(clusterID: clusterID, memberID: memberID))
+        let member = #"{"id":\#(memberID),"peerURLs":["\#(process.place.peerURL)"],"name":"\#(process.place.name)"}"#
+        try self.commit(.confChange, ConfChange(kind: .addNode, nodeID: memberID, context: Array(member.utf8)).encoded())
+        try self.commit(.normal, [])
+    }
+
+    var revision: Int64 { self.store.revision }
+
+    /// Puts a key, or deletes one that exists if `value` is nil.
+    func write(_ key: [UInt8], _ value: [UInt8]?) throws {
+        let operation: InternalRaftRequest.Operation =
+            value.map { .put(PutRequest(key: key, value: $0)) } ?? .deleteRange(DeleteRangeRequest(key: key))
+        let header = RequestHeader(id: self.initialStatus.header.memberID << 48 | 1)
+        try self.commit(.normal, InternalRaftRequest(operation: operation, header: header).encoded())
+        let stored = try self.store.range(RangeRequest(key: key)).kvs.first
+        self.events.append(
+            WatchEvent(type: stored == nil ? .delete : .put, kv: stored ?? KeyValue(key: key, modRevision: self.revision)))
+    }
+
+    /// Records a Raft snapshot in the WAL, as etcd does after each `--snapshot-count` entries.
+    func recordRaftSnapshot() throws {
+        try self.log.append(WALSnapshot(index: self.index, term: self.initialStatus.raftTerm))
+    }
+
+    private func commit(_ kind: RaftEntry.Kind, _ data: [UInt8]) throws {
+        self.index += 1
+        let entry = RaftEntry(kind: kind, term: self.initialStatus.raftTerm, index: self.index, data: data)
+        try self.log.append([entry], HardState(term: entry.term, vote: self.initialStatus.header.memberID, commit: self.index))
+        _ = self.store.apply(entry, uptime: .zero)
+    }
+
+    // MARK: etcd's API
+
+    func connect(to endpoints: [String], timeout: Duration, as credentials: ClientCredentials?) -> any EtcdConnection {
+        var answers = FakeConnector()
+        answers.status = { _ in self.status }
+        answers.authStatus = { _ in false }
+        answers.memberList = { _ in
+            var list = MemberListResponse()
+            list.header = self.store.header
+            list.members = self.membership.members
+            return list
+        }
+        answers.range = { request throws(EtcdError) in
+            do { return try self.store.range(request) } catch { throw EtcdError(.outOfRange, "\(error)") }
+        }
+        answers.hashKV = { request throws(EtcdError) in
+            do { return try self.store.hashKV(request) } catch { throw EtcdError(.outOfRange, "\(error)") }
+        }
+        answers.tell = { request in
+            let events = self.events.filter { $0.kv.modRevision >= request.startRevision }
+            let header = self.store.header
+            return [WatchResponse(header: header, created: true), WatchResponse(header: header, events: events)]
+        }
+        answers.makeImage = { try self.image() }
+        return FakeConnection(answers: answers)
+    }
+
+    func close() async {}
+
+    private var status: StatusResponse {
+        var status = self.initialStatus
+        status.header.revision = self.revision
+        status.raftIndex = self.index
+        status.raftAppliedIndex = self.index
+        return status
+    }
+
+    private func image() throws -> [UInt8] {
+        try self.store.prepareCommit()
+        try self.backend.commit()
+        let file = try self.disk.contents(of: "\(self.process.place.dataDirectory)/member/snap/db")
+        let image = Array(file.prefix(Int(self.backend.sizeBytes)))
+        return image + SHA256.hash(image)
+    }
+}

@@ -1,0 +1,144 @@
+import Backups
+import FakeBackupStore
+import Platform
+import Resources
+import Runtimes
+import TestSupport
+
+@testable import ClusterState
+@testable import Operator
+@testable import Planning
+@testable import WALArchive
+
+/// One life of a controller: the production observer, executor and archiver, and `decide`. Nothing runs by itself, so a run
+/// depends on its seed alone.
+final class SteppedController {
+    /// What the state store has, which outlives a controller.
+    struct StoredState {
+        var cluster: EtcdCluster
+        var requests = Requests()
+    }
+
+    let disk: ProcessDisk
+    /// What the last decision was made from.
+    private(set) var lastInput: DecisionInput?
+
+    private let clock: TestClock
+    private let executor: LiveExecutor
+    private let archive: SteppedArchive
+    private var memory = ClusterMemory()
+
+    init(on host: ControllerHost, bucket: MemoryFiles, source: SourceCluster, clock: TestClock) {
+        self.disk = ProcessDisk(host)
+        let buckets = BucketClient(bucket)
+        let disk = BackupDisk(self.disk, stores: buckets, scratch: "/fetched", keeps: .zero)
+        self.clock = clock
+        self.executor = LiveExecutor(
+            runtime: LifecycleMembers(processes: [source.process]), connector: source,
+            archives: LogArchives(disk: disk, clock: clock), clock: clock, disk: disk, buckets: buckets,
+            freeBytes: { _ in nil }, boundsStoreWaits: false)
+        self.archive = SteppedArchive(disk: disk, buckets: buckets, cluster: source, clock: clock)
+    }
+
+    /// Lets the archiver, the sender and housekeeping each do what is due.
+    /// - Returns: Their messages for the log.
+    func stepArchive() async -> [String] { await self.archive.step() }
+
+    /// One turn of the reconciler, with its action.
+    /// - Returns: Nil if the controller was killed before it could store its decision.
+    func reconcile(_ stored: inout StoredState) async throws -> (decision: Decision, failure: ActionError?)? {
+        let observed = await self.executor.observe(stored.cluster, archives: self.archive)
+        guard !self.disk.isKilled else { return nil }
+        let now = self.clock.now()
+        self.memory.follow(now: now, uptime: self.clock.uptime())
+        let input = DecisionInput(
+            cluster: stored.cluster, requests: stored.requests, observed: observed, memory: self.memory, now: now)
+        let decision = decide(input)
+        self.lastInput = input
+        self.memory = decision.memory
+        stored.cluster.status = decision.status
+        stored.requests.apply(decision)
+        for index in stored.requests.snapshots.indices where stored.requests.snapshots[index].metadata.creationTimestamp == nil
+        {
+            stored.requests.snapshots[index].metadata.creationTimestamp = now
+        }
+        guard let action = decision.action else { return (decision, nil) }
+        do {
+            self.memory.record(try await self.executor.perform(action, on: stored.cluster), of: action, at: now)
+            return (decision, nil)
+        } catch let error as ActionError {
+            self.memory.record(error, of: action, at: now)
+            return (decision, error)
+        }
+    }
+}
+
+/// Takes the place of `LogArchives` and its tasks. Each worker gets a turn when the pause that it asked for has passed.
+// Unchecked: the test awaits each call before it makes the next.
+private final class SteppedArchive: ArchiveReader, @unchecked Sendable {
+    private struct Workers {
+        var route: LogArchives.Source.Route
+        var follower: LogArchiveFollower
+        var sender: ArchiveSender
+        var housekeeping: HousekeepingWorker
+        /// By the clock's uptime.
+        var nextRound = Duration.zero
+        var nextUpload = Duration.zero
+        var nextHousekeeping = Duration.zero
+    }
+
+    /// A worker thread never exits, so all runs share one.
+    private static let thread = WorkerThread(named: "archives")
+
+    private let disk: any Disk
+    private let buckets: BucketClient
+    private let cluster: SourceCluster
+    private let clock: TestClock
+    private var workers: Workers?
+
+    init(disk: any Disk, buckets: BucketClient, cluster: SourceCluster, clock: TestClock) {
+        self.disk = disk
+        self.buckets = buckets
+        self.cluster = cluster
+        self.clock = clock
+    }
+
+    func isFollowing(_ key: String) -> Bool { self.workers != nil }
+
+    func state(of key: String, following source: LogArchives.Source?) async -> ArchiveObservation? {
+        if let workers, workers.route != source?.route {
+            await workers.follower.close()
+            self.workers = nil
+        }
+        guard let source else { return nil }
+        self.workers = self.workers ?? self.start(source)
+        return await self.workers?.follower.redirect(to: source)
+    }
+
+    private func start(_ source: LogArchives.Source) -> Workers {
+        Workers(
+            route: source.route,
+            follower: LogArchiveFollower(
+                source, disk: self.disk, on: Self.thread, clock: self.clock, connector: self.cluster, reserve: .disabled),
+            sender: ArchiveSender(source.route, in: self.buckets, disk: self.disk, on: Self.thread),
+            housekeeping: HousekeepingWorker(
+                source.route, in: self.buckets, holds: BackupStoreHolds(), disk: self.disk, on: Self.thread))
+    }
+
+    func step() async -> [String] {
+        guard var workers = self.workers else { return [] }
+        defer { self.workers = workers }
+        let (follower, uptime) = (workers.follower, self.clock.uptime())
+        var messages: [String] = []
+        if uptime >= workers.nextRound { workers.nextRound = uptime + (await follower.round(self.clock)) }
+        if uptime >= workers.nextUpload {
+            if let message = await workers.sender.turn(with: follower, self.clock) { messages.append(message) }
+            workers.nextUpload = uptime + (await follower.sendingPause)
+        }
+        if uptime >= workers.nextHousekeeping {
+            messages += await workers.housekeeping.turn(with: follower, self.clock).news
+            workers.nextHousekeeping = uptime + (await workers.housekeeping.pause)
+        }
+        return messages
+    }
+}
