@@ -57,7 +57,7 @@ final class HandmadeMember: Sendable {
 
     /// Starts it, or starts it again over the same data.
     /// - Parameter cluster: All members that it begins among, as `name=peerURL`, itself included.
-    func start(among cluster: [String], isJoining: Bool = false) throws {
+    func start(among cluster: [String], isJoining: Bool = false, extraFlags: [String] = []) throws {
         try Files.makeDirectory(self.directory)
         try self.child.withLock { child in
             precondition(child == nil || child?.status != nil, "\(self.name) runs already")
@@ -69,7 +69,7 @@ final class HandmadeMember: Sendable {
                     "--listen-peer-urls=\(self.peerURL)", "--initial-advertise-peer-urls=\(self.peerURL)",
                     "--initial-cluster=\(cluster.joined(separator: ","))", "--initial-cluster-token=by-hand",
                     "--initial-cluster-state=\(isJoining ? "existing" : "new")",
-                ] + self.flags, output: "\(self.directory)/log")
+                ] + self.flags + extraFlags, output: "\(self.directory)/log")
         }
     }
 

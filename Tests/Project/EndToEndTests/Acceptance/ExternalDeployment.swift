@@ -7,6 +7,8 @@ final class ExternalDeployment: Deployment {
     private let workspace: Workspace
     private let local: ProcessDeployment
     let members: [HandmadeMember]
+    /// Further fields of `spec.external`, each as `name: value`.
+    var extraFields: [String] = []
 
     init(_ workspace: Workspace) throws {
         let ports = try Loopback.freePorts(6)
@@ -25,7 +27,7 @@ final class ExternalDeployment: Deployment {
     /// The value of `spec.external`. It names only one member.
     var spec: String {
         "{endpoints: ['\(self.members[0].clientURL)'], caFile: ../files/ca.crt, certFile: ../files/client.crt, "
-            + "keyFile: ../files/client.key}"
+            + "keyFile: ../files/client.key\(self.extraFields.map { ", \($0)" }.joined())}"
     }
 
     var etcdctlVariables: [String] {
@@ -53,6 +55,14 @@ final class ExternalDeployment: Deployment {
 
     func startMembers() throws {
         for member in self.members where !member.isRunning { try member.start(among: self.initialCluster) }
+    }
+
+    /// Restarts the members so that their client URLs serve only gRPC, and no metrics, as those of K3s do.
+    func restartWithoutMetrics() throws {
+        for member in self.members { member.kill() }
+        for (member, port) in zip(self.members, try Loopback.freePorts(self.members.count)) {
+            try member.start(among: self.initialCluster, extraFlags: ["--listen-client-http-urls=http://127.0.0.1:\(port)"])
+        }
     }
 
     /// Stops the members, and replaces their data. The same URLs and token keep the cluster ID.

@@ -27,6 +27,9 @@ extension Story {
             "delete and apply again": self.deleteAndApply,
             "lose everything but the store": { try await self.rebuildSite(owner) },
             "delete many keys": self.deleteManyKeys,
+            "abort an adoption": self.abortAdoption,
+            "give the quota": { try await self.giveQuota(owner) },
+            "fill the spool": self.fillSpool,
         ]
     }
 
@@ -66,7 +69,8 @@ extension Story {
         let hash = try await self.clients.connection().hashKV(HashKVRequest(revision: write.revision)).hash
         try await self.deployment.startController()
         try await self.waitForController()
-        try #require(try await self.waitUntilBackedUp(write.acknowledgedAt).report.gaps == [])
+        let backups = try await self.waitUntilBackedUp(write.acknowledgedAt).report
+        try #require(backups.gaps == backups.revisionOnly)
         let report = try await self.restoreFile("outage.db", "--to-revision", "\(write.revision)")
         try #require(report["hashKV"]?.int == .init(hash))
         try #require(try await self.cluster().status.timelineID == timeline)

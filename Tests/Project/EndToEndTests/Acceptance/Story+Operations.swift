@@ -83,19 +83,22 @@ extension Story {
 
     func restartController() async throws {
         let before = try await self.waitUntilReady()
-        try #require(try await self.backups().gaps == [])
         try await self.deployment.killController()
+        let first = try await self.clients.nextWrite()
         for _ in 0..<10 { try await self.clients.nextWrite() }
         let write = try await self.clients.nextWrite()
+        // An interruption of up to ten seconds does not count as an outage.
+        while try await self.clients.nextWrite().acknowledgedAt - first.acknowledgedAt <= .seconds(10) {}
         try await self.deployment.startController()
         try await self.waitForController()
-        let report = try await self.waitUntilBackedUp(write.acknowledgedAt).report
-        try #require(report.gaps == [])
+        let report = try await self.waitUntilBackedUp(self.clients.nextWrite().acknowledgedAt).report
         try #require(try await self.rehearse("--to-revision", "\(write.revision)") == write.revision)
-        // Writes during the outage have no timestamps, and a preview must say that it leaves them out.
-        let preview = try await self.quorate(
-            "restore", Workspace.cluster, "--to-time", write.acknowledgedAt.rfc3339, exitCode: 3)
-        try #require(preview.contains("some may have been written before the target"), "\(preview)")
+        try #require(report.gaps == report.revisionOnly)
+        // Writes during the outage have no timestamps, so they can be restored only by revision.
+        try #require(report.revisionOnly.contains { $0.earliest <= write.acknowledgedAt && write.acknowledgedAt <= $0.latest })
+        let refusal = try await self.quorate(
+            "restore", Workspace.cluster, "--to-time", write.acknowledgedAt.rfc3339, exitCode: 1)
+        try #require(refusal.contains("no reliable timestamps"), "\(refusal)")
         try #require(try await self.waitUntilReady().pids == before.pids)
     }
 

@@ -21,6 +21,7 @@ final class Story {
     var replicas = 3
     var keepLast = 1000
     var maintenance = "{}"
+    var archive = "{}"
     var supersedes: String?
 
     var external: ExternalDeployment? { self.deployment as? ExternalDeployment }
@@ -35,6 +36,7 @@ final class Story {
             "compact and defragment": self.compactAndDefragment,
             "restart the members": self.restartMembers,
             "restart the controller": self.restartController,
+            "unmount the store": self.unmountStore,
             "drill": self.drill,
             "restore to a time": self.restoreToTime,
             "undelete": self.undelete,
@@ -166,7 +168,7 @@ final class Story {
               \(self.configuration.has(.users) ? "auth: {\(secret("rootPassword"))}" : "")
               backup:
                 store: {\(store)}
-                archive: {}
+                archive: \(self.archive)
                 \(self.supersedes.map { "supersedes: \($0)" } ?? "")
                 retention: {keepLast: \(self.keepLast)}
                 \(self.configuration.has(.encrypted) ? encryption : "")

@@ -2,6 +2,7 @@ internal import Backups
 internal import NIOCore
 internal import NIOPosix
 internal import Platform
+internal import Synchronization
 internal import TestSupport
 
 @testable internal import BackupClients
@@ -16,8 +17,18 @@ final class StoryBucket: Sendable {
     let localEndpoint: String
     private let workspace: Workspace
     private let owned: (server: SeaweedFS, listener: any Channel)?
+    let outage: Outage
 
-    init(_ workspace: Workspace, endpoint: String, localEndpoint: String, owning owned: (SeaweedFS, any Channel)? = nil) {
+    /// While it is active, the controller's connections are closed. This process still reaches the server.
+    final class Outage: Sendable {
+        let isActive = Atomic(false)
+    }
+
+    init(
+        _ workspace: Workspace, endpoint: String, localEndpoint: String, owning owned: (SeaweedFS, any Channel)? = nil,
+        outage: Outage = Outage()
+    ) {
+        self.outage = outage
         self.workspace = workspace
         self.endpoint = endpoint
         self.localEndpoint = localEndpoint
@@ -27,10 +38,11 @@ final class StoryBucket: Sendable {
     /// Starts a server on loopback, and relays connections to it from `host`: loopback, or the test's own network.
     convenience init(_ workspace: Workspace, reachableAt host: String) async throws {
         let server = try SeaweedFS()
-        let listener = try await Relay.listen(on: host, forwardingTo: server.port)
+        let outage = Outage()
+        let listener = try await Relay.listen(on: host, forwardingTo: server.port, outage)
         self.init(
             workspace, endpoint: "http://\(host):\(listener.localAddress?.port ?? 0)", localEndpoint: server.url,
-            owning: (server, listener))
+            owning: (server, listener), outage: outage)
         let files = try self.files(under: "ready")
         try await server.awaitsFiles { try files.put("ready", [1], if: .always) }
     }
@@ -66,22 +78,27 @@ private final class Relay: ChannelInboundHandler, Sendable {
     typealias InboundIn = ByteBuffer
 
     private let peer: any Channel
+    private let outage: StoryBucket.Outage
 
-    private init(to peer: any Channel) {
+    private init(to peer: any Channel, _ outage: StoryBucket.Outage) {
         self.peer = peer
+        self.outage = outage
     }
 
-    static func listen(on host: String, forwardingTo port: Int) async throws -> any Channel {
+    static func listen(on host: String, forwardingTo port: Int, _ outage: StoryBucket.Outage) async throws -> any Channel {
         try await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelInitializer { client in
-                ClientBootstrap(group: client.eventLoop).channelInitializer { $0.pipeline.addHandler(Relay(to: client)) }
-                    .connect(host: "127.0.0.1", port: port).flatMap { client.pipeline.addHandler(Relay(to: $0)) }
+                ClientBootstrap(group: client.eventLoop).channelInitializer {
+                    $0.pipeline.addHandler(Relay(to: client, outage))
+                }
+                .connect(host: "127.0.0.1", port: port).flatMap { client.pipeline.addHandler(Relay(to: $0, outage)) }
             }
             .bind(host: host, port: 0).get()
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        if self.outage.isActive.load(ordering: .relaxed) { return context.close(promise: nil) }
         self.peer.writeAndFlush(self.unwrapInboundIn(data), promise: nil)
     }
 
