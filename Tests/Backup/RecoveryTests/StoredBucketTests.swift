@@ -135,6 +135,19 @@ import WALArchive
         #expect(try restore(.time(time), anyway: true).omitted.contains { $0.contains("came from \(divergence.member)") })
     }
 
+    @Test("A compressed directory store with a checkpoint is verified, and restores from it to the hash that etcd reported")
+    func checkpoint() throws {
+        let directory = try TemporaryDirectory()
+        _ = try self.load("975aa71", in: directory)
+        let (store, scratch) = ("\(directory.path)/bucket", "\(directory.path)/scratch")
+        let reader = DecodingDisk(RealDisk(), keyring: Keyring(remedy: ""), scratch: scratch)
+        let source = try #require(try BackupSource(store: store, disk: reader))
+        #expect(source.snapshots.map(\.labels.isCheckpoint) == [false, true])
+        #expect(try StoreVerification(source, scratch: "\(directory.path)/replay", disk: reader).problems == [])
+        let report = try Restore.resolve(RestoreRequest(from: [store], to: "\(directory.path)/out"), disk: reader)
+        #expect(report.revision == 283 && report.hashKV == 4_109_343_648 && report.snapshot == source.snapshots.last)
+    }
+
     @Test func theLogInPiecesIsRestoredToItsEnd() throws {
         let disk = RealDisk()
         let directory = try TemporaryDirectory()
