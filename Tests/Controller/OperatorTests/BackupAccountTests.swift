@@ -228,6 +228,7 @@ struct BackupAccountTests {
         // The bucket was not reached since the controller began: what was told of it before still holds.
         archive.clusterID = ""
         input.observed.archive = archive
+        input.observed.archives.isCurrent = false
         input.cluster.status.backup.recoveryWindow = RecoveryWindow(
             earliest: snapshot.labels.takenAt, latest: now - .seconds(90))
         let unknown = BackupAccount.report(input)

@@ -92,7 +92,9 @@ struct BucketTests {
     @Test("A restore reads the archives of its own clusters, in the store and on this host, each once")
     func archives() {
         let local = Self.places("orders", nil).backupSource([], current: "abc")
-        #expect(local.archiveRoots == ["/srv/backups/orders/archive"] && local.clusterIDs == ["abc"])
+        #expect(
+            local.archiveRoots == ["/srv/backups/orders/archive", Self.places("orders", nil).spool]
+                && local.clusterIDs == ["abc"])
         let remote = Self.places("orders", Self.bucket("a")).backupSource([], current: "")
         #expect(remote.archiveRoots.map { $0.hasPrefix("s3://") } == [true, false] && remote.clusterIDs == [])
     }

@@ -42,6 +42,8 @@ struct Play {
     var jobs: [JobKind: Job] = [:]
     /// The kinds of actions that fail without any effect.
     var failing: Set<ActionID.Kind> = []
+    /// False while the WAL archive in the backup store has not been listed.
+    var isArchiveListed = true
 
     init(_ name: String = "orders", replicas: Int = 3, _ change: (inout EtcdClusterSpec) -> Void = { _ in }) {
         var spec = EtcdClusterSpec()
@@ -60,6 +62,7 @@ struct Play {
 
     var input: DecisionInput {
         var observed = self.model.observe(self.cluster)
+        observed.archives.isCurrent = self.isArchiveListed
         observed.comparison = self.comparison
         observed.migration = self.migration
         for (index, probe) in observed.probes.enumerated() where self.withoutLogin.contains(probe.name) {

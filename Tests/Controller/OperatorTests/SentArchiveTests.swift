@@ -511,7 +511,7 @@ struct SentArchiveTests {
 
         // An archive that has not caught up since a restart adds nothing to what the status recorded.
         input.observed.archive?.completeUntil = nil
-        #expect(BackupAccount.report(input).window?.latest == report.window?.earliest)
+        #expect(BackupAccount.report(input).window?.latest == start)
         input.cluster.status.backup.recoveryWindow = RecoveryWindow(earliest: start, latest: input.now - .seconds(200))
         #expect(BackupAccount.report(input).window?.latest.seconds == input.now.seconds - 200)
     }

@@ -159,8 +159,8 @@ extension RuleContext {
         if let window = self.restorableWindow {
             return "; the recovery window is \(window.earliest.rfc3339) to \(window.latest.rfc3339)"
         }
-        return
-            "; there is no recovery window, because the WAL is not archived: only snapshots can be restored"
+        if self.spec.backup?.archive != nil { return "; there is no recovery window now: see quorate backups \(self.name)" }
+        return "; there is no recovery window, because the WAL is not archived: only snapshots can be restored"
     }
 
     /// Names the newest snapshot that a restore may be made from if it is asked for by its name.
