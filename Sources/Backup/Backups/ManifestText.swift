@@ -4,19 +4,21 @@ package import YAML
 /// A JSON object in a file, followed by the SHA-256 of all that comes before it in the same file, so that every change shows:
 /// manifests, and the record of removed ones.
 package enum SealedText {
-    private static let opening = ",\n  \"checksum\": \""
-    private static let closing = "\"\n}\n"
-
-    package static func write(_ object: Mapping) -> [UInt8] {
-        // All but the line break and the brace that end it.
-        let body = Node.mapping(object).json(isPretty: true).dropLast(3)
-        return Array(body) + Array("\(self.opening)\(sha256(body))\(self.closing)".utf8)
+    /// What follows the last field of an object, whose text without its closing brace is `body`.
+    private static func seal(_ body: ArraySlice<UInt8>, isOneLine: Bool) -> [UInt8] {
+        Array((isOneLine ? ",\"checksum\":\"\(sha256(body))\"}\n" : ",\n  \"checksum\": \"\(sha256(body))\"\n}\n").utf8)
     }
 
-    package static func read(_ bytes: [UInt8], of path: String, limits: Limits = Limits()) throws(BackupError) -> Node {
-        let seal = self.opening.utf8.count + 64 + self.closing.utf8.count
-        let body = bytes.dropLast(seal)
-        guard bytes.suffix(seal).elementsEqual("\(self.opening)\(sha256(body))\(self.closing)".utf8) else {
+    package static func write(_ object: Mapping, isOneLine: Bool = false) -> [UInt8] {
+        let body = Node.mapping(object).json(isPretty: !isOneLine).dropLast(isOneLine ? 1 : 3)
+        return body + self.seal(body, isOneLine: isOneLine)
+    }
+
+    package static func read(
+        _ bytes: [UInt8], of path: String, isOneLine: Bool = false, limits: Limits = Limits()
+    ) throws(BackupError) -> Node {
+        let body = bytes.dropLast(self.seal([], isOneLine: isOneLine).count)
+        guard bytes[body.count...].elementsEqual(self.seal(body, isOneLine: isOneLine)) else {
             throw BackupError(
                 .damaged, "\(path): at byte \(body.count): the checksum at its end does not match its content")
         }
@@ -29,13 +31,12 @@ package enum SealedText {
 }
 
 extension SnapshotManifest {
-    private static let apiVersion = "quorate.dev/v1alpha1"
     private static let kind = "SnapshotManifest"
 
     /// The manifest's file.
     func encoded() -> [UInt8] {
         var object: Mapping = [
-            "apiVersion": .string(Self.apiVersion),
+            "apiVersion": .string(FieldReader.apiVersion),
             "kind": .string(Self.kind),
             "name": .string(self.name),
             "cluster": .string(self.labels.cluster),
@@ -79,10 +80,7 @@ extension SnapshotManifest {
     ///   - uri: Where the snapshot is: beside the manifest, even if the directory was moved.
     init(decoding bytes: [UInt8], of path: String, uri: String) throws(BackupError) {
         let reader = FieldReader(object: try SealedText.read(bytes, of: path), path: path)
-        let (version, kind) = (try reader.text("apiVersion"), try reader.text("kind"))
-        guard version == Self.apiVersion, kind == Self.kind else {
-            throw BackupError(.damaged, "\(path): is a \(kind) of \(version), not a \(Self.kind) of \(Self.apiVersion)")
-        }
+        try reader.kind(among: [Self.kind])
         self.init(
             name: try reader.text("name"), uri: uri,
             labels: SnapshotLabels(
@@ -114,6 +112,8 @@ extension SnapshotManifest {
 
 /// Reads fields of an object, with errors that name the file and the field.
 package struct FieldReader {
+    package static let apiVersion = "quorate.dev/v1alpha1"
+
     package var object: Node
     package var path: String
 
@@ -124,6 +124,14 @@ package struct FieldReader {
 
     package func error(_ field: String) -> BackupError {
         BackupError(.damaged, "\(self.path): field \(field) is missing or invalid")
+    }
+
+    /// The object's kind, which must be one of these.
+    @discardableResult
+    package func kind(among kinds: [String]) throws(BackupError) -> String {
+        let (version, kind) = (try self.text("apiVersion"), try self.text("kind"))
+        if version == Self.apiVersion, kinds.contains(kind) { return kind }
+        throw BackupError(.damaged, "\(self.path): is a \(kind) of \(version), not a \(kinds[0]) of \(Self.apiVersion)")
     }
 
     package func text(_ field: String) throws(BackupError) -> String {

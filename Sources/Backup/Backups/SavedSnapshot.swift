@@ -20,40 +20,31 @@ public enum SavedSnapshot {
     public static func verify(
         _ path: String, _ disk: any Disk, progress: ((_ done: Int64, _ total: Int64) -> Void)? = nil
     ) throws(BackupError) -> (sizeBytes: Int64, sha256: String) {
-        do {
-            let file = try disk.open(path, .read)
-            defer { try? file.close() }
-            let size = try file.size()
-            guard self.imageSize(ofFile: size) != nil else { throw Self.wrongSize(path, size) }
-            var hash = TrailingHash()
-            while hash.count < size {
-                let bytes = try file.read(at: hash.count, count: 1 << 20)
-                guard !bytes.isEmpty else {
-                    throw BackupError(
-                        .damaged, "\(path): at byte \(hash.count): the file ends here, but should have \(size) bytes")
-                }
-                hash.update(bytes)
-                progress?(min(hash.count, size), size)
-            }
-            return (size, try hash.check(path))
-        } catch {
-            throw BackupError(wrapping: error)
-        }
+        let hash: TrailingHash
+        do { hash = try TrailingHash(of: path, disk, progress: progress) } catch { throw BackupError(error) }
+        return (hash.count, try hash.check(path))
     }
 
-    static func wrongSize(_ path: String, _ size: Int64) -> BackupError {
-        BackupError(
-            .damaged,
-            "\(path): at byte \(size): the file ends here, but a snapshot is whole sectors of 512 bytes and a hash of 32")
-    }
 }
 
 /// Hashes all bytes of a stream but the last 32, which are the expected hash.
-struct TrailingHash {
+package struct TrailingHash: Sendable {
     private var hasher = SHA256()
     private var tail: [UInt8] = []
     /// Bytes so far, the last 32 included.
     private(set) var count: Int64 = 0
+
+    init() {}
+
+    /// Reads a whole file. Blocks.
+    package init(of path: String, _ disk: any Disk, progress: ((_ done: Int64, _ total: Int64) -> Void)?) throws(DiskError) {
+        var hash = TrailingHash()
+        try disk.forEachChunk(of: path, upTo: nil) { bytes, size in
+            hash.update(bytes)
+            progress?(hash.count, size)
+        }
+        self = hash
+    }
 
     mutating func update(_ bytes: [UInt8]) {
         self.count += Int64(bytes.count)
@@ -65,18 +56,20 @@ struct TrailingHash {
         self.tail = held.suffix(SavedSnapshot.hashSize)
     }
 
-    /// Compares the last 32 bytes with the hash of all before them, which is returned in hexadecimal.
-    func check(_ path: String) throws(BackupError) -> String {
-        let hash = self.hasher.finalize()
-        guard hash == self.tail else {
-            let image = self.count - Int64(self.tail.count)
-            throw BackupError(
-                .damaged,
-                "\(path): at byte \(image): the stored hash is \(hexadecimal(self.tail)), but the \(image) bytes before it "
-                    + "hash to \(hexadecimal(hash))"
-            )
+    /// Where and why the bytes are not an intact snapshot; nil if they are.
+    package var damage: (offset: Int64, reason: String)? {
+        guard let image = SavedSnapshot.imageSize(ofFile: self.count) else {
+            return (self.count, "the file ends here, but a snapshot is whole sectors of 512 bytes and a hash of 32")
         }
-        return hexadecimal(hash)
+        let (stored, found) = (hexadecimal(self.tail), hexadecimal(self.hasher.finalize()))
+        return stored == found
+            ? nil : (image, "the stored hash is \(stored), but the \(image) bytes before it hash to \(found)")
+    }
+
+    /// Returns the hash in hexadecimal, if it is correct.
+    func check(_ path: String) throws(BackupError) -> String {
+        if let damage = self.damage { throw BackupError(.damaged, "\(path): at byte \(damage.offset): \(damage.reason)") }
+        return hexadecimal(self.tail)
     }
 }
 

@@ -17,7 +17,7 @@ package struct SnapshotDirectory: Sendable {
     /// What the name of a folder with the pieces of a WAL segment ends with.
     package static let piecesSuffix = ".open"
     /// The largest size of a manifest, in bytes.
-    private static let maximumManifestSize: Int64 = 1 << 20
+    static let maximumManifestSize: Int64 = 1 << 20
     /// How often a change is tried again because others have changed the store meanwhile.
     static let attempts = 20
 
@@ -291,22 +291,12 @@ package struct SnapshotDirectory: Sendable {
     /// Reads a small file whole.
     func read(_ file: String) throws(BackupError) -> [UInt8] {
         let bytes = try self.files.read(file, at: 0, count: Int(Self.maximumManifestSize) + 1)
-        guard bytes.count <= Self.maximumManifestSize else { throw Self.tooLarge(self.path(file), nil) }
+        guard bytes.count <= Self.maximumManifestSize else {
+            throw BackupError(.damaged, "\(self.path(file)): has more than the \(Self.maximumManifestSize) bytes of a manifest")
+        }
         return bytes
     }
 
-    static func read(_ path: String, _ disk: any Disk) throws -> [UInt8] {
-        let file = try disk.open(path, .read)
-        defer { try? file.close() }
-        let size = try file.size()
-        guard size <= self.maximumManifestSize else { throw self.tooLarge(path, size) }
-        return try file.read(at: 0, count: Int(size))
-    }
-
-    private static func tooLarge(_ path: String, _ size: Int64?) -> BackupError {
-        let found = size.map { "has \($0) bytes, " } ?? "has "
-        return BackupError(.damaged, "\(path): \(found)more than the \(self.maximumManifestSize) of a manifest")
-    }
 }
 
 extension BackupError {

@@ -1,5 +1,4 @@
 internal import Bolt
-internal import EtcdWire
 
 /// Counts the rows of bucket `key`, which come in the order of their revisions, and the keys that live at the end.
 ///
@@ -14,7 +13,7 @@ struct KeyRows {
     private(set) var highest: Int64 = 0
     private var keys: Int64 = 0
     /// Keys that live at the revision of an unfinished compaction.
-    private var old: Set<[UInt8]> = []
+    private var old: Set<ArraySlice<UInt8>> = []
 
     init(file: String, meta: MetaBucket) {
         self.file = file
@@ -22,12 +21,12 @@ struct KeyRows {
     }
 
     mutating func add(_ entry: BoltEntry) throws(BoltError) {
-        let revision = try Revision(entry.key, at: entry.offset, of: self.file)
+        let row = try KeyRow(entry, of: self.file)
+        let revision = row.revision
         self.count += 1
         self.highest = max(self.highest, revision.main)
         // A restore that bumps the revision leaves an empty row to hold it.
-        if entry.value.isEmpty { return }
-        let row = try self.row(entry)
+        if row.isBump { return }
         guard revision.isTombstone || row.modRevision == revision.main else {
             throw BoltError(
                 file: self.file, offset: entry.valueOffset,
@@ -53,30 +52,4 @@ struct KeyRows {
         return live
     }
 
-    /// An `mvccpb.KeyValue` without its value, which may be large.
-    struct Row {
-        var key: [UInt8] = []
-        var modRevision: Int64 = 0
-        var version: Int64 = 0
-
-        init(_ bytes: ArraySlice<UInt8>) throws(WireError) {
-            var reader = try ProtoReader(bytes)
-            while let field = try reader.nextField() {
-                switch field {
-                case 1: self.key = try reader.bytes()
-                case 3: self.modRevision = try reader.int64()
-                case 4: self.version = try reader.int64()
-                default: try reader.skip()
-                }
-            }
-        }
-    }
-
-    private func row(_ entry: BoltEntry) throws(BoltError) -> Row {
-        do throws(WireError) {
-            return try Row(entry.value)
-        } catch {
-            throw BoltError(file: self.file, offset: entry.valueOffset, what: "this row is not a key and value: \(error)")
-        }
-    }
 }

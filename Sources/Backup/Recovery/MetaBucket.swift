@@ -1,3 +1,4 @@
+internal import EtcdWire
 internal import Bolt
 internal import Domain
 
@@ -47,6 +48,13 @@ struct MetaBucket {
 extension BoltEntry {
     /// Where the value stands in the file.
     var valueOffset: Int64 { self.offset + Int64(self.key.count) }
+
+    /// A row of bucket `key` as a watch reports it.
+    func event(_ revision: Revision, of file: String) throws(BoltError) -> WatchEvent {
+        do { return WatchEvent(type: revision.isTombstone ? .delete : .put, kv: try KeyValue(decoding: self.value)) } catch {
+            throw BoltError(file: file, offset: self.valueOffset, what: "this row is not a key and value: \(error)")
+        }
+    }
 }
 
 /// A revision as etcd writes it: the number of the transaction, `_`, the number of the change in it, and `t` on a tombstone.
@@ -85,4 +93,17 @@ extension EtcdLevel {
 
     /// The value of a version row, such as `3.6.0`.
     var row: [UInt8] { Array("\(self).0".utf8) }
+}
+
+extension BoltFile {
+    /// The entries of a top-level bucket, which must be small; none if there is no such bucket.
+    func entries(in bucket: String) throws(BoltError) -> [BoltEntry] {
+        var (entries, cursor) = ([BoltEntry](), try self.root.bucket(bucket)?.cursor())
+        while let entry = try cursor?.next() { entries.append(entry) }
+        return entries
+    }
+
+    func leaseIDs() throws(BoltError) -> Set<Int64> {
+        Set(try self.entries(in: "lease").map { Int64(bitPattern: $0.key.reduce(0) { $0 << 8 | UInt64($1) }) })
+    }
 }

@@ -154,8 +154,7 @@ public struct StoppedMember {
         let (index, rows) = try file.read(on: disk) { database throws(BoltError) in
             var rows = ClusterRows(file: file.path)
             for name in ["members", "members_removed", "cluster", "meta"] {
-                guard var cursor = try database.root.bucket(name)?.cursor() else { continue }
-                while let entry = try cursor.next() { rows.add(entry, of: name, &findings) }
+                for entry in try database.entries(in: name) { rows.add(entry, of: name, &findings) }
             }
             return (try MetaBucket(database).consistentIndex, rows)
         }

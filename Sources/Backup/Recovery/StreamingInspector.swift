@@ -34,10 +34,10 @@ public final class StreamingInspector: SnapshotScanner {
         guard (17...18).contains(revision.count), revision[revision.startIndex + 8] == UInt8(ascii: "_"), !value.isEmpty
         else { return nil }
         // A truncated varint, so that the row is still invalid if it turns out to be in use.
-        guard var row = try? KeyRows.Row(value) else { return [0xFF] }
+        guard var row = try? KeyRow(revision, value, at: 0, of: "") else { return [0xFF] }
         if row.key.count > 8 {
             let hash = row.key.hashValue
-            row.key = (0..<8).map { UInt8(truncatingIfNeeded: hash >> ($0 * 8)) }
+            row.key = ClusterIdentity.bigEndian(UInt64(truncatingIfNeeded: hash))[...]
         }
         var reduced: [UInt8] = row.key.isEmpty ? [] : [0x0A, UInt8(row.key.count)] + row.key
         if row.modRevision != 0 {

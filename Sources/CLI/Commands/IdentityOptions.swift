@@ -25,7 +25,7 @@ struct IdentityOptions: ParsableArguments {
         let stores = BackupDisk(disk, stores: BackupStoreCache.shared, scratch: scratch, keeps: nil)
         let meter = DecodingMeter()
         return DecodingDisk(
-            PiecedDisk(stores), keyring: Keyring(remedy: "give its identity with --identity FILE") { identities },
+            ArchiveDisk(stores), keyring: Keyring(remedy: "give its identity with --identity FILE") { identities },
             scratch: scratch
         ) { meter.show($0, done: $1, total: $2) }
     }

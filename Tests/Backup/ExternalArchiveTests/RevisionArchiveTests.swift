@@ -28,7 +28,8 @@ struct RevisionArchiveTests {
             let request = RestoreRequest(from: [etcd.store], to: etcd.scratch(), target: .latest)
             let (file, report) = try Restore.materialize(request, disk: RealDisk())
             #expect(report.revision == expected.revision)
-            #expect(try KeyHash.compute(file.path, at: expected.revision, compactedTo: 0, disk: RealDisk()) == expected.hash)
+            #expect(
+                try KeyHash.totals(file.path, at: expected.revision, compactedTo: 0, disk: RealDisk()).hash == expected.hash)
         }
     }
 
@@ -70,8 +71,9 @@ struct RevisionArchiveTests {
             for expected in hashes.shuffled(using: &random).prefix(20) {
                 let request = RestoreRequest(from: [etcd.store], to: etcd.scratch(), target: .revision(expected.revision))
                 let (file, report) = try Restore.materialize(request, disk: RealDisk())
-                let hash = try KeyHash.compute(
-                    file.path, at: expected.revision, compactedTo: expected.compactRevision, disk: RealDisk())
+                let hash = try KeyHash.totals(
+                    file.path, at: expected.revision, compactedTo: expected.compactRevision, disk: RealDisk()
+                ).hash
                 #expect(report.revision == expected.revision && hash == expected.hash, "seed \(seed): \(expected)")
             }
             let source = try #require(try BackupSource(store: etcd.store, disk: RealDisk()))

@@ -7,12 +7,13 @@ import Testing
 
 /// What a restore decides, by table.
 @Suite struct DecisionTests {
-    private typealias Log = LogChoice.Candidate
+    private typealias Log = LogStretch
 
     private static func log(_ runs: [(UInt64, ClosedRange<UInt64>)], commit: UInt64 = 0, damaged: Bool = false) -> Log {
         Log(
-            runs: runs.map { TermRun(term: $0.0, first: $0.1.lowerBound, last: $0.1.upperBound) }, commit: commit,
-            isDamaged: damaged)
+            runs: runs.map { TermRun(term: $0.0, first: $0.1.lowerBound, last: $0.1.upperBound) }, segments: 0...0,
+            commit: commit,
+            damage: damaged ? Finding("0.wal", at: 0, "damaged") : nil)
     }
 
     @Test func theLastTermThenTheLongestLogIsBelieved() throws {

@@ -119,7 +119,7 @@ import Testing
         let first = max(last.compactRevision, 0) + 1
         for revision in Set([first, (first + last.revision) / 2, last.revision]) where revision <= last.revision {
             let said = try await member.hashKV(revision)
-            let found = try KeyHash.compute(path, at: revision, disk: RealDisk())
+            let found = try KeyHash.totals(path, at: revision, compactedTo: nil, disk: RealDisk()).hash
             #expect(found.map { Int64($0) } == said.hash, "revision \(revision)")
         }
         member.kill()

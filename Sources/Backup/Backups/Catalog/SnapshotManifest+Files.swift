@@ -12,7 +12,7 @@ extension SnapshotManifest {
         guard snapshot.hasSuffix(SnapshotDirectory.snapshotSuffix) else { return nil }
         let path = snapshot.dropLast(SnapshotDirectory.snapshotSuffix.count) + SnapshotDirectory.manifestSuffix
         do {
-            let bytes = try SnapshotDirectory.read(String(path), disk)
+            let bytes = try disk.bytes(of: String(path), limit: SnapshotDirectory.maximumManifestSize)
             return try SnapshotManifest(decoding: bytes, of: String(path), uri: SnapshotLocation(path: snapshot).uri)
         } catch let error as DiskError where [ENOENT, ENOTDIR, EISDIR].contains(error.code) {
             return nil

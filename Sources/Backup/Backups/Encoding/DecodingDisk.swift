@@ -1,15 +1,15 @@
-public import Codecs
+package import Codecs
 internal import Glibc
-public import Platform
+package import Platform
 internal import Synchronization
 
 /// The identities that decrypt backups, read only once an encrypted file is met.
-public struct Keyring: Sendable {
+package struct Keyring: Sendable {
     let read: @Sendable () throws(CodecError) -> [AgeIdentity]
     /// How the user supplies an identity here; it follows the error about a file that none opens.
     let remedy: String
 
-    public init(remedy: String, read: @escaping @Sendable () throws(CodecError) -> [AgeIdentity] = { [] }) {
+    package init(remedy: String, read: @escaping @Sendable () throws(CodecError) -> [AgeIdentity] = { [] }) {
         self.remedy = remedy
         self.read = read
     }
@@ -20,15 +20,15 @@ public struct Keyring: Sendable {
 /// A file is recognized by its first bytes, whatever its name, and decoded whole into a scratch file without a name when it is
 /// opened. So nothing is read of a file that fails its checks. `stat` reports the stored size, and the open file the decoded
 /// one. One disk serves one command or job: it keeps the last snapshot and the last WAL segment until it is released.
-public struct DecodingDisk: Disk {
+package struct DecodingDisk: DiskView {
     /// Receives the path of a file that is being decoded, and how many of its stored bytes are done. WAL segments are left
     /// out: they are decoded in the middle of other steps, which report their own progress.
-    public typealias Progress = @Sendable (_ path: String, _ done: Int64, _ total: Int64) -> Void
+    package typealias Progress = @Sendable (_ path: String, _ done: Int64, _ total: Int64) -> Void
 
     /// The largest decoded file, in bytes. etcd advises against databases above 8 GiB.
     static let maxSize: Int64 = 128 << 30
 
-    fileprivate var disk: any Disk
+    package private(set) var base: any Disk
     private let keyring: Keyring
     private let scratch: String
     private let progress: Progress?
@@ -37,8 +37,8 @@ public struct DecodingDisk: Disk {
     package var reserve = FreeSpaceReserve.standard
 
     /// - Parameter scratch: A directory of `disk`, made when it is needed, with room for a decoded snapshot.
-    public init(_ disk: any Disk, keyring: Keyring, scratch: String, progress: Progress? = nil) {
-        self.disk = disk
+    package init(_ disk: any Disk, keyring: Keyring, scratch: String, progress: Progress? = nil) {
+        self.base = disk
         self.keyring = keyring
         self.scratch = scratch
         self.progress = progress
@@ -47,14 +47,14 @@ public struct DecodingDisk: Disk {
     /// The same decoder for the files of another disk.
     package func over(_ disk: any Disk) -> DecodingDisk {
         var copy = self
-        copy.disk = disk
+        copy.base = disk
         return copy
     }
 
     /// - Throws: `ENOKEY` if no identity opens the file, `EBADMSG` if it is damaged, and `ENOTSUP` if it needs another
     ///   program to unpack it.
-    public func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
-        let file = try self.disk.open(path, mode)
+    package func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
+        let file = try self.base.open(path, mode)
         guard mode == .read else { return self.reserve.enforced(on: file, in: parentDirectory(of: path)) }
         var isPlain = false
         defer { if !isPlain { try? file.close() } }
@@ -73,7 +73,7 @@ public struct DecodingDisk: Disk {
             if !isSegment { file.discardDownload() }
             return content
         }
-        return DecodedFile(content)
+        return content
     }
 
     private func decode(_ file: any DiskFile, _ key: DecodedContent.Key) throws(DiskError) -> DecodedContent {
@@ -154,7 +154,7 @@ public struct DecodingDisk: Disk {
 
         mutating func content() throws(DiskError) -> DecodedContent {
             if let made { return made }
-            let file = try self.owner.disk.unnamedFile(in: self.owner.scratch)
+            let file = try self.owner.base.unnamedFile(in: self.owner.scratch)
             let made = DecodedContent(self.key, self.owner.reserve.enforced(on: file, in: self.owner.scratch))
             self.made = made
             return made
@@ -167,18 +167,13 @@ public struct DecodingDisk: Disk {
         let contents = Mutex<[Bool: DecodedContent]>([:])
     }
 
-    public func rename(_ from: String, to: String) throws(DiskError) { try self.disk.rename(from, to: to) }
-    public func remove(_ path: String) throws(DiskError) { try self.disk.remove(path) }
-    public func makeDirectory(_ path: String) throws(DiskError) { try self.disk.makeDirectory(path) }
-    public func syncDirectory(_ path: String) throws(DiskError) { try self.disk.syncDirectory(path) }
-    public func list(_ path: String) throws(DiskError) -> [String] { try self.disk.list(path) }
-    public func stat(_ path: String) throws(DiskError) -> FileInfo? { try self.disk.stat(path) }
-    public func link(_ path: String, to target: String) throws(DiskError) { try self.disk.link(path, to: target) }
+    package func list(_ path: String) throws(DiskError) -> [String] { try self.base.list(path) }
+    package func stat(_ path: String) throws(DiskError) -> FileInfo? { try self.base.stat(path) }
 }
 
 extension Disk {
     /// The disk on which files read as they are stored.
-    package var stored: any Disk { (self as? DecodingDisk)?.disk ?? self }
+    package var stored: any Disk { (self as? DecodingDisk)?.base ?? self }
 
     /// The size of a file's content, which on a ``DecodingDisk`` differs from what `stat` reports.
     package func decodedSize(of path: String) throws(DiskError) -> Int64 {
@@ -214,7 +209,7 @@ extension DiskError {
 }
 
 /// The decoded bytes of one file, shared by all who have it open.
-private final class DecodedContent: Sendable {
+private final class DecodedContent: ReadOnlyFile {
     /// Identifies the stored file. Backups are never rewritten in place, and an open segment only grows.
     struct Key: Equatable {
         var path: String
@@ -232,28 +227,9 @@ private final class DecodedContent: Sendable {
         self.file = file
     }
 
-    deinit {
-        try? self.file.close()
-    }
-}
+    deinit { try? self.file.close() }
 
-private final class DecodedFile: DiskFile {
-    private let content: DecodedContent
-
-    init(_ content: DecodedContent) {
-        self.content = content
-    }
-
-    var path: String { self.content.key.path }
-
-    func size() throws(DiskError) -> Int64 { try self.content.file.size() }
-    func read(at offset: Int64, count: Int) throws(DiskError) -> [UInt8] {
-        try self.content.file.read(at: offset, count: count)
-    }
-    func write(_ bytes: [UInt8], at offset: Int64) throws(DiskError) { throw DiskError("write", self.path, EROFS) }
-    func truncate(to size: Int64) throws(DiskError) { throw DiskError("ftruncate", self.path, EROFS) }
-    func allocate(to size: Int64) throws(DiskError) { throw DiskError("fallocate", self.path, EROFS) }
-    func sync() throws(DiskError) { throw DiskError("fdatasync", self.path, EROFS) }
-    func tryLock() throws(DiskError) -> Bool { throw DiskError("lock", self.path, EROFS) }
-    func close() {}
+    var path: String { self.key.path }
+    func size() throws(DiskError) -> Int64 { try self.file.size() }
+    func read(at offset: Int64, count: Int) throws(DiskError) -> [UInt8] { try self.file.read(at: offset, count: count) }
 }

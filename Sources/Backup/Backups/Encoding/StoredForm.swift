@@ -38,18 +38,9 @@ public struct StoredForm: Sendable, Hashable {
 
     /// Reads the stored bytes of a file, and compares their size and hash. Blocks.
     public func verify(_ path: String, _ disk: any Disk) throws(BackupError) {
-        var (hash, size) = (SHA256(), 0 as Int64)
-        do throws(DiskError) {
-            let file = try disk.stored.open(path, .read)
-            defer { try? file.close() }
-            while case let bytes = try file.read(at: size, count: 1 << 20), !bytes.isEmpty {
-                hash.update(bytes)
-                size += Int64(bytes.count)
-            }
-        } catch {
-            throw BackupError(error)
-        }
-        let found = hexadecimal(hash.finalize())
+        let (size, hash): (Int64, [UInt8])
+        do { (size, hash) = try disk.stored.digest(of: path) } catch { throw BackupError(error) }
+        let found = hexadecimal(hash)
         guard size == self.sizeBytes, found == self.sha256 else {
             throw BackupError(
                 .damaged,

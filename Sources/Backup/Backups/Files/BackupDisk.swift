@@ -207,7 +207,7 @@ private final class Listings: Sendable {
 }
 
 /// An open file of a store.
-private final class StoredFile: DiskFile {
+private final class StoredFile: ReadOnlyFile {
     let path: String
     private let file: FetchedFile
     private let files: FetchedFiles
@@ -257,12 +257,6 @@ private final class StoredFile: DiskFile {
         }
         return bytes
     }
-
-    func write(_ bytes: [UInt8], at offset: Int64) throws(DiskError) { throw DiskError("write", self.path, EROFS) }
-    func truncate(to size: Int64) throws(DiskError) { throw DiskError("ftruncate", self.path, EROFS) }
-    func allocate(to size: Int64) throws(DiskError) { throw DiskError("fallocate", self.path, EROFS) }
-    func sync() throws(DiskError) { throw DiskError("fdatasync", self.path, EROFS) }
-    func tryLock() throws(DiskError) -> Bool { throw DiskError("lock", self.path, EROFS) }
 
     func close() throws(DiskError) {
         try self.requireOpen("close")

@@ -15,54 +15,30 @@ package enum ConcurrentReads {
         _ items: [Item], in path: String, _ read: @escaping @Sendable (Item) throws(BackupError) -> Value
     ) throws(BackupError) -> [Value] {
         guard SnapshotLocation.isInBucket(path), items.count > 1 else { return try items.map(read) }
-        let (results, group) = (Results<Value>(count: items.count), DispatchGroup())
+        let (work, group) = (Work<Value>(), DispatchGroup())
+        work.state.withLock { $0.waiting = items.indices.dropFirst().reversed() }
+        @Sendable func run(_ index: Int) {
+            let result = Result { () throws(BackupError) in try read(items[index]) }
+            work.state.withLock { state in
+                state.results[index] = result
+                if case .failure = result { state.waiting = [] }
+            }
+        }
         for _ in 1..<min(items.count, Self.maxConcurrency) {
             group.enter()
             startThread(named: "backups.fetch") {
-                while let index = results.takeIndex() {
-                    results.set(Result { () throws(BackupError) in try read(items[index]) }, at: index)
-                }
+                while let index = work.state.withLock({ $0.waiting.popLast() }) { run(index) }
                 group.leave()
             }
         }
-        results.set(Result { () throws(BackupError) in try read(items[0]) }, at: 0)
+        run(0)
         group.wait()
-        return try results.all.get()
+        let results = work.state.withLock { $0.results }
+        return try results.keys.sorted().compactMap { results[$0] }.map { result throws(BackupError) in try result.get() }
     }
 
-    private final class Results<Value: Sendable>: Sendable {
-        private struct State {
-            var values: [Value?]
-            var next = 1
-            var error: BackupError?
-        }
-
-        private let state: Mutex<State>
-
-        init(count: Int) {
-            self.state = Mutex(State(values: Array(repeating: nil, count: count)))
-        }
-
-        var all: Result<[Value], BackupError> {
-            self.state.withLock { state in state.error.map { .failure($0) } ?? .success(state.values.compactMap { $0 }) }
-        }
-
-        /// The next item to read; nil when all are taken, or one has failed.
-        func takeIndex() -> Int? {
-            self.state.withLock { state in
-                guard state.error == nil, state.next < state.values.count else { return nil }
-                state.next += 1
-                return state.next - 1
-            }
-        }
-
-        func set(_ result: Result<Value, BackupError>, at index: Int) {
-            self.state.withLock { state in
-                switch result {
-                case .success(let value): state.values[index] = .some(value)
-                case .failure(let error): state.error = state.error ?? error
-                }
-            }
-        }
+    private final class Work<Value: Sendable>: Sendable {
+        /// The positions of the items that no thread has taken, in reverse, and the results of those that are done.
+        let state = Mutex<(waiting: [Int], results: [Int: Result<Value, BackupError>])>(([], [:]))
     }
 }

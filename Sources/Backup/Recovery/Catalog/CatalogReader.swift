@@ -106,11 +106,7 @@ public struct CatalogReader {
     mutating func verify(_ path: RecoveryPath, checksHash: Bool) throws(RecoveryError) -> Bool {
         if checksHash, let snapshot = path.snapshot, snapshot.hasManifest, self.hashed.insert(snapshot.uri).inserted {
             do throws(RecoveryError) {
-                let file = try snapshot.path
-                let progress = self.progress
-                try SnapshotTrial.checkHash(snapshot, file, self.inventory.disk) { done, total in
-                    progress?(RecoveryProgress(.hashing, file, done: done, total: total))
-                }
+                try SnapshotTrial.checkHash(snapshot, try snapshot.path, self.inventory.disk, self.progress)
             } catch {
                 try self.reject(snapshot, error)
                 return true

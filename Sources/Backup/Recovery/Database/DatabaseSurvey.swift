@@ -21,65 +21,24 @@ struct DatabaseSurvey {
         _ source: DatabaseFile, disk: any Disk, prefixDepth: Int? = nil, keyLimit: Int = KeyTable.standardLimit,
         progress: ProgressReport? = nil
     ) throws(RecoveryError) -> DatabaseFacts {
-        var survey = DatabaseSurvey(source: source, disk: disk, keyLimit: keyLimit, progress: progress)
+        var survey = DatabaseSurvey(source: source, disk: disk, progress: progress, keyLimit: keyLimit)
         var facts = DatabaseFacts(
             path: source.path, fileSize: source.imageSize + (source.hasHash ? Int64(SavedSnapshot.hashSize) : 0),
             modified: source.modified)
-        let hashing = survey.startHashing()
-        do throws(BoltError) {
-            do throws(BoltError) {
-                try survey.walk(&facts, prefixDepth: prefixDepth)
-            } catch {
-                // An error of the disk is no damage of the file.
-                guard error.cause == nil else { throw error }
-                survey.findings.add(Finding(error))
-            }
-            try survey.awaitHash(hashing)
-        } catch {
-            throw RecoveryError(error)
+        let hashing = source.hasHash ? Hashing(source.path, disk) : nil
+        do throws(BoltError) { try survey.walk(&facts, prefixDepth: prefixDepth) } catch {
+            // An error of the disk is no damage of the file.
+            guard error.cause == nil else { throw RecoveryError(error) }
+            survey.findings.add(Finding(error))
         }
+        let hash = try hashing?.wait { progress?(RecoveryProgress(.hashing, source.path, done: $0, total: source.imageSize)) }
+        if let damage = hash?.damage { survey.findings.add(source.path, at: damage.offset, damage.reason) }
         facts.findings = survey.findings.all(of: source.path)
         return facts
     }
 
-    private init(source: DatabaseFile, disk: any Disk, keyLimit: Int, progress: ProgressReport?) {
-        self.source = source
-        self.disk = disk
-        self.keyLimit = keyLimit
-        self.progress = progress
-    }
-
     private func ledger(_ meta: MetaBucket, _ leases: Set<Int64>?) -> RowLedger {
         RowLedger(file: self.source.path, meta: meta, leases: leases, table: KeyTable(limit: self.keyLimit))
-    }
-
-    /// Compares a snapshot's image with the hash after it, on a thread of its own: it takes about as long as the walk.
-    private func startHashing() -> Hashing? {
-        self.source.hasHash ? Hashing(self.source.path, self.disk) : nil
-    }
-
-    private mutating func awaitHash(_ hashing: Hashing?) throws(BoltError) {
-        let (path, progress) = (self.source.path, self.progress)
-        let error = hashing?.wait { done in
-            progress?(RecoveryProgress(.hashing, path, done: done, total: self.source.imageSize))
-        }
-        guard let error else { return }
-        guard error.code == .damaged else {
-            let place = "\(path): read: "
-            let reason = error.message.hasPrefix(place) ? String(error.message.dropFirst(place.count)) : error.message
-            let code = DiskError("read", path, error).code
-            let cause = DiskError(operation: "read", path: path, code: code, reason: reason)
-            throw BoltError(file: path, offset: 0, what: error.message, cause: cause)
-        }
-        self.findings.add(path, at: self.source.imageSize, Self.withoutPlace(error.message, path))
-    }
-
-    /// A message without the file and the offset that it begins with.
-    private static func withoutPlace(_ message: String, _ path: String) -> String {
-        let prefix = "\(path): at byte "
-        guard message.hasPrefix(prefix) else { return message }
-        let rest = message.dropFirst(prefix.count).drop { $0.isNumber }
-        return rest.hasPrefix(": ") ? String(rest.dropFirst(2)) : message
     }
 
     private mutating func walk(_ facts: inout DatabaseFacts, prefixDepth: Int?) throws(BoltError) {
@@ -104,7 +63,8 @@ struct DatabaseSurvey {
                 self.source.path, at: 0, "there is no bucket \"\(name)\": this is not an etcd database")
         }
         self.checkNames(database.root)
-        let leases = self.leases(database)
+        // Leases come after the keys that they hold, so they are read first.
+        let leases = try? database.leaseIDs()
         var ledger = self.ledger(meta, leases)
         var cluster = ClusterRows(file: self.source.path)
         var isWhole = true
@@ -180,21 +140,6 @@ struct DatabaseSurvey {
         facts.storageVersion = cluster.storageVersion
     }
 
-    /// Leases come after the keys that hang on them, and are read before. Nil where they cannot all be read.
-    private func leases(_ database: BoltFile) -> Set<Int64>? {
-        var leases: Set<Int64> = []
-        do throws(BoltError) {
-            guard let bucket = try database.root.bucket("lease") else { return leases }
-            var cursor = bucket.cursor()
-            while let entry = try cursor.next() {
-                leases.insert(Int64(bitPattern: entry.key.reduce(0) { $0 << 8 | UInt64($1) }))
-            }
-            return leases
-        } catch {
-            return nil
-        }
-    }
-
     private mutating func check(
         _ database: BoltFile, _ ledger: inout RowLedger, _ cluster: inout ClusterRows
     ) throws(BoltError) -> BoltReport {
@@ -258,28 +203,27 @@ struct DatabaseSurvey {
     }
 }
 
-/// A snapshot's hash, being compared on another thread.
+/// Hashes a snapshot on another thread, because that takes about as long as the walk.
 private final class Hashing: Sendable {
     private let group = DispatchGroup()
-    private let error = Mutex<BackupError?>(nil)
+    private let result = Mutex<Result<TrailingHash, DiskError>?>(nil)
     private let done = Atomic<Int64>(0)
 
     init(_ path: String, _ disk: any Disk) {
         DispatchQueue.global().async(group: self.group) {
-            do throws(BackupError) {
-                _ = try SavedSnapshot.verify(path, disk) { done, _ in self.done.store(done, ordering: .relaxed) }
-            } catch {
-                self.error.withLock { $0 = error }
+            let result = Result { () throws(DiskError) in
+                try TrailingHash(of: path, disk) { done, _ in self.done.store(done, ordering: .relaxed) }
             }
+            self.result.withLock { $0 = result }
         }
     }
 
-    /// Blocks until the hash is compared. The walk has left out free pages, which may still have to come over a network.
+    /// Blocks until the file is hashed. The walk has left out free pages, which may still have to come over a network.
     /// - Parameter progress: Called now and then with the bytes that were hashed.
-    func wait(_ progress: (Int64) -> Void) -> BackupError? {
+    func wait(_ progress: (Int64) -> Void) throws(RecoveryError) -> TrailingHash? {
         while self.group.wait(timeout: .now() + .milliseconds(100)) == .timedOut {
             progress(self.done.load(ordering: .relaxed))
         }
-        return self.error.withLock { $0 }
+        return try self.result.withLock { $0 }?.mapError { RecoveryError($0) }.get()
     }
 }

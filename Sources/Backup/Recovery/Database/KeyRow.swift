@@ -19,14 +19,18 @@ struct KeyRow {
     var isBump: Bool
 
     init(_ entry: BoltEntry, of file: String) throws(BoltError) {
-        self.revision = try Revision(entry.key, at: entry.offset, of: file)
-        self.offset = entry.offset
-        self.valueOffset = entry.valueOffset
-        self.size = entry.key.count + entry.value.count
-        self.isBump = entry.value.isEmpty
+        try self.init(entry.key, entry.value, at: entry.offset, of: file)
+    }
+
+    init(_ id: ArraySlice<UInt8>, _ value: ArraySlice<UInt8>, at offset: Int64, of file: String) throws(BoltError) {
+        self.revision = try Revision(id, at: offset, of: file)
+        self.offset = offset
+        self.valueOffset = offset + Int64(id.count)
+        self.size = id.count + value.count
+        self.isBump = value.isEmpty
         self.key = []
         do throws(WireError) {
-            var reader = try ProtoReader(entry.value)
+            var reader = try ProtoReader(value)
             while let field = try reader.nextField() {
                 switch field {
                 case 1: self.key = try reader.bytes()[...]
@@ -38,7 +42,7 @@ struct KeyRow {
                 }
             }
         } catch {
-            throw BoltError(file: file, offset: entry.valueOffset, what: "this row is not a key and value: \(error)")
+            throw BoltError(file: file, offset: self.valueOffset, what: "this row is not a key and value: \(error)")
         }
     }
 

@@ -9,7 +9,6 @@ struct HistoryPart {
     let evidence: RestoreEvidence
     /// The WAL that Raft would choose among them; nil if there is none.
     let log: LogChoice.Choice?
-    let candidates: [LogChoice.Candidate]
     /// Holds the database that entries are replayed onto.
     let writer: DataDirectoryWriter
     let disk: any Disk
@@ -26,9 +25,8 @@ struct HistoryPart {
         self.writer = try DataDirectoryWriter(scratch, disk: disk)
         let evidence = try RestoreEvidence(input.sources, backups: backups?.path, disk: disk, progress: progress)
         (self.input, self.backups, self.evidence, self.disk, self.progress) = (input, backups, evidence, disk, progress)
-        self.candidates = evidence.candidates
         do throws(LogChoice.Refusal) {
-            self.log = try LogChoice.choose(self.candidates)
+            self.log = try LogChoice.choose(evidence.logs.map(\.stretch))
         } catch {
             guard case .contradiction(let log, let other, let index) = error else { preconditionFailure("no other refusal") }
             throw RecoveryError(
@@ -131,7 +129,7 @@ struct HistoryPart {
                 let highest = reached.map { segments[$0].lastIndex }.max() ?? 0
                 let later = segments[(place + 1)...].filter { $0.entries > 0 }.map(\.firstIndex).min() ?? .max
                 let index = min(highest, log.stretch.lastIndex, later == .max ? .max : later &- 1)
-                let term = log.stretch.runs.first { $0.first <= index && index <= $0.last }?.term
+                let term = log.stretch.term(at: index)
                 guard index > 0, let term, term == self.term(at: index) else { continue }
                 bounds.append(
                     .init(index: index, time: segments[place].modified, evidence: "\(segments[place].path) was last written to")
@@ -163,6 +161,6 @@ struct HistoryPart {
 
     func term(at index: UInt64) -> UInt64? {
         guard let log, let part = log.parts.first(where: { $0.first <= index && index <= $0.last }) else { return nil }
-        return self.candidates[part.log].term(at: index)
+        return self.evidence.logs[part.log].stretch.term(at: index)
     }
 }

@@ -79,13 +79,7 @@ package struct PastState: Sendable {
 
     /// The IDs of the database's leases.
     func leases() throws(RecoveryError) -> Set<Int64> {
-        try self.file.read(on: self.disk) { database throws(BoltError) in
-            var (leases, cursor) = (Set<Int64>(), try database.root.bucket("lease")?.cursor())
-            while let entry = try cursor?.next() {
-                leases.insert(Int64(bitPattern: entry.key.reduce(0) { $0 << 8 | UInt64($1) }))
-            }
-            return leases
-        }
+        try self.file.read(on: self.disk) { database throws(BoltError) in try database.leaseIDs() }
     }
 
     /// Visits the changes of all keys since the last compaction, oldest first.
@@ -97,11 +91,9 @@ package struct PastState: Sendable {
     func forEachVersion(in keys: KeyRange, after revision: Int64 = 0, _ body: (WatchEvent) -> Void) throws(RecoveryError) {
         try self.scan(after: revision) { row, entry throws(BoltError) in
             guard keys.contains(row.key) else { return }
-            guard var value = try? KeyValue(decoding: entry.value) else {
-                throw BoltError(file: self.file.path, offset: entry.valueOffset, what: "this row is not a key and value")
-            }
-            value.modRevision = row.revision.main
-            body(WatchEvent(type: row.revision.isTombstone ? .delete : .put, kv: value))
+            var event = try entry.event(row.revision, of: self.file.path)
+            event.kv.modRevision = row.revision.main
+            body(event)
         }
     }
 

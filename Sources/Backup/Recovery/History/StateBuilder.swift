@@ -71,11 +71,11 @@ struct StateBuilder {
     }
 
     private mutating func describeSources() {
-        let candidates = self.part.candidates
+        let candidates = self.evidence.logs.map(\.stretch)
         for (place, candidate) in candidates.enumerated() {
             guard let chosen = self.part.log?.log else { break }
             let (path, end) = (
-                self.evidence.logs[place].facts.directory, "entry \(candidate.last) of term \(candidate.lastTerm)"
+                self.evidence.logs[place].facts.directory, "entry \(candidate.lastIndex) of term \(candidate.lastTerm)"
             )
             if place != chosen {
                 self.report.notes.append("\(path) ends at \(end)")
@@ -186,12 +186,10 @@ struct StateBuilder {
         guard !self.part.input.allowsForeignSources, !self.evidence.hasRevisionRecords, let entries = self.part.entries,
             entries.contains(facts.consistentIndex)
         else { return nil }
-        let rows = LoggedRows(file, index: facts.consistentIndex, revision: facts.revision, disk: self.part.disk)
-        return try rows.disagreement(
-            holdsAll: entries.lowerBound == 1 && self.evidence.logFacts.allSatisfy(\.isFromTheStart),
-            hasAlarm: !facts.alarms.isEmpty,
-            entries: { EntryStream(self.part, after: entries.lowerBound - 1) },
-            next: { stream throws(RecoveryError) in try stream.nextEntry() })
+        return try LoggedRows(
+            database: file, facts: facts, entries: EntryStream(self.part, after: entries.lowerBound - 1), disk: self.part.disk
+        )
+        .disagreement(holdsAll: entries.lowerBound == 1 && self.evidence.logFacts.allSatisfy(\.isFromTheStart))
     }
 
     /// - Returns: False if the WAL ends before the goal's revision.
@@ -235,8 +233,8 @@ struct StateBuilder {
             self.report.index = outcome.index
             self.report.term = outcome.term
         }
-        for origin in outcome.origins where origin.first <= outcome.index {
-            let entries = origin.first...min(origin.last, outcome.index)
+        for origin in self.part.log?.parts ?? [] where max(origin.first, outcome.first) <= min(origin.last, outcome.index) {
+            let entries = max(origin.first, outcome.first)...min(origin.last, outcome.index)
             self.report.parts.append(
                 .init(
                     file: self.evidence.logs[origin.log].facts.directory, entries: entries,

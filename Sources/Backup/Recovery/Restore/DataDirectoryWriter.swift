@@ -18,7 +18,7 @@ struct DataDirectoryWriter {
         let path = RecoverySource.withoutTrailingSlash(path)
         self.path = path
         self.disk = disk
-        self.parent = Self.parent(of: path)
+        self.parent = parentDirectory(of: path)
         let isFree = try RecoveryError.onDisk { () throws(DiskError) -> Bool in
             guard let info = try disk.stat(path) else { return true }
             guard info.isDirectory else { return false }
@@ -27,11 +27,6 @@ struct DataDirectoryWriter {
         guard isFree else {
             throw RecoveryError(.refused, path, "this path is not empty; give a directory that is empty or does not exist")
         }
-    }
-
-    private static func parent(of path: String) -> String {
-        guard let slash = path.utf8.lastIndex(of: UInt8(ascii: "/")) else { return "." }
-        return slash == path.utf8.startIndex ? "/" : String(path[..<slash])
     }
 
     /// A file in a directory that is being made. Whatever has it is a restore's own.
@@ -43,10 +38,8 @@ struct DataDirectoryWriter {
         try RecoveryError.onDisk { () throws(DiskError) in
             // Durable before anything else is there, so that what a crash leaves can be told from what someone put there.
             try self.disk.makeDirectory(self.temporary)
-            let file = try self.disk.open("\(self.temporary)/\(Self.marker)", .create)
-            try file.write(Array("A restore into \(self.path) is in progress here, or was interrupted.\n".utf8), at: 0)
-            try file.sync()
-            try file.close()
+            let text = "A restore into \(self.path) is in progress here, or was interrupted.\n"
+            try self.disk.writeAndSync(Array(text.utf8), to: "\(self.temporary)/\(Self.marker)")
             try self.disk.syncDirectory(self.temporary)
             try self.disk.makeDirectory("\(self.temporary)/member/snap")
         }
@@ -87,19 +80,12 @@ struct DataDirectoryWriter {
     /// Copies the image of a database.
     func copy(_ source: DatabaseFile, progress: ProgressReport?) throws(RecoveryError) {
         try RecoveryError.onDisk { () throws(DiskError) in
-            let from = try self.disk.open(source.path, .read)
-            defer { try? from.close() }
             let to = try self.disk.open(self.database, .createNew)
             var offset: Int64 = 0
-            while offset < source.imageSize {
-                let bytes = try from.read(at: offset, count: Int(min(1 << 20, source.imageSize - offset)))
-                guard !bytes.isEmpty else {
-                    throw DiskError(
-                        operation: "read", path: source.path, code: 5, reason: "the file was truncated while it was read")
-                }
+            try self.disk.forEachChunk(of: source.path, upTo: source.imageSize) { bytes, total throws(DiskError) in
                 try to.write(bytes, at: offset)
                 offset += Int64(bytes.count)
-                progress?(RecoveryProgress(.copying, source.path, done: offset, total: source.imageSize))
+                progress?(RecoveryProgress(.copying, source.path, done: offset, total: total))
             }
             try to.sync()
             try to.close()
@@ -129,11 +115,7 @@ struct DataDirectoryWriter {
     func publish(report: [UInt8]) throws(RecoveryError) {
         let reportPath = self.path + ".report.json"
         try RecoveryError.onDisk { () throws(DiskError) in
-            let file = try self.disk.open(reportPath + ".part", .create)
-            try file.truncate(to: 0)
-            try file.write(report, at: 0)
-            try file.sync()
-            try file.close()
+            try self.disk.writeAndSync(report, to: reportPath + ".part")
             for directory in ["/member/snap", "/member", ""] { try self.disk.syncDirectory(self.temporary + directory) }
             if try self.disk.stat(self.path) != nil { try self.disk.remove(self.path) }
             try self.disk.rename(self.temporary, to: self.path)

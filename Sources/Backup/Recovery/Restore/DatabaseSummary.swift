@@ -71,12 +71,6 @@ struct DatabaseSummary {
     }
 
     private static func members(_ database: BoltFile, _ name: String) throws(BoltError) -> [UInt64] {
-        guard let bucket = try database.root.bucket(name) else { return [] }
-        var cursor = bucket.cursor()
-        var ids: [UInt64] = []
-        while let entry = try cursor.next() {
-            if let id = UInt64(String(decoding: entry.key, as: UTF8.self), radix: 16) { ids.append(id) }
-        }
-        return ids
+        try database.entries(in: name).compactMap { UInt64(String(decoding: $0.key, as: UTF8.self), radix: 16) }
     }
 }

@@ -62,9 +62,7 @@ final class DisputedTransactions {
     ) throws(RecoveryError) -> Bool? {
         let later = self.part.evidence.databases.filter { $0.index >= index && $0.compactRevision <= revision }
         guard let database = later.min(by: { $0.index < $1.index }) else { return nil }
-        let file = try RecoveryError.onDisk { () throws(DiskError) in try self.part.disk.open(database.file.path, .read) }
-        defer { try? file.close() }
-        var rows = try inDatabase { () throws(BoltError) in try LoggedRevisions(file, database.file, after: revision) }
+        let rows = try LoggedRevisions(database.file, after: revision, disk: self.part.disk)
         guard let next = try rows.next(), EntryContent.request(request).couldHaveMade(next.events) else { return false }
         // The client may have repeated the transaction once it had the permission.
         var stream = EntryStream(self.part, after: index)

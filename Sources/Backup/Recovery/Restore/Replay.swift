@@ -45,8 +45,8 @@ struct Replay {
         var requestID: UInt64 = 0
         /// The last entry that made a revision; 0 if there was none.
         var lastWrite: UInt64 = 0
-        /// Which logs the entries were read from.
-        var origins: [EntryStream.Origin] = []
+        /// The first entry that this run could have applied.
+        var first: UInt64
         /// How entries were decided that etcd versions disagree about: a sentence each.
         var notes: [String] = []
     }
@@ -70,7 +70,7 @@ struct Replay {
         if let keys { store.watch(keys) }
         var stream = EntryStream(self.part, after: store.appliedIndex)
         stream.prefetches = true
-        var outcome = Outcome(revision: store.revision)
+        var outcome = Outcome(revision: store.revision, first: stream.next)
         let start = (index: store.appliedIndex, revision: store.revision)
         var interval = ProgressInterval()
         while outcome.ending == .endOfLog {
@@ -102,7 +102,6 @@ struct Replay {
         // Otherwise the store holds one entry too many, and everything before that entry is committed.
         if store.revision == outcome.revision { try store.commit() }
         try store.close()
-        outcome.origins = stream.origins
         outcome.notes = staleRevokes.notes + disputed.notes
         if store.takesRevisionRecords {
             outcome.notes.append("users and roles are those of the snapshot, because a watch does not report their changes")

@@ -66,7 +66,9 @@ struct RestoreEvidence {
             do throws(RecoveryError) {
                 let metadata = try SegmentMetadata.read(readable, needsManifests: skipsSegments, disk: disk, progress: progress)
                 let manifests = metadata.compactMap(\.manifest)
-                try self.add(RecoverySource(archive: directory), segments: readable, skipping: manifests, disk, progress)
+                try self.add(
+                    RecoverySource(path: directory, kind: .archive, log: directory), segments: readable, skipping: manifests,
+                    disk, progress)
                 for (segment, metadata) in zip(readable, metadata) { try self.add(metadata.marks, of: segment) }
             } catch {
                 var error = error
@@ -234,12 +236,6 @@ struct RestoreEvidence {
                 + "database: --from \(source.database?.path ?? "\(source.path)/member/snap/db")")
     }
 
-    var candidates: [LogChoice.Candidate] {
-        self.logs.map {
-            LogChoice.Candidate(runs: $0.stretch.runs, commit: $0.stretch.commit, isDamaged: $0.stretch.damage != nil)
-        }
-    }
-
     /// Refuses sources of different clusters. A log names its cluster in its metadata, a database lists its members.
     func checkCluster(_ input: HistoryInput, hasCatalogedSnapshot: Bool) throws(RecoveryError) {
         guard !input.allowsForeignSources, let first = self.clusters.first else { return }
@@ -276,64 +272,4 @@ struct RestoreEvidence {
 
 extension LogFacts {
     var hasRevisionRecords: Bool { self.metadata?.nodeID == RevisionRecord.archiveNodeID }
-}
-
-/// The entries of the chosen parts, in order.
-struct EntryStream {
-    private let evidence: RestoreEvidence
-    private let parts: [LogChoice.Part]
-    private let disk: any Disk
-    /// Whether the reader will need more than a few entries, so that segments are downloaded ahead from the start.
-    var prefetches = false
-    private var part = 0
-    private var entries: StretchEntries?
-    /// The index of the entry that comes next.
-    private(set) var next: UInt64
-    /// Where each entry was read from: the log's directory, and how many came from it.
-    private(set) var origins: [Origin] = []
-
-    struct Origin {
-        var log: Int
-        var first: UInt64
-        var last: UInt64
-    }
-
-    /// - Parameter index: The entry after it comes first.
-    init(_ part: HistoryPart, after index: UInt64) {
-        self.evidence = part.evidence
-        self.parts = part.log?.parts ?? []
-        self.disk = part.disk
-        self.next = index + 1
-    }
-
-    /// The file of the entry that was returned last.
-    var file: String { self.entries?.file ?? "" }
-
-    mutating func nextEntry() throws(RecoveryError) -> RaftEntry? {
-        while self.part < self.parts.count {
-            let part = self.parts[self.part]
-            guard part.last >= self.next else {
-                self.part += 1
-                self.entries = nil
-                continue
-            }
-            let log = self.evidence.logs[part.log]
-            var entries = self.entries ?? StretchEntries(log.facts, log.stretch, after: self.next - 1, disk: self.disk)
-            if self.prefetches, self.entries == nil { entries.prefetch() }
-            let entry = try entries.nextEntry()
-            self.entries = entries
-            self.next += 1
-            self.recordOrigin(entry.index, of: part.log)
-            return entry
-        }
-        return nil
-    }
-
-    private mutating func recordOrigin(_ index: UInt64, of log: Int) {
-        if let last = self.origins.last, last.log == log {
-            self.origins[self.origins.count - 1].last = index
-        } else {
-            self.origins.append(Origin(log: log, first: index, last: index))
-        }
-    }
 }

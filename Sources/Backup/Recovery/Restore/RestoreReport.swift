@@ -108,10 +108,6 @@ public struct RestoreReport: Sendable, Hashable {
     /// The hash at the end of the snapshot file, in hexadecimal, if one was written. `dataDirectory` is then that file's path.
     package var snapshotSHA256: String?
 
-    init(target: RestoreTarget) {
-        self.target = target
-    }
-
     /// Says what the target was found to mean.
     mutating func explain(_ meaning: String) {
         self.meaning = meaning

@@ -17,12 +17,6 @@ public enum RevisionBump {
         /// Whether the logs of a majority of the members are among the sources: every acknowledged write is then in one.
         public var hasMajority: Bool
 
-        public init(restored: Int64, highestSeen: Int64, entriesAfter: UInt64, hasMajority: Bool) {
-            self.restored = restored
-            self.highestSeen = highestSeen
-            self.entriesAfter = entriesAfter
-            self.hasMajority = hasMajority
-        }
     }
 
     /// The margin if acknowledged writes may be missing in all sources: what etcd's own guide advises for a snapshot of

@@ -1,3 +1,4 @@
+internal import Backups
 internal import Bolt
 internal import Digests
 internal import Platform
@@ -36,19 +37,9 @@ struct SnapshotFileWriter {
         let size = Int64(meta.highWaterMark) * Int64(meta.pageSize)
         let digest = try RecoveryError.onDisk { () throws(DiskError) -> [UInt8] in
             try file.truncate(to: size)
-            var hash = SHA256()
-            var offset: Int64 = 0
-            while offset < size {
-                let bytes = try file.read(at: offset, count: Int(min(1 << 20, size - offset)))
-                guard !bytes.isEmpty else {
-                    throw DiskError(
-                        operation: "read", path: database, code: 5, reason: "the file was truncated while it was read")
-                }
-                hash.update(bytes)
-                offset += Int64(bytes.count)
-                progress?(RecoveryProgress(.hashing, self.path, done: offset, total: size))
-            }
-            let trailer = hash.finalize()
+            let trailer = try self.disk.digest(of: database, upTo: size) {
+                progress?(RecoveryProgress(.hashing, self.path, done: $0, total: size))
+            }.sha256
             try file.write(trailer, at: size)
             try file.sync()
             return trailer

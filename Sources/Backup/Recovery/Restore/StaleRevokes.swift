@@ -41,15 +41,11 @@ final class StaleRevokes {
         for database in self.part.evidence.databases where database.index >= index {
             // One that was granted anew says nothing.
             guard mentions.granted <= index || mentions.granted > database.index else { continue }
-            if try self.has(lease, database) { return "\(database.file.path) has the lease" }
+            if try PastState(database, disk: self.part.disk).leases().contains(lease) {
+                return "\(database.file.path) has the lease"
+            }
         }
         return mentions.revoked > index ? "entry \(mentions.revoked) revokes it again" : nil
-    }
-
-    private func has(_ lease: Int64, _ database: DatabaseSummary) throws(RecoveryError) -> Bool {
-        try database.file.read(on: self.part.disk) { file throws(BoltError) in
-            try file.root.bucket("lease")?.entry(ClusterIdentity.bigEndian(UInt64(bitPattern: lease))) != nil
-        }
     }
 
     private func mentions(after index: UInt64) throws(RecoveryError) -> [Int64: Mentions] {

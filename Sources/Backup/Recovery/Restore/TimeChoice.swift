@@ -9,14 +9,8 @@ public enum TimeChoice {
         /// What it is taken from, for the report.
         public var evidence: String
         /// Whether a later proof of the same entry proves that nothing had followed it: so it is with an archive's marks.
-        public var isRepeatable: Bool
+        public var isRepeatable = false
 
-        public init(index: UInt64, time: Timestamp, evidence: String, isRepeatable: Bool = false) {
-            self.index = index
-            self.time = time
-            self.evidence = evidence
-            self.isRepeatable = isRepeatable
-        }
     }
 
     public struct Choice: Sendable, Hashable {

@@ -8,11 +8,6 @@ public struct TermRun: Sendable, Hashable {
     public var first: UInt64
     public var last: UInt64
 
-    public init(term: UInt64, first: UInt64, last: UInt64) {
-        self.term = term
-        self.first = first
-        self.last = last
-    }
 }
 
 /// Entries that follow one another without a gap: all of a sound log, and what lies between damage and damage of another.
@@ -28,6 +23,9 @@ public struct LogStretch: Sendable, Hashable {
 
     public var firstIndex: UInt64 { self.runs.first?.first ?? 0 }
     public var lastIndex: UInt64 { self.runs.last?.last ?? 0 }
+    var lastTerm: UInt64 { self.runs.last?.term ?? 0 }
+
+    func term(at index: UInt64) -> UInt64? { self.runs.first { $0.first <= index && index <= $0.last }?.term }
 }
 
 /// One segment of a log.
@@ -76,11 +74,6 @@ public struct LogFacts: Sendable, Hashable {
     }
 
     /// The term of an entry; nil where it is not in the log.
-    public func term(at index: UInt64) -> UInt64? {
-        self.runs.first { $0.first <= index && index <= $0.last }?.term
-    }
+    public func term(at index: UInt64) -> UInt64? { self.stretches.last?.term(at: index) }
 
-    init(directory: String) {
-        self.directory = directory
-    }
 }

@@ -40,13 +40,13 @@ public struct RecoverySource: Sendable, Hashable {
     public let path: String
     public let kind: Kind
     /// What is applied: the snapshot, the database file, or the data directory's. Nil where there is none.
-    public let database: DatabaseFile?
+    public var database: DatabaseFile?
     /// Databases a leader sent that the member had not begun to use.
-    public let received: [DatabaseFile]
+    public var received: [DatabaseFile] = []
     /// The directory of segments.
-    public let log: String?
+    public var log: String?
     /// The directory of `.snap` files.
-    public let snap: String?
+    public var snap: String?
 
     /// Where a member's data lacks its log: what was written last is in that alone.
     var lacksLog: Bool { self.kind == .dataDirectory && self.log == nil }
@@ -55,20 +55,22 @@ public struct RecoverySource: Sendable, Hashable {
     public static func open(_ path: String, disk: any Disk) throws(RecoveryError) -> RecoverySource {
         let trimmed = Self.withoutTrailingSlash(path)
         guard let info = try RecoveryError.onDisk({ () throws(DiskError) in try disk.stat(trimmed) }) else {
-            throw RecoveryError(
-                .notFound, path,
-                "this path does not exist; expected a snapshot file, a database file, a data directory, or a "
-                    + "directory of *.wal files")
+            let remedy =
+                SnapshotLocation.isInBucket(path)
+                ? "check the bucket and the prefix, and that AWS_ENDPOINT_URL names the server that has them"
+                : "expected a snapshot file, a database file, a data directory, or a directory of *.wal files"
+            throw RecoveryError(.notFound, path, "this path does not exist; \(remedy)")
         }
         return info.isDirectory ? try self.directory(trimmed, disk) : try self.file(trimmed, info, disk)
     }
 
     private static func file(_ path: String, _ info: FileInfo, _ disk: any Disk) throws(RecoveryError) -> RecoverySource {
-        try self.refuseWrapped(path, disk)
+        let head = try RecoveryError.onDisk { () throws(DiskError) in try disk.bytes(of: path, limit: 65_536 + 20) }
+        try self.refuseWrapped(path, head)
         // A file is what is in it: people call their snapshots what they like. A name counts where the content says nothing.
-        if try !self.holdsDatabase(path, disk) {
+        if !self.isDatabase(head) {
             try self.refuseSQLite(path, disk)
-            if SegmentName(Self.lastName(path)) != nil {
+            if SegmentName(FileName(path).leaf) != nil {
                 throw RecoveryError(.notFound, path, "this is one segment of a WAL; give the directory it is in")
             }
             if path.hasSuffix(".snap") {
@@ -94,12 +96,7 @@ public struct RecoverySource: Sendable, Hashable {
 
     /// Names an archive or compression format that is not read here, so that an intact file is not reported as damaged.
     /// It precedes the search for a meta page, which may find one inside a tar archive.
-    private static func refuseWrapped(_ path: String, _ disk: any Disk) throws(RecoveryError) {
-        let head = try RecoveryError.onDisk { () throws(DiskError) -> [UInt8] in
-            let file = try disk.open(path, .read)
-            defer { try? file.close() }
-            return try file.read(at: 0, count: 512)
-        }
+    private static func refuseWrapped(_ path: String, _ head: [UInt8]) throws(RecoveryError) {
         let formats: [(offset: Int, magic: [UInt8], name: String, command: String)] = [
             (257, Array("ustar".utf8), "a tar archive", "tar -xf"),
             (0, [0xFD, 0x37, 0x7A, 0x58, 0x5A, 0x00], "compressed with xz", "xz -dk"),
@@ -131,14 +128,8 @@ public struct RecoverySource: Sendable, Hashable {
     /// Whether one of a database's two meta pages begins as it should, for any size of page.
     ///
     /// Format: bbolt, `db.go`: a page's header has 16 bytes, and after it the meta page has its magic number.
-    private static func holdsDatabase(_ path: String, _ disk: any Disk) throws(RecoveryError) -> Bool {
-        try RecoveryError.onDisk { () throws(DiskError) in
-            let file = try disk.open(path, .read)
-            defer { try? file.close() }
-            for page in [0, 4096, 8192, 16_384, 32_768, 65_536] as [Int64]
-            where try file.read(at: page + 16, count: 4) == [0xED, 0xDA, 0x0C, 0xED] { return true }
-            return false
-        }
+    private static func isDatabase(_ head: [UInt8]) -> Bool {
+        [0, 4096, 8192, 16_384, 32_768, 65_536].contains { head.dropFirst($0 + 16).starts(with: [0xED, 0xDA, 0x0C, 0xED]) }
     }
 
     private static func directory(_ path: String, _ disk: any Disk) throws(RecoveryError) -> RecoverySource {
@@ -184,23 +175,6 @@ public struct RecoverySource: Sendable, Hashable {
         return "this directory holds neither member/, nor wal/ and snap/, nor a segment of a WAL (*.wal)"
     }
 
-    /// A directory of a WAL archive.
-    init(archive path: String) {
-        self.init(path: path, kind: .archive, log: path)
-    }
-
-    private init(
-        path: String, kind: Kind, database: DatabaseFile? = nil, received: [DatabaseFile] = [], log: String? = nil,
-        snap: String? = nil
-    ) {
-        self.path = path
-        self.kind = kind
-        self.database = database
-        self.received = received
-        self.log = log
-        self.snap = snap
-    }
-
     private static func bare(_ path: String, _ info: FileInfo) -> DatabaseFile {
         DatabaseFile(path: path, imageSize: info.size, hasHash: false, modified: info.modified)
     }
@@ -216,7 +190,4 @@ public struct RecoverySource: Sendable, Hashable {
         return path
     }
 
-    private static func lastName(_ path: String) -> String {
-        path.split(separator: "/").last.map(String.init) ?? path
-    }
 }

@@ -17,11 +17,6 @@ public struct SnapFacts: Sendable, Hashable {
     var v2Keys: [String] = []
     var hasV2Directories = false
 
-    init(path: String, index: UInt64, term: UInt64) {
-        self.path = path
-        self.index = index
-        self.term = term
-    }
 }
 
 enum SnapWalk {

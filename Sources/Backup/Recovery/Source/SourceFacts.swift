@@ -77,10 +77,6 @@ public struct SourceFacts: Sendable, Hashable {
         return findings
     }
 
-    private init(source: RecoverySource) {
-        self.source = source
-    }
-
     private static func content(
         _ entry: RaftEntry, _ item: LogItem, _ directory: String, _ findings: inout FindingLog
     ) -> EntryContent? {

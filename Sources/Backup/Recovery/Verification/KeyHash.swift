@@ -1,23 +1,13 @@
+internal import Platform
 internal import Bolt
-public import Platform
 
 /// HashKV of a database file, as the members of any release compute it.
-public enum KeyHash {
-    /// Hashes the keys up to a revision. Blocks; memory stays bounded.
-    /// - Parameters:
-    ///   - path: A database such as `member/snap/db`, or a snapshot.
-    ///   - revision: At most the last that it holds.
-    ///   - compactRevision: What the store had compacted when it was asked; the file's own where nil. A restored file says that
-    ///     more is compacted than is gone.
-    /// - Returns: Nil where rows cannot be read.
-    public static func compute(
-        _ path: String, at revision: Int64, compactedTo compactRevision: Int64? = nil, disk: any Disk
-    ) throws(RecoveryError) -> UInt32? {
-        try self.totals(path, at: revision, compactedTo: compactRevision, disk: disk).hash
-    }
+enum KeyHash {
 
-    /// The same, with the number of keys that live at the revision.
-    /// - Parameter keyLimit: See ``KeyTable``.
+    /// Hashes and counts the keys up to a revision. Blocks; memory stays bounded.
+    /// - Parameters:
+    ///   - compactRevision: What the member had compacted when it was asked; nil for what the file says.
+    ///   - keyLimit: See ``KeyTable``.
     static func totals(
         _ path: String, at revision: Int64, compactedTo compactRevision: Int64?, disk: any Disk,
         keyLimit: Int = KeyTable.standardLimit

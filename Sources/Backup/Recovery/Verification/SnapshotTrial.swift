@@ -17,7 +17,7 @@ public enum SnapshotTrial {
     public static func check(
         _ manifest: SnapshotManifest, at path: String, disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) {
-        if manifest.hasManifest { try self.checkHashWithProgress(manifest, path, disk, progress) }
+        if manifest.hasManifest { try self.checkHash(manifest, path, disk, progress) }
         let verdict = try Verify.run(path, disk: disk, progress: progress)
         try verdict.findings.requireNoDamage()
     }
@@ -33,7 +33,7 @@ public enum SnapshotTrial {
     ) throws(RecoveryError) -> Restored {
         // A restore begins with the hash too.
         let start = uptime()
-        try self.checkHashWithProgress(manifest, path, disk, progress)
+        try self.checkHash(manifest, path, disk, progress)
         let report = try Restore.run(RestoreRequest(from: [path], to: scratch), disk: disk, progress: progress)
         let duration = uptime() - start
         guard report.revision == manifest.contents.reached else {
@@ -58,13 +58,6 @@ public enum SnapshotTrial {
         return Restored(duration: duration, isCompared: true)
     }
 
-    private static func checkHashWithProgress(
-        _ manifest: SnapshotManifest, _ path: String, _ disk: any Disk, _ progress: ProgressReport?
-    ) throws(RecoveryError) {
-        try self.checkHash(
-            manifest, path, disk, progress: { progress?(RecoveryProgress(.hashing, path, done: $0, total: $1)) })
-    }
-
     /// Nothing but damage proves anything.
     private static func failure(_ error: BackupError) -> RecoveryError {
         var failure = RecoveryError(error)
@@ -75,11 +68,13 @@ public enum SnapshotTrial {
     /// Reads the whole file, and compares its size and hash with the manifest: a file may be sound, and another one.
     /// - Throws: An error of code `needsIdentity` if it cannot be decrypted, and its stored bytes are intact.
     static func checkHash(
-        _ manifest: SnapshotManifest, _ path: String, _ disk: any Disk, progress: ((Int64, Int64) -> Void)? = nil
+        _ manifest: SnapshotManifest, _ path: String, _ disk: any Disk, _ progress: ProgressReport?
     ) throws(RecoveryError) {
         let (size, hash): (Int64, String)
         do throws(BackupError) {
-            (size, hash) = try SavedSnapshot.verify(path, disk, progress: progress)
+            (size, hash) = try SavedSnapshot.verify(path, disk) {
+                progress?(RecoveryProgress(.hashing, path, done: $0, total: $1))
+            }
         } catch {
             guard error.code == .needsIdentity else { throw self.failure(error) }
             // Damage to the header can look like a missing identity.

@@ -38,13 +38,12 @@ public enum Verify {
         guard let file = facts.source.database, let database = facts.database, let log = facts.log,
             let stretch = log.stretches.last, stretch.firstIndex...stretch.lastIndex ~= database.consistentIndex
         else { return nil }
-        let rows = LoggedRows(file, index: database.consistentIndex, revision: database.revision, disk: disk)
-        return try rows.disagreement(
-            holdsAll: stretch.firstIndex == 1 && log.isFromTheStart, hasAlarm: !database.alarms.isEmpty,
-            entries: { StretchEntries(log, stretch, after: stretch.firstIndex - 1, disk: disk) },
-            next: { entries throws(RecoveryError) in
-                entries.next <= stretch.lastIndex ? try entries.nextEntry() : nil
-            })
+        let entries = EntryStream(
+            [.init(log: 0, first: stretch.firstIndex, last: stretch.lastIndex)],
+            of: [.init(source: 0, facts: log, stretch: stretch)],
+            after: stretch.firstIndex - 1, disk: disk)
+        return try LoggedRows(database: file, facts: database, entries: entries, disk: disk)
+            .disagreement(holdsAll: stretch.firstIndex == 1 && log.isFromTheStart)
     }
 
     /// Compares the facts with one another.

@@ -278,20 +278,10 @@ public struct ArchiveDirectory: Sendable {
     }
 
     private func hash(_ name: String, progress: ((Int64) -> Void)?) throws(BackupError) -> (Int64, String) {
-        try self.onDisk { () throws(DiskError) in
-            let file = try self.disk.open("\(self.path)/\(name)", .read)
-            defer { try? file.close() }
-            var hasher = SHA256()
-            var offset: Int64 = 0
-            while true {
-                let bytes = try file.read(at: offset, count: 1 << 20)
-                if bytes.isEmpty { break }
-                hasher.update(bytes)
-                offset += Int64(bytes.count)
-                progress?(offset)
-            }
-            return (offset, hexadecimal(hasher.finalize()))
+        let found = try self.onDisk { () throws(DiskError) in
+            try self.disk.digest(of: "\(self.path)/\(name)", progress: progress)
         }
+        return (found.size, hexadecimal(found.sha256))
     }
 
     // MARK: Times
@@ -327,15 +317,11 @@ public struct ArchiveDirectory: Sendable {
     private func read(
         _ path: String, limit: Int64, _ disk: any Disk, gone: BackupError.Code = .disk
     ) throws(BackupError) -> [UInt8] {
-        let (size, file) = try self.onDisk(gone: gone) { () throws(DiskError) in
-            let file = try disk.open(path, .read)
-            return (try file.size(), file)
+        let bytes = try self.onDisk(gone: gone) { () throws(DiskError) in try disk.bytes(of: path, limit: limit + 1) }
+        guard bytes.count <= limit else {
+            throw BackupError(.damaged, "\(path): has more than the \(limit) bytes that it may have")
         }
-        defer { try? file.close() }
-        guard size <= limit else {
-            throw BackupError(.damaged, "\(path): has \(size) bytes, more than the \(limit) that it may have")
-        }
-        return try self.onDisk(gone: gone) { () throws(DiskError) in try file.read(at: 0, count: Int(size)) }
+        return bytes
     }
 
     private func onDisk<Value>(

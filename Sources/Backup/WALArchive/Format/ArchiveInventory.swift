@@ -39,8 +39,7 @@ public struct ArchiveInventory {
     package init(disk: any Disk, snapshots: [SnapshotManifest], roots: [String], readSegment: @escaping SegmentReader) {
         self.source = disk.stored
         self.current = disk.stored
-        var archives: any Disk = PiecedDisk(disk.stored)
-        if roots.count > 1 { archives = ArchiveFallbackDisk(archives, roots: roots) }
+        let archives = ArchiveDisk(disk.stored, roots: roots)
         self.disk = (disk as? DecodingDisk)?.over(archives) ?? archives
         self.readSegment = readSegment
         self.snapshotEntries = Dictionary(grouping: snapshots, by: \.labels.clusterID).mapValues {
@@ -149,7 +148,7 @@ public struct ArchiveInventory {
     private func skips(_ error: DiskError) -> Bool { self.skipsUnreadableFiles && !error.isStoreAway && !error.isOutOfSpace }
 
     private func exists(_ path: String) throws(BackupError) -> Bool {
-        do throws(DiskError) { return try PiecedDisk(self.current).stat(path) != nil } catch { throw BackupError(error) }
+        do throws(DiskError) { return try ArchiveDisk(self.current).stat(path) != nil } catch { throw BackupError(error) }
     }
 
     /// What is wrong with the stored bytes of an encrypted segment. Pieces have their own hashes, which a listing checks.
@@ -366,9 +365,7 @@ public struct ArchiveInventory {
     /// Nil if the file is gone or has changed since it was listed.
     private func read(_ path: String, on disk: (any Disk)? = nil) throws(BackupError) -> [UInt8]? {
         do throws(DiskError) {
-            let file = try (disk ?? self.source).open(path, .read)
-            defer { try? file.close() }
-            return try file.read(at: 0, count: Int(min(try file.size(), PieceChain.maximumPiece)))
+            return try (disk ?? self.source).bytes(of: path, limit: PieceChain.maximumPiece)
         } catch {
             guard [ENOENT, ESTALE].contains(error.code) || self.skips(error) else {
                 throw BackupError(error)

@@ -65,7 +65,6 @@ public struct ArchivePiece: Sendable, Hashable {
 // MARK: The file
 
 extension ArchivePiece {
-    private static let apiVersion = "quorate.dev/v1alpha1"
     private static let kind = "ArchivePiece"
     /// Another kind, so that versions which cannot decode the log do not take it for a plain one.
     private static let encodedKind = "EncodedArchivePiece"
@@ -79,7 +78,7 @@ extension ArchivePiece {
     public func encoded() -> [UInt8] {
         let body = self.log + self.times + self.manifest
         var head: Mapping = [
-            "apiVersion": .string(Self.apiVersion),
+            "apiVersion": .string(FieldReader.apiVersion),
             "kind": .string(self.omitsRest ? Self.closingKind : self.decodedLogSize == nil ? Self.kind : Self.encodedKind),
             "segment": .string(self.segment),
             "number": .int(self.number),
@@ -93,7 +92,7 @@ extension ArchivePiece {
             "sha256": .string(sha256(body)),
         ]
         if let decodedLogSize { head["decodedLogBytes"] = .int(decodedLogSize) }
-        return SealedLine.write(head) + body
+        return SealedText.write(head, isOneLine: true) + body
     }
 
     /// - Parameter path: Where the bytes are from, for errors.
@@ -101,11 +100,9 @@ extension ArchivePiece {
         guard let end = bytes.prefix(Self.maximumHead).firstIndex(of: UInt8(ascii: "\n")) else {
             throw BackupError(.damaged, "\(path): is not a piece of a WAL archive: it does not start with a line of JSON")
         }
-        let reader = FieldReader(object: try SealedLine.read(bytes[...end], of: path), path: path)
-        let (version, kind) = (try reader.text("apiVersion"), try reader.text("kind"))
-        guard version == Self.apiVersion, [Self.kind, Self.encodedKind, Self.closingKind].contains(kind) else {
-            throw BackupError(.damaged, "\(path): is a \(kind) of \(version), not a \(Self.kind) of \(Self.apiVersion)")
-        }
+        let head = try SealedText.read(Array(bytes[...end]), of: path, isOneLine: true)
+        let reader = FieldReader(object: head, path: path)
+        let kind = try reader.kind(among: [Self.kind, Self.encodedKind, Self.closingKind])
         let body = bytes[(end + 1)...]
         var rest = body
         func part(_ field: String) throws(BackupError) -> [UInt8] {
@@ -130,26 +127,5 @@ extension ArchivePiece {
             throw BackupError(
                 .damaged, "\(path): its \(body.count) bytes after byte \(end + 1) do not match its first line")
         }
-    }
-}
-
-/// As ``SealedText``, in one line.
-private enum SealedLine {
-    private static let opening = ",\"checksum\":\""
-    private static let closing = "\"}\n"
-
-    static func write(_ object: Mapping) -> [UInt8] {
-        // All but the brace that ends it.
-        let body = Node.mapping(object).json().dropLast()
-        return Array(body) + Array("\(self.opening)\(sha256(body))\(self.closing)".utf8)
-    }
-
-    static func read(_ line: ArraySlice<UInt8>, of path: String) throws(BackupError) -> Node {
-        let seal = self.opening.utf8.count + 64 + self.closing.utf8.count
-        let body = line.dropLast(seal)
-        guard line.suffix(seal).elementsEqual("\(self.opening)\(sha256(body))\(self.closing)".utf8) else {
-            throw BackupError(.damaged, "\(path): at byte \(body.count): the checksum that ends the line does not match it")
-        }
-        do { return try Node.read(json: Array(line)) } catch { throw BackupError(.damaged, "\(path): \(error)") }
     }
 }

@@ -60,7 +60,7 @@ public struct ArchiveRoot: Sendable {
     /// The same archives, in which a segment that is only in pieces can be read as a file, as it always can in a bucket.
     var readingPieces: ArchiveRoot {
         var root = self
-        if !SnapshotLocation.isInBucket(self.path) { root.disk = PiecedDisk(self.disk) }
+        if !SnapshotLocation.isInBucket(self.path) { root.disk = ArchiveDisk(self.disk) }
         return root
     }
 

@@ -13,18 +13,14 @@ struct ArchiveStart: Sendable, Hashable {
     /// Hexadecimal SHA-256 of the manifest of the segment before. That segment was whole when it was removed.
     var previous: String
 
-    private static let apiVersion = "quorate.dev/v1alpha1"
     private static let kind = "ArchiveStart"
 
-    init(first: String, after: LogPosition, previous: String) {
-        self.first = first
-        self.after = after
-        self.previous = previous
-    }
+}
 
+extension ArchiveStart {
     func encoded() -> [UInt8] {
         SealedText.write([
-            "apiVersion": .string(Self.apiVersion),
+            "apiVersion": .string(FieldReader.apiVersion),
             "kind": .string(Self.kind),
             "first": .string(self.first),
             "afterIndex": .int(self.after.index),
@@ -35,10 +31,7 @@ struct ArchiveStart: Sendable, Hashable {
 
     init(decoding bytes: [UInt8], of path: String) throws(BackupError) {
         let reader = FieldReader(object: try SealedText.read(bytes, of: path), path: path)
-        let (version, kind) = (try reader.text("apiVersion"), try reader.text("kind"))
-        guard version == Self.apiVersion, kind == Self.kind else {
-            throw BackupError(.damaged, "\(path): is a \(kind) of \(version), not a \(Self.kind) of \(Self.apiVersion)")
-        }
+        try reader.kind(among: [Self.kind])
         self.init(
             first: try reader.text("first"),
             after: LogPosition(index: try reader.integer("afterIndex"), term: try reader.integer("afterTerm")),
@@ -118,11 +111,7 @@ extension ArchiveDirectory {
             }
             isWritten = try self.disk.stat(spare) != nil
             if isWritten {
-                let file = try self.disk.open(spare, .readWrite)
-                defer { try? file.close() }
-                try file.write(bytes, at: 0)
-                try file.truncate(to: Int64(bytes.count))
-                try file.sync()
+                try self.disk.writeAndSync(bytes, to: spare)
                 try self.disk.rename(spare, to: "\(self.path)/\(Self.startName)")
                 try self.disk.syncDirectory(self.path)
             }

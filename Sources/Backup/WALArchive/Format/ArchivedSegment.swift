@@ -39,13 +39,12 @@ public struct ArchivedSegment: Sendable, Hashable {
 }
 
 extension ArchivedSegment {
-    private static let apiVersion = "quorate.dev/v1alpha1"
     private static let kind = "ArchivedSegment"
 
     /// The manifest's file.
     func encoded() -> [UInt8] {
         SealedText.write([
-            "apiVersion": .string(Self.apiVersion),
+            "apiVersion": .string(FieldReader.apiVersion),
             "kind": .string(Self.kind),
             "name": .string(self.name),
             "cluster": .string(self.cluster),
@@ -64,10 +63,7 @@ extension ArchivedSegment {
 
     init(decoding bytes: [UInt8], of path: String) throws(BackupError) {
         let reader = FieldReader(object: try SealedText.read(bytes, of: path), path: path)
-        let (version, kind) = (try reader.text("apiVersion"), try reader.text("kind"))
-        guard version == Self.apiVersion, kind == Self.kind else {
-            throw BackupError(.damaged, "\(path): is a \(kind) of \(version), not a \(Self.kind) of \(Self.apiVersion)")
-        }
+        try reader.kind(among: [Self.kind])
         self.init(
             name: try reader.text("name"), cluster: try reader.text("cluster"), clusterID: try reader.text("clusterID"),
             after: LogPosition(index: try reader.integer("afterIndex"), term: try reader.integer("afterTerm")),

@@ -1,5 +1,4 @@
 public import Backups
-internal import Dispatch
 public import Platform
 internal import Synchronization
 
@@ -178,7 +177,10 @@ public final class PiecedFiles: BackupFiles {
         defer { self.keep(chain) }
         while chain.mayContinue(with: present, again: true) {
             let next = present[chain.links.count...].prefix(self.readsAtOnce)
-            for (piece, result) in zip(next, self.read(next)) where !chain.isClosed {
+            let results = try ConcurrentReads.map(Array(next), in: self.uri) { piece in
+                Result { () throws(BackupError) in try self.read(piece) }
+            }
+            for (piece, result) in zip(next, results) where !chain.isClosed {
                 do throws(BackupError) {
                     if chain.add(try result.get(), of: piece) { continue }
                     // It may have been damaged on its way.
@@ -198,26 +200,6 @@ public final class PiecedFiles: BackupFiles {
     private func read(_ piece: BackupFile) throws(BackupError) -> [UInt8] {
         // Pieces never change: there is no need to ask for the tag.
         try self.files.read(piece.name, at: 0, count: Int(min(piece.size, PieceChain.maximumPiece)))
-    }
-
-    /// Reads pieces at the same time.
-    private func read(_ pieces: ArraySlice<BackupFile>) -> [Result<[UInt8], BackupError>] {
-        if pieces.count == 1 { return pieces.map { piece in Result { () throws(BackupError) in try self.read(piece) } } }
-        let (results, group) = (Results(), DispatchGroup())
-        for piece in pieces {
-            group.enter()
-            startThread(named: "pieces") {
-                let result = Result { () throws(BackupError) in try self.read(piece) }
-                results.all.withLock { $0[piece.name] = result }
-                group.leave()
-            }
-        }
-        group.wait()
-        return results.all.withLock { all in pieces.map { all[$0.name]! } }
-    }
-
-    private final class Results: Sendable {
-        let all = Mutex<[String: Result<[UInt8], BackupError>]>([:])
     }
 
     private func known(_ segment: String) -> PieceChain? {

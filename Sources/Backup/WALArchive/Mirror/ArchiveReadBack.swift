@@ -51,9 +51,8 @@ struct ArchiveReadBack {
         self.storePath = storePath
         self.recordPath = "\(spool)/.resized"
         self.disk = disk
-        guard let file = try? disk.open(self.recordPath, .read) else { return }
-        defer { try? file.close() }
-        for line in String(decoding: (try? file.read(at: 0, count: 1 << 20)) ?? [], as: UTF8.self).split(separator: "\n") {
+        let record = (try? disk.bytes(of: self.recordPath, limit: 1 << 20)) ?? []
+        for line in String(decoding: record, as: UTF8.self).split(separator: "\n") {
             let parts = line.split(separator: " ", maxSplits: 1)
             guard parts.count == 2, let size = Int64(parts[0]), parts[1].hasPrefix("\(storePath)/") else { continue }
             let name = String(parts[1].dropFirst(storePath.count + 1))

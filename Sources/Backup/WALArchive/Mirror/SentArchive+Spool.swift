@@ -92,11 +92,7 @@ extension SentArchive {
         if try disk.stat(path) != nil { for name in try disk.list(path) { try disk.remove("\(path)/\(name)") } }
         try disk.makeDirectory(path)
         func write(_ name: String, _ bytes: [UInt8]?) throws {
-            guard let bytes, !bytes.isEmpty else { return }
-            let file = try disk.open("\(path)/\(name)", .createNew)
-            defer { try? file.close() }
-            try file.write(bytes, at: 0)
-            try file.sync()
+            if let bytes, !bytes.isEmpty { try disk.writeAndSync(bytes, to: "\(path)/\(name)") }
         }
         if let closed {
             let times = ArchivedSegment.timesName(of: closed.name)

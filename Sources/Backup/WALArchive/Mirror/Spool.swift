@@ -58,11 +58,7 @@ struct ArchivesElsewhere {
 
     private func write(_ bytes: [UInt8], for location: ArchiveLocation) throws(DiskError) {
         try self.disk.makeDirectory(self.root)
-        let file = try self.disk.open(self.path(of: location), .create)
-        if !bytes.isEmpty { try file.write(bytes, at: 0) }
-        try file.truncate(to: Int64(bytes.count))
-        try file.sync()
-        try file.close()
+        try self.disk.writeAndSync(bytes, to: self.path(of: location))
         try self.disk.syncDirectory(self.root)
     }
 
@@ -73,9 +69,7 @@ struct ArchivesElsewhere {
         guard let location = try self.all().filter({ $0.clusterID == clusterID }).max(by: { $0.base < $1.base }) else {
             return nil
         }
-        let file = try self.disk.open(self.path(of: location), .read)
-        defer { try? file.close() }
-        let bytes = try file.read(at: 0, count: Int(file.size()))
+        let bytes = try self.disk.bytes(of: self.path(of: location))
         let line = bytes.prefix { $0 != UInt8(ascii: "\n") }
         return UInt64(String(decoding: line, as: UTF8.self)).map {
             ArchiveHandover(location: location, end: $0, lastRecord: Array(bytes.dropFirst(line.count + 1)))
