@@ -81,6 +81,16 @@ import Testing
         #expect(actions == ["Stop", "Forget"])
     }
 
+    @Test("A deletion ends although its backup store is missing, and keeps the claims")
+    func missingStore() {
+        var play = Self.running { $0.deletionPolicy = .snapshotThenDelete }
+        let actions = Self.delete(&play) { input in
+            input.observed.snapshots?.snapshots = []
+            input.observed.snapshots?.conflict = .missing
+        }
+        #expect(actions.filter { $0 != "TakeSnapshot" } == ["Stop", "Forget"])
+    }
+
     @Test("--cascade=orphan stops no member and deletes no data")
     func orphan() {
         var play = Self.running { $0.deletionPolicy = .delete }
