@@ -111,7 +111,8 @@ struct RestoreTargetTests {
             #expect(told.hasSuffix("the recovery window is 2027-01-15T07:43:20Z to 2027-01-15T07:58:20Z"), "\(told)")
         }
         let late = Self.restore(.time(Timestamp(seconds: 1_900_000_000)))
-        #expect(message(late) { $0.cluster.spec.backup?.archive = ArchiveSpec() }.contains("see quorate backups orders"))
+        let withoutWindow = message(late) { $0.cluster.spec.backup?.archive = ArchiveSpec() }
+        #expect(withoutWindow.contains("see quorate backups orders"))
         #expect(message(late).contains("is in the future"))
         let compacted = message(Self.restore(.revision(3))) { play in
             for index in play.model.snapshots.indices { play.model.snapshots[index].contents.compactRevision = 5 }
