@@ -74,6 +74,13 @@ private final class ArchivingHost {
         }
     }
 
+    /// As before the spool is deleted.
+    func flush() async -> Bool {
+        guard let (follower, sender) = self.workers else { return false }
+        await sender.finish(with: follower, self.clock)
+        return await !follower.awaitsUpload
+    }
+
     var pieces: [String] { get throws { try self.files.list("archive/").map(\.name).filter { $0.contains(".open/") } } }
 
     /// The last entry that a new reader reaches from the first one.
@@ -249,6 +256,32 @@ struct ArchiveReadBackTests {
         try await host.run(seconds: 8, isWriting: false)
         #expect(try host.lastReadableEntry == host.last && host.files.list(ArchivingHost.folder) == before)
         #expect(await host.observation?.began == nil)
+    }
+
+    @Test("A segment that an earlier version appended to stays, although its time marks are lost")
+    func appendedStoreWithoutMarks() async throws {
+        let host = try ArchivingHost(isBucket: false)
+        for _ in 0..<3 { try host.commit() }
+        let former = LogArchiver(root: "/store/archive", cluster: host.source.cluster, disk: host.disk)
+        _ = try former.round(following: "/m/wal", now: host.clock.now())
+        former.close()
+        try host.files.remove(try host.files.list(ArchivingHost.folder).map(\.name).filter { $0.hasSuffix(".times") })
+        let before = try host.files.list(ArchivingHost.folder)
+        try await host.run(seconds: 20)
+        try await host.run(seconds: 8, isWriting: false)
+        #expect(try host.lastReadableEntry == host.last && host.files.list(ArchivingHost.folder) == before)
+    }
+
+    @Test("The last flush uploads a closed segment that the store has just lost", arguments: [false, true])
+    func lostBeforeFlush(isBucket: Bool) async throws {
+        let host = try ArchivingHost(isBucket: isBucket)
+        try await host.run(seconds: 12)
+        host.clock.advance(by: .seconds(600))
+        try await host.run(seconds: 12)
+        let name = "\(ArchivingHost.folder)\(SegmentName(sequence: 0, index: 0))"
+        try host.files.remove(try host.pieces.filter { $0.hasPrefix(name) } + [name])
+        #expect(await host.flush())
+        #expect(try host.lastReadableEntry == host.last)
     }
 
     @Test("The WAL since the newest snapshot is counted")

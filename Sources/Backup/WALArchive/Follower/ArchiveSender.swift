@@ -12,7 +12,7 @@ actor ArchiveSender {
         var sent: ArchiveMirror.Sent?
         var end: ArchiveEnd?
         /// What is there and need not be here any more.
-        var safe: Safe?
+        var safe: (ArchiveLocation, through: UInt64)?
         /// What a person may want to know: sentences without their full stops.
         var news: [String] = []
     }
@@ -22,12 +22,6 @@ actor ArchiveSender {
         var findings: ArchiveReadBack.Findings
         /// The last entry of the newest snapshot, and the stored size of the closed segments after it.
         var stored: (entry: UInt64, bytes: Int64)?
-    }
-
-    /// Up to which entry an archive is in the bucket.
-    struct Safe: Sendable, Hashable {
-        var location: ArchiveLocation
-        var through: UInt64
     }
 
     /// How long an archive that can go on without the bucket waits for its first answer.
@@ -81,10 +75,14 @@ actor ArchiveSender {
         guard let mirror, let archive = mirror.liveArchive, isLast || uptime >= self.readBackDue else { return nil }
         let isLate = uptime - self.readBackDue >= ArchiveReadBack.interval
         self.readBackDue = (isLate ? uptime : self.readBackDue) + ArchiveReadBack.interval
-        do throws(BackupError) {
+        do {
             let findings = try self.readBack.run(on: archive, after: snapshotEntry ?? 0)
             // A new mirror reads the open segment again, and uploads what the store lacks of it.
             if findings.isTailInDoubt { self.mirror = nil }
+            // Housekeeping, which would upload it again, has stopped.
+            if isLast, findings.lostSegment != nil, let closed = archive.closed {
+                _ = try archive.check(try archive.files.files.list(archive.folder), through: closed, needed: 0)
+            }
             let bytes = snapshotEntry.map { (entry: $0, bytes: self.readBack.storedBytes(in: archive, after: $0)) }
             return .success(Confirmation(findings: findings, stored: bytes))
         } catch {
@@ -172,7 +170,7 @@ actor ArchiveSender {
             defer { self.readBack.expect(mirror.takeUploaded()) }
             var delivery = Delivery(sent: try mirror.upload(spooled, isLast: isLast, now: now))
             delivery.end = mirror.end
-            delivery.safe = mirror.safe.map { Safe(location: $0.0, through: $0.through) }
+            delivery.safe = mirror.safe
             delivery.news = mirror.takeNews()
             return .success(delivery)
         } catch {

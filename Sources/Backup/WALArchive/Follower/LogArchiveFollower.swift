@@ -246,7 +246,7 @@ actor LogArchiveFollower {
     }
 
     /// Whether the bucket lacks entries of the spool, or has not said what it has.
-    var awaitsUpload: Bool { self.awaitsBucket || self.unsent != nil }
+    var awaitsUpload: Bool { self.awaitsBucket || self.unsent != nil || self.remote.isReadBackFailing }
 
     private var pause: Duration { min(max(self.source.maxLag / 8, .milliseconds(100)), .seconds(1)) }
 
@@ -473,7 +473,7 @@ actor LogArchiveFollower {
             }
             self.stored = delivery.end
             // What has arrived need not be here any more.
-            if let safe = delivery.safe { self.prune(safe) }
+            if let (location, index) = delivery.safe { self.prune(location, through: index) }
         } catch {
             self.remote.receive(error, at: now)
             if error.isRefused { self.stored = nil }
@@ -489,10 +489,10 @@ actor LogArchiveFollower {
         if confirmation.findings.isTailInDoubt { self.stored = nil }
     }
 
-    private func prune(_ safe: ArchiveSender.Safe) {
+    private func prune(_ location: ArchiveLocation, through index: UInt64) {
         guard let live = self.durableEnd?.location else { return }
         do throws(ArchiveError) {
-            try self.archiver.pruneSpool(safe.location, through: safe.through, continuing: live)
+            try self.archiver.pruneSpool(location, through: index, continuing: live)
         } catch {
             self.local?.failure = error.message
         }

@@ -41,6 +41,8 @@ struct SentArchiveState: Sendable {
     /// Why the last upload failed; nil if it succeeded.
     var lastFailure: String? { self.failure?.message }
 
+    var isReadBackFailing: Bool { self.readBackFailure != nil }
+
     /// How long to wait after failed calls. A store that refuses uploads will do so until somebody changes something.
     var retryDelay: Duration {
         let cap: Duration = .seconds(self.failure?.needsPerson == true ? 120 : 16)

@@ -21,7 +21,15 @@ extension ArchiveRoot {
     func handOver(_ location: ArchiveLocation) throws(BackupError) -> ArchiveHandover {
         let directory = self.readingPieces.directory(location)
         let catalog = try directory.endsCatalog()
-        let end = max(location.base, try directory.lastEntry(in: catalog))
+        var end = max(location.base, try directory.lastEntry(in: catalog))
+        // A segment that was appended to in place is the only copy of its entries, whether or not it has time marks.
+        if end == location.base, let name = catalog.open.first, !catalog.names.contains(name + ArchivePiece.folderSuffix) {
+            do {
+                end = try SpooledArchive(path: directory.path, disk: directory.disk).end(of: name).lastEntry?.index ?? end
+            } catch {
+                throw BackupError(.disk, "\(error)")
+            }
+        }
         if end == location.base {
             guard catalog.damaged.isEmpty, catalog.open.count <= 1 else {
                 throw BackupError(.damaged, "\(directory.path): is damaged and cannot be continued; move it out of the store")
