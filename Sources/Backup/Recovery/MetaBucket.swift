@@ -96,14 +96,15 @@ extension EtcdLevel {
 }
 
 extension BoltFile {
-    /// The entries of a top-level bucket, which must be small; none if there is no such bucket.
-    func entries(in bucket: String) throws(BoltError) -> [BoltEntry] {
-        var (entries, cursor) = ([BoltEntry](), try self.root.bucket(bucket)?.cursor())
-        while let entry = try cursor?.next() { entries.append(entry) }
-        return entries
+    /// Visits the entries of a top-level bucket, if it exists.
+    func forEach(in bucket: String, _ body: (BoltEntry) -> Void) throws(BoltError) {
+        var cursor = try self.root.bucket(bucket)?.cursor()
+        while let entry = try cursor?.next() { body(entry) }
     }
 
     func leaseIDs() throws(BoltError) -> Set<Int64> {
-        Set(try self.entries(in: "lease").map { Int64(bitPattern: $0.key.reduce(0) { $0 << 8 | UInt64($1) }) })
+        var ids: Set<Int64> = []
+        try self.forEach(in: "lease") { ids.insert(Int64(bitPattern: $0.key.reduce(0) { $0 << 8 | UInt64($1) })) }
+        return ids
     }
 }

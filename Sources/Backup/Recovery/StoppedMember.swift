@@ -61,12 +61,7 @@ public struct StoppedMember {
         self.database = database
         self.wal = wal
         self.snap = snap
-        var logged = LoggedMembers()
-        let log = try LogWalk.run(
-            wal, disk: disk,
-            visit: { entry, _, _ in
-                logged.add(entry, isAboutMembers: (try? EntryContent(entry))?.isAboutMembers ?? false)
-            })
+        let (logged, log) = try LoggedMembers.read(wal, disk: disk)
         try log.findings.requireNoDamage()
         let (index, found) = try Self.read(database, disk)
         let rows = V2Membership(
@@ -154,7 +149,7 @@ public struct StoppedMember {
         let (index, rows) = try file.read(on: disk) { database throws(BoltError) in
             var rows = ClusterRows(file: file.path)
             for name in ["members", "members_removed", "cluster", "meta"] {
-                for entry in try database.entries(in: name) { rows.add(entry, of: name, &findings) }
+                try database.forEach(in: name) { entry in rows.add(entry, of: name, &findings) }
             }
             return (try MetaBucket(database).consistentIndex, rows)
         }

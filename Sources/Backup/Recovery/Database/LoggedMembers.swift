@@ -14,6 +14,15 @@ struct LoggedMembers {
         if isAboutMembers { self.entries.append(entry) }
     }
 
+    /// Reads a WAL, and collects its entries about members.
+    static func read(_ log: String, disk: any Disk) throws(RecoveryError) -> (members: LoggedMembers, facts: LogFacts) {
+        var members = LoggedMembers()
+        let facts = try LogWalk.run(log, disk: disk, progress: nil) { entry, _, _ in
+            members.add(entry, isAboutMembers: (try? EntryContent(entry))?.isAboutMembers ?? false)
+        }
+        return (members, facts)
+    }
+
     /// The members after the entry at `index`.
     /// - Parameter rows: What the database says that has applied the entries up to there.
     /// - Returns: Nil where neither a `.snap` file nor the log's beginning goes on up to there.

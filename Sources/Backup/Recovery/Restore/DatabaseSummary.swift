@@ -71,6 +71,8 @@ struct DatabaseSummary {
     }
 
     private static func members(_ database: BoltFile, _ name: String) throws(BoltError) -> [UInt64] {
-        try database.entries(in: name).compactMap { UInt64(String(decoding: $0.key, as: UTF8.self), radix: 16) }
+        var ids: [UInt64?] = []
+        try database.forEach(in: name) { ids.append(UInt64(String(decoding: $0.key, as: UTF8.self), radix: 16)) }
+        return ids.compactMap(\.self)
     }
 }

@@ -25,15 +25,17 @@ struct RestoredState {
         // Healthy members can differ in a lease's remaining TTL and in the salt of a password, so only those keys count. The
         // auth revision counts every change to a user.
         self.hasAlarms = try database.read(on: disk) { file throws(BoltError) in
+            var hasAlarms = false
             for name in ["lease", "authUsers", "auth", "authRoles", "alarm"] {
-                for entry in try file.entries(in: name) {
+                try file.forEach(in: name) { entry in
+                    hasAlarms = name == "alarm"
                     let value = ["auth", "authRoles"].contains(name) ? Array(entry.value) : []
                     for part in [Array(name.utf8), Array(entry.key), value] {
                         hash.update(ClusterIdentity.bigEndian(UInt64(part.count)) + part)
                     }
                 }
             }
-            return try !file.entries(in: "alarm").isEmpty
+            return hasAlarms
         }
         self.digest = hash.finalize()
     }

@@ -41,7 +41,10 @@ final class StaleRevokes {
         for database in self.part.evidence.databases where database.index >= index {
             // One that was granted anew says nothing.
             guard mentions.granted <= index || mentions.granted > database.index else { continue }
-            if try PastState(database, disk: self.part.disk).leases().contains(lease) {
+            let hasLease = try database.file.read(on: self.part.disk) { file throws(BoltError) in
+                try file.root.bucket("lease")?.entry(ClusterIdentity.bigEndian(UInt64(bitPattern: lease))) != nil
+            }
+            if hasLease {
                 return "\(database.file.path) has the lease"
             }
         }

@@ -63,12 +63,7 @@ public struct ReleaseFit: Sendable, Hashable {
             }
         }
         if let log = source.log {
-            var members = LoggedMembers()
-            let facts = try LogWalk.run(
-                log, disk: disk,
-                visit: { entry, _, _ in
-                    members.add(entry, isAboutMembers: (try? EntryContent(entry))?.isAboutMembers ?? false)
-                })
+            let (members, facts) = try LoggedMembers.read(log, disk: disk)
             fit.olderRequest = members.olderRequest(in: facts)
             let snaps = try source.snap.map { (snap) throws(RecoveryError) in try SnapWalk.run(snap, disk: disk).snaps }
             fit.v2 = members.v2Content(in: facts, snaps ?? [])

@@ -292,7 +292,7 @@ public final class LogArchives: Sendable {
                 if revision > 0 {
                     // Without fragments, whose cost to etcd grows with the square of their events.
                     let request = WatchCreateRequest(key: [0], rangeEnd: [0], startRevision: revision)
-                    let error = await Self.stride(request, connection, follower, clock)
+                    let error = await connection.watch(request, timeout: nil) { await follower.receive($0, at: clock.now()) }
                     failures = error == nil ? 0 : failures + 1
                     if error?.mayBeOversizedResponse == true { await follower.restartComparison() }
                 } else if let read = try? await connection.range(RangeRequest(key: [0])) {
@@ -303,28 +303,6 @@ public final class LogArchives: Sendable {
         }
     }
 
-    /// - Returns: The error of a stream that failed before it had caught up.
-    private static func stride(
-        _ request: WatchCreateRequest, _ connection: any EtcdConnection, _ follower: LogArchiveFollower, _ clock: any WallClock
-    ) async -> EtcdError? {
-        let (ends, end) = AsyncStream.makeStream(of: Void.self)
-        return await withTaskGroup(of: EtcdError?.self) { group -> EtcdError? in
-            group.addTask {
-                do throws(EtcdError) {
-                    try await connection.watch(request) { response in
-                        if await follower.receive(response, at: clock.now()) { end.finish() }
-                    }
-                    return nil
-                } catch { return error }
-            }
-            group.addTask {
-                for await _ in ends {}
-                return nil
-            }
-            defer { group.cancelAll() }
-            return await group.next() ?? nil
-        }
-    }
 }
 
 /// The last state that a follower reported, for callers that must not wait for its thread.

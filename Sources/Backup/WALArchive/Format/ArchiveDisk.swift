@@ -72,9 +72,9 @@ package final class ArchiveDisk: DiskView {
         let segment = path.hasSuffix(suffix) ? String(path.dropLast(suffix.count)) : path
         // Pruning removes a segment before its time marks. While the segment exists, missing marks were never written.
         guard self.spooled.withLock({ $0.contains(segment) }), try self.base.stat(segment) == nil,
-            let own = self.roots.lastIndex(where: { path.hasPrefix("\($0)/") })
+            let own = self.roots.firstIndex(where: { path.hasPrefix("\($0)/") })
         else { return nil }
-        for copy in self.roots[..<own].map({ $0 + path.dropFirst(self.roots[own].count) }) where copy != path {
+        for copy in self.roots[..<own].map({ $0 + path.dropFirst(self.roots[own].count) }) {
             if let info = try self.stat(copy) { return (copy, info) }
         }
         return nil

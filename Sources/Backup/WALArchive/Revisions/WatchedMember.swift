@@ -129,27 +129,39 @@ struct WatchedMember {
         let state = WatchState(
             RevisionCollector(
                 after: revision, through: goal, of: self.cluster.clusterID, maxBytes: inFragments ? 64 << 20 : 8 << 20))
-        let (done, signal) = AsyncStream.makeStream(of: Void.self)
-        let error = await withTaskGroup(of: EtcdError?.self) { group -> EtcdError? in
+        let timeout: @Sendable () async -> Void = {
+            try? await self.clock.sleep(for: self.timeout)
+            if state.collector.withLock({ $0.isCreated }) { try? await self.clock.sleep(for: Self.deliveryTimeout) }
+        }
+        let error = await self.connection.watch(request, timeout: timeout) { state.receive($0) }
+        return (state.collector.withLock { $0 }, error)
+    }
+}
+
+extension WatchClient {
+    /// Watches until `isDone` returns true for a response, the stream ends, or `timeout` returns.
+    /// - Returns: The error of a stream that failed before that.
+    func watch(
+        _ request: WatchCreateRequest, timeout: (@Sendable () async -> Void)?,
+        until isDone: @escaping @Sendable (WatchResponse) async -> Bool
+    ) async -> EtcdError? {
+        let (ends, end) = AsyncStream.makeStream(of: EtcdError?.self)
+        return await withTaskGroup(of: Void.self) { group -> EtcdError? in
             group.addTask {
                 do throws(EtcdError) {
-                    try await self.connection.watch(request) { if state.receive($0) { signal.finish() } }
-                    return nil
-                } catch { return error }
+                    try await self.watch(request) { if await isDone($0) { end.finish() } }
+                } catch { end.yield(error) }
+                end.finish()
             }
-            group.addTask {
-                for await _ in done {}
-                return nil
-            }
-            group.addTask {
-                try? await self.clock.sleep(for: self.timeout)
-                if state.collector.withLock({ $0.isCreated }) { try? await self.clock.sleep(for: Self.deliveryTimeout) }
-                return nil
+            if let timeout {
+                group.addTask {
+                    await timeout()
+                    end.finish()
+                }
             }
             defer { group.cancelAll() }
-            return await group.next() ?? nil
+            return await ends.first { _ in true } ?? nil
         }
-        return (state.collector.withLock { $0 }, error)
     }
 }
 
