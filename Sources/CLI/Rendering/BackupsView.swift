@@ -5,7 +5,9 @@ package import Resources
 package enum BackupsView {
     package static func lines(_ report: BackupReport, of cluster: String, style: Style = .plain) -> [String] {
         var lines: [String] = []
-        if report.snapshots.isEmpty {
+        if report.isStoreUnreadable {
+            lines.append("It is not known what \(cluster) can be restored from.")
+        } else if report.snapshots.isEmpty {
             lines.append("\(cluster) has no restorable snapshot.")
         } else {
             lines += self.snapshots(report).lines(style: style)

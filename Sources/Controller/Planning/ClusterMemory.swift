@@ -17,6 +17,8 @@ public struct ClusterMemory: Sendable, Hashable {
     public var abandonedLearners = 0
     /// The reason of the WAL archive's problem in the last turn. `BackupReady` may show a more serious one instead.
     var archiveProblemReason: String?
+    /// The name of the newest whole snapshot at the time when each damaged file of the store was found, by the file's name.
+    var snapshotAtDamage: [String: String] = [:]
     /// Nil if no snapshot has been pending since the WAL to replay was last seen to be short.
     var checkpointAttempts: CheckpointAttempts?
     /// The last failure of each action, by ``Action/retryID``.

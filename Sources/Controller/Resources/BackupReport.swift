@@ -28,6 +28,8 @@ public struct BackupReport: Sendable, Hashable {
     public var newestCommand: String?
     /// Whether the cluster is external, so that the commands restore into a file.
     package var isExternal = false
+    /// Whether the store could not be listed, so that it is not known what it has.
+    package var isStoreUnreadable = false
     /// What a reader must know besides: a sentence each.
     public var notes: [String] = []
 

@@ -143,7 +143,10 @@ import WALArchive
         let reader = DecodingDisk(RealDisk(), keyring: Keyring(remedy: ""), scratch: scratch)
         let source = try #require(try BackupSource(store: store, disk: reader))
         #expect(source.snapshots.map(\.labels.isCheckpoint) == [false, true])
-        #expect(try StoreVerification(source, scratch: "\(directory.path)/replay", disk: reader).problems == [])
+        // The WAL before the checkpoint has over 256 MiB.
+        if isLongRun {
+            #expect(try StoreVerification(source, scratch: "\(directory.path)/replay", disk: reader).problems == [])
+        }
         let report = try Restore.resolve(RestoreRequest(from: [store], to: "\(directory.path)/out"), disk: reader)
         #expect(report.revision == 283 && report.hashKV == 4_109_343_648 && report.snapshot == source.snapshots.last)
     }

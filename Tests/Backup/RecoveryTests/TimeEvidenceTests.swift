@@ -26,6 +26,18 @@ import Testing
         #expect(proof.sentences.last == "1 later entry is not restored, although it may have been written before the target")
     }
 
+    @Test("A target after the end of the backups is reported as a possible loss")
+    func targetAfterEnd() async throws {
+        let disk = SimulatedDisk(seed: 1)
+        let backups = try await ScriptedBackups(in: "/b", disk: disk, segmentBytes: 1 << 20)
+        for bytes in 1...2 { try backups.put("k", bytes: bytes) }
+        for (seconds, isLoss) in [(0, false), (30, true)] {
+            let request = RestoreRequest(from: [backups.path], to: "/out", target: .time(backups.now + .seconds(seconds)))
+            let losses = try Restore.resolve(request, disk: disk).losses
+            #expect(losses.contains { $0.contains("before the target") } == isLoss, "\(losses)")
+        }
+    }
+
     @Test("A report leaves later entries in doubt only if the archive does not show the cluster idle until the target")
     func idleUntilTarget() async throws {
         let disk = SimulatedDisk(seed: 1)

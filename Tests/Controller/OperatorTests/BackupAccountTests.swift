@@ -212,6 +212,10 @@ struct BackupAccountTests {
         #expect(behind.stored?.earliest == behind.window?.earliest && behind.stored?.latest.seconds == now.seconds - 40)
         #expect(behind.unsent == UnsentLog(revisions: 7, seconds: 30))
 
+        var unreadable = input
+        unreadable.observed.snapshots = nil
+        #expect(BackupAccount.report(unreadable).isStoreUnreadable && !behind.isStoreUnreadable)
+
         // A backlog is marked with the time at which it is archived.
         var marked = input
         var segment = SegmentSummary(directory: "s3://etcd/archive/a", name: "0.wal", clusterID: id, after: 0, last: first + 5)

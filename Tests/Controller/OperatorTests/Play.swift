@@ -44,6 +44,7 @@ struct Play {
     var failing: Set<ActionID.Kind> = []
     /// False while the WAL archive in the backup store has not been listed.
     var isArchiveListed = true
+    var damagedFiles: [String: String] = [:]
 
     init(_ name: String = "orders", replicas: Int = 3, _ change: (inout EtcdClusterSpec) -> Void = { _ in }) {
         var spec = EtcdClusterSpec()
@@ -63,6 +64,7 @@ struct Play {
     var input: DecisionInput {
         var observed = self.model.observe(self.cluster)
         observed.archives.isCurrent = self.isArchiveListed
+        observed.snapshots?.damaged = self.damagedFiles
         observed.comparison = self.comparison
         observed.migration = self.migration
         for (index, probe) in observed.probes.enumerated() where self.withoutLogin.contains(probe.name) {

@@ -151,6 +151,21 @@ struct RollbackTests {
         #expect(BackupAccount.report(play.input).newestCommand?.contains("--timeline") == false)
     }
 
+    @Test("The commands for a point in time end where the store does, because they cannot read the spool")
+    func commandsWithoutSpool() throws {
+        var input = ExternalPlay().input
+        input.cluster.spec.backup?.archive = ArchiveSpec()
+        let (id, now) = (try #require(input.cluster.status.timelineID), input.now)
+        let position = LogPosition(index: 910, term: 1)
+        var archive = ArchiveObservation(base: LogPosition(index: 0, term: 1), position: position, clusterID: id, openedAt: now)
+        archive.completeUntil = now + .seconds(60)
+        archive.spool = SpooledLog(clusterID: id, position: LogPosition(index: 920, term: 1), completeUntil: now + .seconds(90))
+        input.observed.archive = archive
+        input.now = now + .seconds(90)
+        let report = BackupAccount.report(input)
+        #expect(report.window?.latest.seconds == now.seconds + 90 && report.stretches.last?.latest.seconds == now.seconds + 60)
+    }
+
     @Test("A controller that did not see it finds it in the manifests", arguments: Disaster.allCases.dropLast())
     func unseen(disaster: Disaster) {
         let (play, earlier) = Self.play(after: disaster, losesStatus: true)

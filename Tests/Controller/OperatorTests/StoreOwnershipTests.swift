@@ -97,6 +97,21 @@ struct StoreOwnershipTests {
         #expect(!ClusterPaths(cluster).snapshotOwner.hasUsedStore)
     }
 
+    @Test("A damaged file is a problem until a snapshot has followed it")
+    func damagedFile() {
+        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        func ready() -> Condition? { play.status.conditions.first { $0.type == "BackupReady" } }
+        for (snapshot, file) in [("a", "x.manifest.json"), ("b", "y.manifest.json")] {
+            play.requestSnapshot(snapshot)
+            #expect(play.run { $0.isSettled && $0.requests.snapshots.isEmpty })
+            play.step()
+            #expect(ready()?.status == .true && ready()?.message.contains("damaged") == !play.damagedFiles.isEmpty)
+            play.damagedFiles[file] = "is missing"
+            for _ in 0..<3 { play.step() }
+            #expect(ready()?.reason == "DamagedSnapshot" && ready()?.message.hasPrefix(file) == true)
+        }
+    }
+
     @Test("A bucket of the same name at another endpoint is a new store, unless the old one was reported missing")
     func movedBucket() {
         var play = Play(replicas: 1) { $0.backup = BackupSpec() }

@@ -51,6 +51,11 @@ struct StateBuilder {
         }
         if let acceptedLoss { self.report.omit(acceptedLoss) } else { try self.checkResult() }
         self.report.writtenBy = self.part.bounds.filter { $0.index >= self.lastWrite }.map(\.time).min()?.roundedUp
+        if case .time(let target) = self.report.target, let time = self.time, time.next == nil,
+            self.part.backups?.files.isEmpty == true, case let end = time.quietUntil ?? time.bound.time, end.roundedUp < target
+        {
+            self.report.losses.append("the backups end at \(end), before the target: any writes in between are not restored")
+        }
         self.report.clusterOfBackups = self.part.backups?.path.clusterID
         self.report.snapshot = self.part.backups?.path.snapshot
         let file = try self.part.writer.databaseFile()

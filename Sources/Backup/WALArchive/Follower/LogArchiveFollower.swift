@@ -364,6 +364,10 @@ actor LogArchiveFollower {
             let end = try? Spooled.read(self.source.root, of: clusterID, disk: self.disk, now: self.now)
         else { return }
         self.closedEnd = end
+        if self.local == nil {
+            self.spoolPause.archivedUntil = try? ArchiveRoot(self.source.root, disk: self.disk).directory(end.location)
+                .lastMark()
+        }
         let id = String(end.location.clusterID, radix: 16)
         var local =
             self.local.flatMap { $0.clusterID == id ? $0 : nil }

@@ -12,6 +12,9 @@ struct SpoolPause: Sendable {
     /// When the last pause that was reported began, and when it was last seen.
     private var reported: (since: Timestamp, until: Timestamp)?
 
+    /// The last time mark of a spool that was already full when this controller started.
+    var archivedUntil: Timestamp?
+
     var isActive: Bool { self.current != nil }
     var cause: String? { self.current?.cause }
 
@@ -24,7 +27,7 @@ struct SpoolPause: Sendable {
         self.reported = (earlier ?? since, now)
     }
 
-    mutating func end() { self.current = nil }
+    mutating func end() { (self.current, self.archivedUntil) = (nil, nil) }
 
     /// - Parameter uploadFailure: Why the last upload failed; nil if it succeeded.
     func add(to observation: inout ArchiveObservation, uploadFailure: String?) {
@@ -33,8 +36,9 @@ struct SpoolPause: Sendable {
         let remedy =
             uploadFailure.map { "It resumes when an upload completes. The last failure was: \($0)" }
             ?? "It resumes when the spool has been uploaded, or its volume has more free space"
+        let since = min(current.since, self.archivedUntil ?? current.since)
         observation.isSpoolFull = true
         observation.failure =
-            "The WAL archive has a gap since \(current.since), when archiving was paused: \(current.cause). \(remedy)"
+            "The WAL archive has a gap since \(since), when archiving was paused: \(current.cause). \(remedy)"
     }
 }

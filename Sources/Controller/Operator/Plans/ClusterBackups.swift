@@ -20,7 +20,8 @@ extension ClusterPlans {
         let source = places.backupSource(snapshots, current: cluster.status.currentTimeline)
         // Segments that do not match their manifests are read, which a listing does without identities.
         let disk = DecodingDisk(disk, keyring: Keyring(remedy: "it is not read"), scratch: places.cluster.dataDirectory)
-        let times = (self.observer as? LiveObserver)?.archiveListings?.times ?? SegmentTimesCache()
+        let listings = (self.observer as? LiveObserver)?.archiveListings
+        let times = listings?.times ?? SegmentTimesCache()
         let found = try await blocking {
             let reader = CatalogReader(source, disk: disk, comparesManifests: true)
             let segments = times.adding(to: reader.contents.segments, of: places, source.inventory(on: disk), maxReads: 64)
@@ -29,9 +30,16 @@ extension ClusterPlans {
         if found.segments.isEmpty, let error = found.failures.first { throw error }
         let damaged = input.observed.damagedSegmentPaths(cluster.status)
         input.observed.archives.segments = found.segments.mergingRuns(except: damaged)
+        // An archive that cannot be listed now has not lost its files.
+        var earlier: [SegmentSummary] = []
+        if !found.failures.isEmpty, !found.segments.contains(where: { $0.directory.hasPrefix(places.archives) }) {
+            earlier = listings?.lastListing(of: places, damaged: damaged).segments ?? []
+        }
+        input.observed.archives.segments += earlier
         var report = BackupAccount.report(input)
+        let counted = earlier.isEmpty ? "only other copies of the WAL are counted" : "its last listing is used"
         report.notes += found.failures.map {
-            "a WAL archive cannot be read, so only other copies of the WAL are counted: \($0.message)"
+            "a WAL archive cannot be read, so \(counted): \($0.message)"
         }
         report.notes += Self.encryptionNotes(
             found.segments.filter { $0.directory.hasPrefix(places.archives) }, snapshots, places)

@@ -9,6 +9,7 @@ struct BackupState: AreaState {
     var catalog: BackupCatalog
     var archiveProblemReason: String?
     var checkpointAttempts: CheckpointAttempts?
+    var snapshotAtDamage: [String: String]
     var snapshotWrites: [EtcdSnapshot]
 
     init(_ all: PlanningState) {
@@ -16,6 +17,7 @@ struct BackupState: AreaState {
         self.catalog = all.catalog
         self.archiveProblemReason = all.memory.archiveProblemReason
         self.checkpointAttempts = all.memory.checkpointAttempts
+        self.snapshotAtDamage = all.memory.snapshotAtDamage
         self.snapshotWrites = all.snapshotWrites
     }
 
@@ -24,6 +26,7 @@ struct BackupState: AreaState {
         all.catalog = self.catalog
         all.memory.archiveProblemReason = self.archiveProblemReason
         all.memory.checkpointAttempts = self.checkpointAttempts
+        all.memory.snapshotAtDamage = self.snapshotAtDamage
         all.snapshotWrites = self.snapshotWrites
     }
 

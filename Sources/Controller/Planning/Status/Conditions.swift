@@ -131,9 +131,7 @@ struct Conditions {
         if let trial = trials.last ?? self.stalledSnapshot {
             return self.make("BackupReady", .false, trial.reason, trial.message)
         }
-        if let damaged = self.builder.input.observed.snapshots?.damaged, let name = damaged.keys.sorted().first {
-            return self.make("BackupReady", .false, "DamagedSnapshot", "\(name): \(damaged[name] ?? "")")
-        }
+        if let damage = self.builder.recentDamage { return self.make("BackupReady", .false, "DamagedSnapshot", damage) }
         if let problem = self.builder.divergenceProblem ?? self.builder.archiveProblem {
             return self.make("BackupReady", .false, problem.reason, problem.message)
         }
@@ -163,8 +161,10 @@ struct Conditions {
         }
         let end = self.builder.spec.backup?.suspend == true ? " No more are taken: spec.backup.suspend is true." : ""
         let window = self.status.backup.recoveryWindow?.summary ?? ""
+        let hasDamage = self.builder.input.observed.snapshots?.damaged.isEmpty == false
+        let damage = hasDamage ? " Older files are damaged: see quorate backups \(self.builder.name)." : ""
         return self.make(
-            "BackupReady", .true, "SnapshotSucceeded", "The last one holds revision \(last.revision).\(window)\(end)")
+            "BackupReady", .true, "SnapshotSucceeded", "The last one holds revision \(last.revision).\(window)\(damage)\(end)")
     }
 
     private var stalledSnapshot: ClusterMemory.Failure? {

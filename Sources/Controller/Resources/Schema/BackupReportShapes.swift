@@ -18,6 +18,7 @@ extension BackupReport: Fielded, Documented {
         list.field("stored", &self.stored, .object, "")
         list.field("unsent", &self.unsent, .object, "")
         list.field("external", &self.isExternal, .bool, "Whether the cluster is external.", isOmitted: !self.isExternal)
+        list.field("storeUnreadable", &self.isStoreUnreadable, .bool, "", isOmitted: !self.isStoreUnreadable)
         list.field("newestCommand", &self.newestCommand, .text, "")
         list.field("notes", &self.notes, .list(of: .text), "")
     }

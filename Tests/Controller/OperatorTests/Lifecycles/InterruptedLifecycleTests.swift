@@ -160,6 +160,8 @@ private struct RestartedController {
         self.cluster.spec.backup?.store.s3 = isInBucket ? S3StoreSpec(bucket: "etcd") : nil
         self.cluster.spec.backup?.store.s3?.prefix = "orders"
         self.cluster.status.clusterID = "abc"
+        let directory = DirectoryFiles(path: ClusterPaths(self.cluster).backups.path, disk: self.disk)
+        try (isInBucket ? self.bucket.memory as any BackupFiles : directory).recordOwner()
         var processes: [MemberProcess] = []
         for id in UInt64(1)...2 {
             var member = MemberStatus(name: "orders-\(id)")
@@ -205,6 +207,6 @@ private struct RestartedController {
 
     func lastArchivedEntry() throws -> UInt64? {
         let path = "\(ClusterPaths(self.cluster).archives)/abc-0000000000000000"
-        return try LogReader.read(path, after: WALSnapshot(), disk: self.executor.disk).entries.last?.index
+        return try LogReader.read(path, after: WALSnapshot(), disk: ArchiveDisk(self.executor.disk)).entries.last?.index
     }
 }

@@ -14,6 +14,7 @@ package enum BackupAccount {
         var report = BackupReport(time: input.now)
         report.isExternal = input.cluster.spec.external != nil
         guard let listing = input.observed.snapshots else {
+            report.isStoreUnreadable = true
             report.notes = [builder.unreadableStore]
             return report
         }
@@ -146,7 +147,8 @@ package enum BackupAccount {
 
     private static func addTimes(_ points: RestorablePoints, _ builder: DecisionBuilder, to report: inout BackupReport) {
         let parts = self.parts(of: points)
-        report.stretches = parts.periods.map {
+        // An external cluster is restored without the controller, so its commands cannot read the spool.
+        report.stretches = (report.isExternal ? self.parts(of: builder.storedPoints) : parts).periods.map {
             RestorableStretch(earliest: $0.earliest, latest: $0.latest, command: self.command(builder, to: $0.latest))
         }
         guard var window = parts.all.first else { return }

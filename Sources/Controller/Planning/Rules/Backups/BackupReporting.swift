@@ -63,7 +63,9 @@ extension BackupRules {
             }
         guard let commit else { return nil }
         guard commit > archive.position.index else { return ArchiveLag(revisions: 0, seconds: 0) }
-        let age = self.now - (archive.lacksSince ?? archive.completeUntil ?? archive.openedAt)
+        // After a restart, only the status knows until when the archive was complete.
+        let known = archive.completeUntil ?? self.cluster.status.backup.recoveryWindow?.latest
+        let age = self.now - (archive.lacksSince ?? known ?? archive.openedAt)
         return ArchiveLag(revisions: Int64(clamping: commit - archive.position.index), seconds: max(0, age.components.seconds))
     }
 }

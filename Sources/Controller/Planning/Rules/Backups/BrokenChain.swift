@@ -27,3 +27,22 @@ extension RuleContext {
         return ages.count { (.zero ..< .seconds(1800)).contains($0) } < 6
     }
 }
+
+extension BackupRules {
+    mutating func followDamagedFiles() {
+        guard let listing = self.input.observed.snapshots else { return }
+        let (known, newest) = (self.memory.snapshotAtDamage, listing.snapshots.last?.name ?? "")
+        self.state.snapshotAtDamage = Dictionary(listing.damaged.keys.map { ($0, known[$0] ?? newest) }) { $1 }
+    }
+}
+
+extension RuleContext {
+    /// A damaged file that no snapshot has followed since it was found, and what is wrong with it. Damaged files are never
+    /// removed, so one that a later snapshot makes up for must not hide every other problem for good.
+    var recentDamage: String? {
+        guard let listing = self.input.observed.snapshots else { return nil }
+        let newest = listing.snapshots.last?.name
+        let recent = listing.damaged.filter { newest == nil || self.memory.snapshotAtDamage[$0.key] ?? newest == newest }
+        return recent.min { $0.key < $1.key }.map { "\($0.key): \($0.value)" }
+    }
+}
