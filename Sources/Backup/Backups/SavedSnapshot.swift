@@ -62,8 +62,8 @@ package struct TrailingHash: Sendable {
             return (self.count, "the file ends here, but a snapshot is whole sectors of 512 bytes and a hash of 32")
         }
         let (stored, found) = (hexadecimal(self.tail), hexadecimal(self.hasher.finalize()))
-        return stored == found
-            ? nil : (image, "the stored hash is \(stored), but the \(image) bytes before it hash to \(found)")
+        if stored == found { return nil }
+        return (image, "the stored hash is \(stored), but the \(image) bytes before it hash to \(found)")
     }
 
     /// Returns the hash in hexadecimal, if it is correct.

@@ -7,7 +7,7 @@ extension StoreWriter {
         try self.requireOwnership(of: files, isClaimRequired: false)
     }
 
-    /// - Parameter isClaimRequired: Whether a store that does not list this writer is refused too, such as an empty mount point.
+    /// - Parameter isClaimRequired: Whether to refuse a store that does not list this writer, such as an empty mount point.
     package func requireOwnership(of files: any BackupFiles, isClaimRequired: Bool) throws(BackupError) {
         guard let entry = try StoreOwners(reading: files)[self.uid] else {
             guard isClaimRequired else { return }

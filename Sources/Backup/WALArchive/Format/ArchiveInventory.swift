@@ -173,7 +173,7 @@ public struct ArchiveInventory {
         try self.compareWithManifests(segments, on: self.source)
     }
 
-    /// - Parameter listed: Reads the manifests. A segment that they cast doubt on is verified as it is now, not as it was listed.
+    /// - Parameter listed: Reads the manifests. A segment in doubt is verified as it is now, not as it was listed.
     private func compareWithManifests(_ segments: [SegmentSummary], on listed: any Disk) throws(BackupError) -> [SegmentSummary]
     {
         var catalogs: [String: ArchiveDirectory.Catalog] = [:]

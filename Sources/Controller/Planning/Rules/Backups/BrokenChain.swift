@@ -19,8 +19,8 @@ extension RuleContext {
         return snapshot.lastEntry < start && start <= spool.position.index ? gap : nil
     }
 
-    /// Whether a snapshot is due because of ``chainBreak``. A store that keeps losing files must not cost the cluster a snapshot
-    /// every minute.
+    /// Whether a snapshot is due because of ``chainBreak``. A store that keeps losing files must not cost the cluster a
+    /// snapshot every minute.
     var needsNewChain: Bool {
         guard self.chainBreak != nil else { return false }
         let ages = (self.input.observed.snapshots?.snapshots ?? []).map { self.now - $0.labels.takenAt }
