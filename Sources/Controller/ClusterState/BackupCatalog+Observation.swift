@@ -14,6 +14,13 @@ extension BackupCatalog {
             for place in segments.indices { segments[place].addDamage(of: resized) }
         }
         if let archive = observed.archive, archive.clusterID == status.currentTimeline {
+            // Retention may have removed the first entries since the listing, and the time marks that dated a snapshot.
+            if archive.base.index > 0, !observed.archives.isCurrent {
+                for place in segments.indices where segments[place].clusterID == archive.clusterID && segments[place].last > 0 {
+                    segments[place].after = max(segments[place].after, 1)
+                    segments[place].seenAt = segments[place].seenAt.filter { $0.key > archive.base.index }
+                }
+            }
             // With a bucket, the observation is of what the bucket has.
             let isInBucket = archive.spool != nil && observed.snapshots?.snapshots.last?.uri.hasPrefix("file:") != true
             func isOwn(_ segment: SegmentSummary) -> Bool {

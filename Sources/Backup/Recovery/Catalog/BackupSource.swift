@@ -43,12 +43,13 @@ public struct BackupSource: Sendable, Hashable {
             try SnapshotManifest.beside(files, in: path, disk: disk)
         }
         for (file, manifest) in zip(files, manifests) {
-            guard let manifest else {
+            // A manifest under another name describes another snapshot, and must not stand in for that one.
+            guard let manifest, manifest.name + ".snapshot" == file else {
                 unlabelled.append("\(path)/\(file)")
                 continue
             }
             self.snapshots.append(manifest)
-            if !present.contains(manifest.name + ".snapshot") { self.results.damagedSnapshots[manifest.name] = "it is missing" }
+            if !present.contains(file) { self.results.damagedSnapshots[manifest.name] = "it is missing" }
         }
         self.snapshots = self.snapshots.oldestFirst
         if files.isEmpty { unlabelled = names.filter(Self.isForeignSnapshot).map { "\(path)/\($0)" } }

@@ -52,6 +52,9 @@ public final class PiecedFiles: BackupFiles {
         try self.chain(of: segment, needsAll: true).whole
     }
 
+    /// Makes the next reader read every piece from the store again, as verification must.
+    package func forgetPieces() { self.chains.withLock { $0 = [] } }
+
     // MARK: Reading
 
     public var uri: String { self.files.uri }

@@ -25,6 +25,7 @@ extension LiveExecutor {
         let hash = level == .restore ? await self.hash(after: manifest, among: snapshots, of: cluster) : nil
         return try await blocking {
             giveWay()
+            if places.backups.isInBucket { (try? self.buckets?.files(of: places.backups) as? PiecedFiles)?.forgetPieces() }
             let progress = Self.progress(report)
             var proof = SnapshotVerification(manifest, .checked, at: clock.now())
             do throws(RecoveryError) {

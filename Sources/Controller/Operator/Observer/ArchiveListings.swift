@@ -90,7 +90,10 @@ final class ArchiveListings: Sendable {
                 let reader = try? await blocking {
                     var source = places.backupSource(snapshots, current: key.clusterID)
                     source.archiveRoots = [key.root]
-                    let reader = CatalogReader(source, disk: disk)
+                    // A segment that does not match its manifest is read, as far as that needs no identity.
+                    let decoding = DecodingDisk(
+                        disk, keyring: Keyring(remedy: "it is not read"), scratch: places.cluster.dataDirectory)
+                    let reader = CatalogReader(source, disk: decoding, comparesManifests: true)
                     let segments = self.times.adding(
                         to: reader.contents.segments, of: places, source.inventory(on: disk), maxReads: Self.maxTimeReads)
                     return (segments: segments, failure: reader.unreadableRoots.first?.message)

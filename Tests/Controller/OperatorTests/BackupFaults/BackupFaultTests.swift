@@ -14,6 +14,13 @@ struct BackupFaultTests {
         #expect(unhealed.count <= count / 20, "new writes are not protected at the end of these seeds: \(unhealed)")
     }
 
+    /// A segment replaced while the controller is down, an outage just after retention, a changed piece that the controller has
+    /// read before, and the manifest of another snapshot.
+    @Test("Seeds that once showed an untrue status", arguments: [126, 506, 527, 553] as [UInt64])
+    func regressions(seed: UInt64) async {
+        #expect(await Self.run(seed) == true)
+    }
+
     /// - Returns: Whether new writes are protected at the end; nil after a failure.
     private static func run(_ seed: UInt64) async -> Bool? {
         var world: BackupFaultWorld?
