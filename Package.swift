@@ -258,7 +258,7 @@ let libraries: [(url: String, version: Version, products: String)] = [
 /// time to compile a module.
 let hotModules = names(
     "Platform YAML EtcdWire Digests Bolt WriteAheadLog Raft Linearizability Store HTTPServer EmbeddedStore WALArchive Recovery",
-    "Codecs MemberCore Member Simulation KubernetesStorage",
+    "Backups Codecs MemberCore Member Simulation KubernetesStorage FakeBackupStore",
     "TidyTests EtcdWireTests BoltTests WriteAheadLogTests StoreTests EmbeddedStoreTests S3Tests")
 
 let products: [Product] = [

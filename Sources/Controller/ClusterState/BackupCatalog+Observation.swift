@@ -18,7 +18,7 @@ extension BackupCatalog {
             if archive.base.index > 0, !observed.archives.isCurrent {
                 for place in segments.indices where segments[place].clusterID == archive.clusterID && segments[place].last > 0 {
                     segments[place].after = max(segments[place].after, 1)
-                    segments[place].seenAt = segments[place].seenAt.filter { $0.key > archive.base.index }
+                    segments[place].seenAt = segments[place].seenAt.filter { $0.key != archive.base.index }
                 }
             }
             // With a bucket, the observation is of what the bucket has.
@@ -59,7 +59,8 @@ extension ArchiveObservation {
         let known = listed.map { max($0.last, $0.damage.map { $0.lostThrough ?? self.position.index } ?? 0) }.max() ?? 0
         var summary = SegmentSummary(live: self.clusterID, max(known, self.base.index), self.position.index, name: "1-store")
         summary.addTimes(from: self.runStart, until: until)
-        if let proof = self.proof { summary.seenAt[proof.index] = proof.time }
+        // The archiver remembers this mark even if the store has lost it since.
+        if let proof = self.proof, proof.index > known { summary.seenAt[proof.index] = proof.time }
         return summary
     }
 }
@@ -137,7 +138,9 @@ extension VerificationStatus {
                     segment.lacksTimes = true
                 }
                 segment.endTimes(at: found.lastTime)
-                segment.seenAt = segment.seenAt.filter { $0.key <= last }
+                segment.seenAt = segment.seenAt.filter { index, time in
+                    index <= last && found.lastTime.map { time <= $0 } == true
+                }
                 results.damagedSegments.append(segment)
             }
         }

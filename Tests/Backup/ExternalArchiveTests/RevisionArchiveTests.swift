@@ -80,8 +80,9 @@ struct RevisionArchiveTests {
             #expect(try StoreVerification(source, scratch: etcd.scratch(), disk: RealDisk()).problems == [])
             var wrong = hashes[90]
             wrong.hash ^= 1
-            let damaged = try ArchiveHashCheck.run(
-                from: first, to: wrong, in: source, scratch: etcd.scratch(), disk: RealDisk(), progress: nil)
+            let damaged = try StoreVerification.checkArchive(
+                after: first, in: source, scratch: etcd.scratch(), expecting: wrong, disk: RealDisk()
+            ).damaged.first
             #expect(damaged?.damage?.reason.contains("gives HashKV \(hashes[90].hash)") == true)
         }
     }

@@ -101,7 +101,7 @@ struct StreamingReplayTests {
         #expect(facts.rows == 2 && !facts.isCompacting && facts.findings == [])
     }
 
-    @Test("Stopped after each change and resumed, it reports the same changes and makes the same data", arguments: 1...4)
+    @Test("Run to one revision after the other, it reports the same changes and makes the same data", arguments: 1...4)
     func stopAndResume(seed: Int) throws {
         let made = try Fabricated(seed: UInt64(seed), steps: 80, applied: 0)
         let last = try #require(made.hashes[UInt64(made.entries.count)])
@@ -109,25 +109,15 @@ struct StreamingReplayTests {
         var replay = try Self.replay(of: "/m/member/wal", on: made.disk)
         replay.batchBytes = 1000
         var whole: [Replay.Change] = []
-        _ = try replay.run(to: .latest, watching: everything) { change in
-            whole.append(change)
-            return true
-        }
+        _ = try replay.run(to: .latest, watching: everything) { whole.append($0) }
         #expect(whole.map(\.revision) == Array(2...last.header.revision), "seed \(seed)")
         #expect(whole.allSatisfy { made.hashes[$0.index]?.header.revision == $0.revision }, "seed \(seed)")
 
         try made.disk.remove("/db")
         var steps: [Replay.Change] = []
-        for goal in [.revision(last.header.revision / 2), .latest] as [Replay.Goal] {
-            var outcome: Replay.Outcome
-            repeat {
-                outcome = try replay.run(to: goal, watching: everything) { change in
-                    steps.append(change)
-                    return false
-                }
-                #expect(outcome.revision == steps.last?.revision, "seed \(seed)")
-            } while outcome.ending == .stopped
-            if case .revision(let revision) = goal { #expect(outcome.revision == revision, "seed \(seed)") }
+        for revision in 2...last.header.revision {
+            let outcome = try replay.run(to: .revision(revision), watching: everything) { steps.append($0) }
+            #expect(outcome.revision == revision && steps.last?.revision == revision, "seed \(seed)")
         }
         #expect(steps.map(\.events) == whole.map(\.events), "seed \(seed)")
         #expect(try Verify.run("/db", disk: made.disk).hashKV == last.hash, "seed \(seed)")

@@ -228,7 +228,7 @@ struct ArchiveReadBackTests {
         if restarts { await host.restart() }
         try await host.run(seconds: 72)
         #expect(try host.disk.stat("/store") == nil)
-        #expect(await host.observation?.failure?.contains("does not list this cluster") == true)
+        #expect(await host.observation?.failure?.contains("is missing or was replaced") == true)
         try host.disk.rename("/volume", to: "/store")
         try await host.run(seconds: 8, isWriting: false)
         #expect(try host.lastReadableEntry == host.last)

@@ -13,7 +13,7 @@ extension EndToEnd {
             "A machine that is cut off, frozen or back after long costs no write and no member twice", .timeLimit(.minutes(5)))
         func life() async throws {
             try await Site.play { site in
-                try await site.apply(replicas: 3)
+                try await site.apply(replicas: 3, replaceAfter: "3s")
                 let cluster = try await site.awaitsSettled(3)
                 #expect(Set(cluster.status.members.map(\.host)).count == 3)
                 let logs = try await site.run(on: "c", ["logs", "orders", "--tail", "1"])
@@ -252,7 +252,7 @@ struct Site: Sendable {
         return String(token)
     }
 
-    func apply(replicas: Int) async throws {
+    func apply(replicas: Int, replaceAfter: String = "5m") async throws {
         let text = """
             apiVersion: quorate.dev/v1alpha1
             kind: EtcdCluster
@@ -261,7 +261,7 @@ struct Site: Sendable {
               replicas: \(replicas)
               runtime: {hosts: {}}
               tls: {}
-              recovery: {memberLoss: {replaceAfter: 3s}}
+              recovery: {memberLoss: {replaceAfter: \(replaceAfter)}}
               backup: {store: {directory: {path: \(self.path)/backups}}}
             """
         try Files.write(text, to: "\(self.path)/orders.yaml")

@@ -217,7 +217,6 @@ struct Spec: Sendable {
     var replicas = 3
     var keepLast = 10
     var schedule: String?
-    var replaceAfter = "2s"
     var paused = false
     /// The value of `backup.store`; nil for a directory.
     var store: String?
@@ -255,7 +254,6 @@ struct Spec: Sendable {
             retention: {keepLast: \(self.keepLast)}\(self.archive.map { "\n    archive: {maxLag: \($0)}" } ?? "")
           recovery:
             quorumLoss: {mode: Approve, waitFor: 2s}
-            memberLoss: {replaceAfter: \(self.replaceAfter)}
           paused: \(self.paused)\(self.auth)\(self.fields.map { "\n  \($0)" }.joined())
           \(self.tls.map { "tls: \($0)" } ?? "deletionPolicy: Retain")
 

@@ -156,7 +156,7 @@ private final class StoredStage: Sendable {
             self.machines.command(on: "s") + shell + ["\(Self.directory)/\(sample).tar.gz", QuorateBinary.path],
             output: "\(self.outside.path)/log")
         do {
-            try await poll("the controller answers") {
+            try await poll(every: .milliseconds(200), "the controller answers") {
                 if self.controller.status != nil { throw TestSupportError("the controller ended") }
                 return try await self.quorate("get", "ec").exitCode == 0 ? () : nil
             }
@@ -197,7 +197,7 @@ private final class StoredStage: Sendable {
 
     func awaitsSettled(_ name: String, _ replicas: Int) async throws -> EtcdCluster {
         var last = ""
-        return try await poll(every: .milliseconds(100), "\(name) is settled: \(last)") {
+        return try await poll(every: .milliseconds(400), "\(name) is settled: \(last)") {
             last = try await self.quorate("get", "ec", name, "-o", "json").text
             guard let cluster = try? EtcdCluster(json: Array(last.utf8)) else { return nil }
             return cluster.isSettled(replicas) ? cluster : nil

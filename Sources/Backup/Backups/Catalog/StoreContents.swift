@@ -23,6 +23,8 @@ public struct SegmentSummary: Sendable, Hashable {
     /// The entry before its first, and the last entry that can be read.
     public var after: UInt64
     public var last: UInt64
+    /// The entry before the first of the next segment in its directory; nil for the last.
+    package var end: UInt64?
     /// What follows `last`, if that is not the next segment or the end of the archive.
     public var damage: Damage?
     /// The time marks of its readable entries; empty if it has none, or they were not read.

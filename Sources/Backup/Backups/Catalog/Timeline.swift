@@ -88,6 +88,9 @@ public struct Timeline: Sendable, Hashable {
     /// The times that can be restored with the WAL archive, oldest first.
     public var windows: [ClosedRange<Timestamp>] { self.ranges.flatMap(\.windows) }
 
+    /// Whether the time marks that were read show a wrong clock. Which marks are wrong then depends on all of them.
+    package var hasMisdatedEntries: Bool { self.ranges.contains { $0.times.lastMisdated != nil } }
+
     /// The gaps of the WAL archive after the first point that can be restored, oldest first.
     public var gaps: [Gap] {
         let bases = self.snapshots.map(\.lastEntry) + self.ranges.filter(\.isFromStart).map(\.after)

@@ -11,8 +11,8 @@ extension StoreWriter {
     package func requireOwnership(of files: any BackupFiles, isClaimRequired: Bool) throws(BackupError) {
         guard let entry = try StoreOwners(reading: files)[self.uid] else {
             guard isClaimRequired else { return }
-            throw BackupError(
-                .refused, "\(files.uri): not written, because its \(StoreOwners.fileName) does not list this cluster")
+            let cause = "it is missing or was replaced: no \(StoreOwners.fileName) there lists this cluster"
+            throw BackupError(.refused, "\(files.uri): not written, because \(cause)")
         }
         if let conflict = entry.conflict(with: self) { throw BackupError(conflict, in: files.uri) }
     }

@@ -65,7 +65,10 @@ public struct BackupSource: Sendable, Hashable {
         try RecoveryError.onDisk { () throws(DiskError) -> [String]? in
             guard try disk.stat(path)?.isDirectory == true else { return nil }
             let names = try disk.list(path)
-            if names.contains(where: { SegmentName($0) != nil || ["member", "wal", "snap"].contains($0) }) { return nil }
+            if names.contains(where: ["member", "wal", "snap"].contains) { return nil }
+            // A segment that was copied into a store must not be restored in its place.
+            let isOurs = names.contains("archive") && names.contains { $0.hasSuffix(".snapshot") }
+            if !isOurs, names.contains(where: { SegmentName($0) != nil }) { return nil }
             if names.contains("archive") || !SnapshotManifest.files(among: names).isEmpty { return names }
             // A member's `snap` directory, and the directory of kine's table.
             if names.contains("db") || names.contains("state.db") { return nil }

@@ -54,7 +54,11 @@ public struct CatalogReader {
     mutating func verifiedPath(
         checksHash: Bool = false, readsAll: Bool = false, readsTimes: Bool = false, _ choose: (BackupCatalog) -> RecoveryPath?
     ) throws(RecoveryError) -> RecoveryPath? {
-        while let path = choose(self.catalog) {
+        while true {
+            let misdated = Set(self.catalog.timelines.filter { readsTimes && $0.hasMisdatedEntries }.map(\.clusterID))
+            if try self.readTimes(where: { misdated.contains($0.clusterID) }) { continue }
+            guard let path = choose(self.catalog) else { return nil }
+
             if self.missingIdentity(along: path) != nil { return path }
             if try self.dateSnapshots(of: path, readsAll: readsTimes) { continue }
             // If the last segment is damaged, the recovery window ends in the one before it.
@@ -63,7 +67,7 @@ public struct CatalogReader {
             if !readsAll { unread.segments.removeFirst(lastSound ?? 0) }
             if try !self.verify(unread, checksHash: checksHash) { return path }
         }
-        return nil
+
     }
 
     /// Replays a path whose gap, if any, is known to the caller. The database exists while `body` runs.
@@ -87,13 +91,19 @@ public struct CatalogReader {
         if let error = self.unreadableRoots.first(where: \.isOutOfSpace) { throw RecoveryError(error) }
         let first = path.snapshot?.lastEntry ?? 0
         let next = self.catalog[path.clusterID]?.snapshots.first { $0.lastEntry > first }?.lastEntry ?? first
-        let segments = self.contents.segments
-        let places = segments.indices.filter { place in
-            let segment = segments[place]
-            let isWanted = [first, next].contains { segment.after < $0 && $0 <= segment.last }
-            return (isWanted || readsAll && first <= segment.last && segment.after < path.lastEntry)
-                && segment.clusterID == path.clusterID && segment.runs.isEmpty && self.dated.insert(segment.path).inserted
+        return try self.readTimes { segment in
+            let hasSnapshot = [first, next].contains { segment.after < $0 && $0 <= segment.last }
+            return segment.clusterID == path.clusterID
+                && (hasSnapshot || readsAll && first <= segment.last && segment.after < path.lastEntry)
         }
+    }
+
+    private mutating func readTimes(where isWanted: (SegmentSummary) -> Bool) throws(RecoveryError) -> Bool {
+        let segments = self.contents.segments
+        let places = segments.indices.filter {
+            segments[$0].runs.isEmpty && isWanted(segments[$0]) && self.dated.insert(segments[$0].path).inserted
+        }
+
         let (inventory, unread) = (self.inventory, places.map { segments[$0] })
         let read = try RecoveryError.inStore { () throws(BackupError) in try inventory.addingTimes(to: unread) }
         for (place, segment) in zip(places, read) { self.contents.segments[place] = segment }

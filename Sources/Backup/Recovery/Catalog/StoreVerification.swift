@@ -90,17 +90,27 @@ public struct StoreVerification: Sendable {
     /// - Returns: The segments of that part that are damaged, how far the replay came, and why a segment could not be
     ///   decrypted. In that case only the stored bytes were checked.
     public static func checkArchive(
-        after snapshot: SnapshotManifest, in source: BackupSource, scratch: String?, disk: any Disk,
-        progress: ProgressReport? = nil
+        after snapshot: SnapshotManifest, in source: BackupSource, scratch: String?, expecting hash: MemberHash? = nil,
+        disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) -> (damaged: [SegmentSummary], replay: ReplayResult?, missingIdentity: RecoveryError?) {
         var reader = CatalogReader(source, disk: disk, progress: progress)
         if let unreadable = reader.unreadableRoots.first { throw RecoveryError(unreadable) }
         let found = try reader.verifiedPath(readsAll: true) { $0[snapshot.labels.clusterID]?.path(from: snapshot) }
         guard let path = found else { return ([], nil, nil) }
-        let damaged = reader.contents.segments.filter { $0.isVerified && ($0.damage != nil || $0.lacksTimes) }
+        var damaged = reader.contents.segments.filter { $0.isVerified && ($0.damage != nil || $0.lacksTimes) }
         let missing = reader.missingIdentity(along: path)
         guard let scratch, missing == nil, path.replays else { return (damaged, nil, missing) }
-        return (damaged, try self.replay(path, scratch, reader), nil)
+        let replay = try self.replay(path, scratch, reader)
+        // A hash does not tell which revision is wrong, so the first segment after the snapshot counts as damaged.
+        if damaged.isEmpty, let hash, var segment = path.segments.first(where: { $0.last > snapshot.lastEntry }),
+            let mismatch = try ArchiveHashCheck.mismatch(along: path, with: hash, scratch, reader)
+        {
+            segment.damage = .init(mismatch, lostThrough: segment.last)
+            segment.last = max(segment.after, snapshot.lastEntry)
+            segment.times = nil
+            damaged = [segment]
+        }
+        return (damaged, replay, nil)
     }
 
     private static func replay(

@@ -48,10 +48,7 @@ struct HistoryPart {
         if let database, !base.replays { return PastState(database, disk: self.disk) }
         try self.writer.begin()
         if let database { try self.writer.copy(database.file, progress: self.progress) }
-        let outcome = try Replay(database: self.writer.database, part: self).run(to: goal, watching: keys) { change in
-            onChange(change)
-            return true
-        }
+        let outcome = try Replay(database: self.writer.database, part: self).run(to: goal, watching: keys, onChange: onChange)
         return try PastState(try self.writer.databaseFile(), revision: outcome.revision, disk: self.disk)
     }
 

@@ -221,7 +221,7 @@ struct StateBuilder {
         }
         let outcome = try Replay(database: self.part.writer.database, part: self.part).run(to: self.goal)
         (self.report.hashKV, self.report.revision) = (nil, outcome.revision)
-        if case .revision(let revision) = self.goal, outcome.ending == .endOfLog {
+        if case .revision(let revision) = self.goal, outcome.isAtEndOfLog {
             // All was read and the revision not passed: it is the last, or damage or the log's end came before it.
             try self.part.checkDamage()
             if outcome.revision < revision { return false }

@@ -5,7 +5,7 @@ internal import WALArchive
 /// Applies the entries of the chosen WAL to a database file, as a member does, in bounded memory. Every call blocks.
 ///
 /// A run starts after the last entry that the database has, and ends between two entries with everything committed. The file
-/// is the only state, so a run that was stopped is resumed by running again, with the same goal or a later one.
+/// is the only state, so another run continues it to a later goal.
 struct Replay {
     /// How far to go.
     enum Goal: Hashable {
@@ -24,18 +24,9 @@ struct Replay {
         var events: [WatchEvent]
     }
 
-    /// Why a run ended.
-    enum Ending {
-        /// The next entry is beyond the goal.
-        case goal
-        /// The WAL has no more entries. The goal may or may not have been reached.
-        case endOfLog
-        /// The caller asked for it after a change.
-        case stopped
-    }
-
     struct Outcome {
-        var ending = Ending.endOfLog
+        /// Whether the WAL has no more entries. The goal may or may not have been reached then.
+        var isAtEndOfLog = false
         /// The revision of the database afterwards.
         var revision: Int64
         /// The last entry that this run applied; 0 if there was none.
@@ -59,9 +50,9 @@ struct Replay {
 
     /// - Parameters:
     ///   - keys: The keys whose changes are reported; nil for none.
-    ///   - shouldContinue: Receives each change up to the goal, in order, including those that a later compaction removes.
+    ///   - onChange: Receives each change up to the goal, in order, including those that a later compaction removes.
     func run(
-        to goal: Goal, watching keys: KeyRange? = nil, shouldContinue: (Change) -> Bool = { _ in true }
+        to goal: Goal, watching keys: KeyRange? = nil, onChange: (Change) -> Void = { _ in }
     ) throws(RecoveryError) -> Outcome {
         let (staleRevokes, disputed) = (StaleRevokes(self.part), DisputedTransactions(self.part))
         let store = try StoreReplay(
@@ -73,27 +64,22 @@ struct Replay {
         var outcome = Outcome(revision: store.revision, first: stream.next)
         let start = (index: store.appliedIndex, revision: store.revision)
         var interval = ProgressInterval()
-        while outcome.ending == .endOfLog {
-            if case .index(let index) = goal, stream.next > index {
-                outcome.ending = .goal
-                break
-            }
+        while true {
+            if case .index(let index) = goal, stream.next > index { break }
             try self.part.input.cancellation?.check()
-            guard let entry = try stream.nextEntry() else { break }
-            let content = store.takesRevisionRecords ? nil : try? EntryContent(entry)
-            guard try self.apply(entry, content, to: store, upTo: goal) else {
-                outcome.ending = .goal
+            guard let entry = try stream.nextEntry() else {
+                outcome.isAtEndOfLog = true
                 break
             }
+            let content = store.takesRevisionRecords ? nil : try? EntryContent(entry)
+            guard try self.apply(entry, content, to: store, upTo: goal) else { break }
             outcome.index = entry.index
             outcome.term = entry.term
             if store.revision > outcome.revision { outcome.lastWrite = entry.index }
             outcome.revision = store.revision
             if let id = content?.requestID, id != 0 { outcome.requestID = id }
             let events = try store.takeEvents()
-            if !events.isEmpty, !shouldContinue(Change(revision: store.revision, index: entry.index, events: events)) {
-                outcome.ending = .stopped
-            }
+            if !events.isEmpty { onChange(Change(revision: store.revision, index: entry.index, events: events)) }
             if store.isBatchFull { try store.commit() }
             if interval.isDue(after: entry.data.count) {
                 self.part.progress?(self.position(of: outcome, from: start, to: goal, in: stream.file))

@@ -1,27 +1,8 @@
-package import Backups
+internal import Backups
 internal import Domain
-package import Platform
 
 /// Compares the replay of an external cluster's archive with the HashKV that the cluster itself reported. Every call blocks.
-package enum ArchiveHashCheck {
-    /// - Parameter scratch: A path that does not exist. Nothing is left there.
-    /// - Returns: The first segment after the snapshot, marked as damaged, if the hashes differ. A hash does not tell which
-    ///   revision is wrong.
-    package static func run(
-        from snapshot: SnapshotManifest, to expected: MemberHash, in source: BackupSource, scratch: String, disk: any Disk,
-        progress: ProgressReport?
-    ) throws(RecoveryError) -> SegmentSummary? {
-        var reader = CatalogReader(source, disk: disk, progress: progress)
-        guard let path = try reader.verifiedPath({ $0[snapshot.labels.clusterID]?.path(from: snapshot) }),
-            let mismatch = try self.mismatch(along: path, with: expected, scratch, reader),
-            var segment = path.segments.first(where: { $0.last > snapshot.lastEntry })
-        else { return nil }
-        segment.damage = .init(mismatch, lostThrough: segment.last)
-        segment.last = max(segment.after, snapshot.lastEntry)
-        segment.times = nil
-        return segment
-    }
-
+enum ArchiveHashCheck {
     /// - Returns: A sentence without its full stop; nil if the hashes are equal, or cannot be compared.
     static func mismatch(
         along path: RecoveryPath, with expected: MemberHash, _ scratch: String, _ reader: CatalogReader

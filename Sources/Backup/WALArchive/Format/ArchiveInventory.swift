@@ -253,9 +253,12 @@ public struct ArchiveInventory {
                 || keepsEarlier && names.isSuperset(of: [file.name, file.name + ArchiveDirectory.timesSuffix])
         }.sorted { $0.name < $1.name }
         var segments = files.indices.map { place in
-            SegmentSummary(
-                directory: directory, name: files[place].name, clusterID: clusterID, after: files[place].after,
-                last: max(files[place].after, place + 1 < files.count ? files[place + 1].after : 0))
+            let (file, end) = (files[place], place + 1 < files.count ? files[place + 1].after : nil)
+            var segment = SegmentSummary(
+                directory: directory, name: file.name, clusterID: clusterID, after: file.after, last: max(file.after, end ?? 0))
+            segment.end = end
+            return segment
+
         }
         func hasSuccessor(_ place: Int) -> Bool {
             place + 1 < files.count && files[place + 1].sequence == files[place].sequence &+ 1
@@ -281,11 +284,11 @@ public struct ArchiveInventory {
                 try Self.marks(of: segment, isListed: names.contains(segment.name + ArchiveDirectory.timesSuffix), disk, skips)
             }
             for (place, marks) in zip(places, marks) {
-                let end = place + 1 < files.count ? segments[place].last : nil
-                try self.describe(&segments[place], marks, names, end: end, hasSuccessor: hasSuccessor(place))
+                try self.describe(&segments[place], marks, names, hasSuccessor: hasSuccessor(place))
                 // Segments that retention removed are not lost.
                 if segments[place].name < first { segments[place].damage = nil }
-                guard segments[place].damage != nil || segments[place].lacksTimes || end != nil && !hasSuccessor(place) else {
+                let segment = segments[place]
+                guard segment.damage != nil || segment.lacksTimes || segment.end != nil && !hasSuccessor(place) else {
                     continue
                 }
                 // Recovery windows end before whatever is wrong, and begin after it or with the next snapshot.
@@ -298,12 +301,12 @@ public struct ArchiveInventory {
     }
 
     /// Finds from a segment's time marks and from the names around it whether entries are missing.
-    /// - Parameter end: The entry before the first of the next segment that left a file; nil for the last.
     private func describe(
-        _ segment: inout SegmentSummary, _ read: Marks, _ names: Set<String>, end: UInt64?, hasSuccessor: Bool
+        _ segment: inout SegmentSummary, _ read: Marks, _ names: Set<String>, hasSuccessor: Bool
     ) throws(BackupError) {
         let (marks, timesFailure) = read
-        let marked = max(segment.after, marks.last?.index ?? 0)
+        let (marked, end) = (max(segment.after, marks.last?.index ?? 0), segment.end.map { max($0, segment.after) })
+
         let closed = hasSuccessor ? end : try self.manifest(of: segment, names)?.last.index
         if !hasSuccessor { segment.last = max(marked, closed ?? 0) }
         // A listing that overlaps the start of the last segment can have its time marks and lack the segment.
@@ -341,7 +344,10 @@ public struct ArchiveInventory {
     ) throws(BackupError) -> Marks {
         do throws(BackupError) {
             let directory = ArchiveDirectory(segment.directory, disk: disk)
-            return (try isListed ? directory.listedTimes(of: segment.name) : directory.times(of: segment.name), nil)
+            let marks = try isListed ? directory.listedTimes(of: segment.name) : directory.times(of: segment.name)
+            let isOwn = marks.allSatisfy { segment.after <= $0.index && $0.index <= segment.end ?? .max }
+            return isOwn ? (marks, nil) : ([], "\(segment.path): has the timestamps of another segment")
+
         } catch {
             guard error.provesDamage || skipsUnreadable && error.code != .unavailable && !error.isOutOfSpace else {
                 throw error

@@ -52,15 +52,16 @@ struct Caller: Sendable, Hashable {
 
 extension ServerOptions {
     /// Whether an operator in Kubernetes is asked.
-    var meansOperator: Bool { self.connection.kubernetes || Caller.isPlugin && self.connection.server == nil }
+    var meansOperator: Bool { self.kubernetes || Caller.isPlugin && self.server == nil }
 
     func caller(isPlugin: Bool = Caller.isPlugin) -> Caller {
-        guard self.connection.kubernetes || isPlugin else {
+        guard self.kubernetes || isPlugin else {
             return self.namespace.map { Caller(words: ["quorate", "-n", $0]) } ?? .plain
         }
         var words = isPlugin ? ["kubectl", "quorate"] : ["quorate", "--kubernetes"]
-        words += self.connection.kubeconfig.words
-        if let operatorNamespace = self.connection.operatorNamespace { words += ["--operator-namespace", operatorNamespace] }
+        if let kubeconfig { words += ["--kubeconfig", kubeconfig] }
+        if let context { words += ["--context", context] }
+        if let operatorNamespace { words += ["--operator-namespace", operatorNamespace] }
         if let namespace { words += ["-n", namespace] }
         return Caller(words: words)
     }

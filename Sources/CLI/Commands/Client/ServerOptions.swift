@@ -6,6 +6,8 @@ internal import Platform
 internal import YAML
 
 /// How the controller is found, and in which namespace a command looks.
+///
+/// It has no nested option groups: in a debug build, each level makes parsing four times slower.
 struct ServerOptions: ParsableArguments {
     @Option(
         name: [.short, .long],
@@ -14,10 +16,27 @@ struct ServerOptions: ParsableArguments {
         completion: .names(.namespaces))
     var namespace: String?
 
-    @OptionGroup var connection: ConnectionOptions
+    @Option(help: .server) var server: String?
+    @Option(help: .cacert, completion: .file()) var cacert: String?
+    @Option(help: .cert, completion: .file()) var cert: String?
+    @Option(help: .key, completion: .file()) var key: String?
+    @Flag(help: .kubernetes) var kubernetes = false
+    @Option(help: .kubeconfig, completion: .file()) var kubeconfig: String?
+    @Option(help: .context) var context: String?
+    @Option(help: .operatorNamespace) var operatorNamespace: String?
+
+    var kubeconfigChoice: KubeconfigChoice { KubeconfigChoice(file: self.kubeconfig, context: self.context) }
 
     func validate() throws {
         try Self.validate(namespace: self.namespace)
+        try Self.validate(namespace: self.operatorNamespace)
+        guard !self.kubernetes || self.server == nil else {
+            throw ValidationError("--kubernetes and --server cannot be combined.")
+        }
+        let isForKubernetes = (self.kubeconfig ?? self.context ?? self.operatorNamespace) != nil
+        guard self.kubernetes || Caller.isPlugin || !isForKubernetes else {
+            throw ValidationError("--kubeconfig, --context and --operator-namespace require --kubernetes.")
+        }
     }
 
     static func validate(namespace: String?) throws {
@@ -27,89 +46,107 @@ struct ServerOptions: ParsableArguments {
 
     /// - Parameter isPlugin: Whether kubectl has started this program: then the operator is meant, unless `--server` is given.
     func address(isPlugin: Bool = Caller.isPlugin) throws(CommandError) -> ServerAddress {
-        if self.connection.kubernetes || isPlugin && self.connection.server == nil {
+        if self.kubernetes || isPlugin && self.server == nil {
             let place = OperatorLocation(
-                kubeconfig: self.connection.kubeconfig.choice,
-                namespace: self.connection.operatorNamespace ?? OperatorLocation.standardNamespace)
+                kubeconfig: self.kubeconfigChoice,
+                namespace: self.operatorNamespace ?? OperatorLocation.standardNamespace)
             return ServerAddress(place, namespace: self.namespace)
         }
         func value(_ given: String?, _ variable: String) -> String? {
             given ?? ProcessEnvironment.variable(variable).flatMap { $0.isEmpty ? nil : $0 }
         }
         let files = try TLSFiles.ofClient(
-            cacert: value(self.connection.cacert, "QUORATE_CACERT"), cert: value(self.connection.cert, "QUORATE_CERT"),
-            key: value(self.connection.key, "QUORATE_KEY"))
+            cacert: value(self.cacert, "QUORATE_CACERT"), cert: value(self.cert, "QUORATE_CERT"),
+            key: value(self.key, "QUORATE_KEY"))
         var address = try ServerAddress(
-            value(self.connection.server, "QUORATE_SERVER") ?? StandardSocket.own.toAsk(), as: files)
+            value(self.server, "QUORATE_SERVER") ?? StandardSocket.own.toAsk(), as: files)
         address.namespace = self.namespace
         return address
     }
 
     /// What leads to the same controller from another command line. ``Caller`` adds the namespace and the operator.
     var words: [String] {
-        guard !self.connection.kubernetes, !Caller.isPlugin else { return [] }
+        guard !self.kubernetes, !Caller.isPlugin else { return [] }
         let options = [
-            ("--server", self.connection.server), ("--cacert", self.connection.cacert), ("--cert", self.connection.cert),
-            ("--key", self.connection.key),
+            ("--server", self.server), ("--cacert", self.cacert), ("--cert", self.cert),
+            ("--key", self.key),
         ]
         return options.flatMap { name, value in value.map { [name, $0] } ?? [] }
     }
 }
 
 extension ServerOptions {
-    init(_ connection: ConnectionOptions, namespace: String?) {
+    /// The options of a command line that has only these two.
+    init(server: String?, namespace: String?) {
         self.init()
-        self.connection = connection
         self.namespace = namespace
+        self.server = server
+        self.cacert = nil
+        self.cert = nil
+        self.key = nil
+        self.kubernetes = false
+        self.kubeconfig = nil
+        self.context = nil
+        self.operatorNamespace = nil
+    }
+
+    func with(namespace: String?) -> ServerOptions {
+        var options = self
+        options.namespace = namespace
+        return options
     }
 }
 
-/// How the controller is found.
+/// ``ServerOptions`` for commands whose `-n` is not the cluster's namespace.
 struct ConnectionOptions: ParsableArguments {
-    @Option(
-        name: .long,
-        help: ArgumentHelp(
+    @Option(help: .server) var server: String?
+    @Option(help: .cacert, completion: .file()) var cacert: String?
+    @Option(help: .cert, completion: .file()) var cert: String?
+    @Option(help: .key, completion: .file()) var key: String?
+    @Flag(help: .kubernetes) var kubernetes = false
+    @Option(help: .kubeconfig, completion: .file()) var kubeconfig: String?
+    @Option(help: .context) var context: String?
+    @Option(help: .operatorNamespace) var operatorNamespace: String?
+
+    func validate() throws { try self.serverOptions(namespace: nil).validate() }
+
+    func serverOptions(namespace: String?) -> ServerOptions {
+        var options = ServerOptions(server: self.server, namespace: namespace)
+        options.cacert = self.cacert
+        options.cert = self.cert
+        options.key = self.key
+        options.kubernetes = self.kubernetes
+        options.kubeconfig = self.kubeconfig
+        options.context = self.context
+        options.operatorNamespace = self.operatorNamespace
+        return options
+    }
+}
+
+extension ArgumentHelp {
+    fileprivate static var server: Self {
+        Self(
             "The controller's address, as given to `run --listen`, or a URL.",
-            discussion: "The default is QUORATE_SERVER, or else the default socket of `quorate run`.",
-            valueName: "address"))
-    var server: String?
+            discussion: "The default is QUORATE_SERVER, or else the default socket of `quorate run`.", valueName: "address")
+    }
 
-    @Option(
-        name: .long,
-        help: ArgumentHelp(
-            "The CA certificate of an https controller (or QUORATE_CACERT). The default is the system's CAs.",
-            valueName: "file"), completion: .file())
-    var cacert: String?
+    fileprivate static var cacert: Self {
+        Self(
+            "The CA certificate of an https controller (or QUORATE_CACERT). The default is the system's CAs.", valueName: "file"
+        )
+    }
 
-    @Option(
-        name: .long,
-        help: ArgumentHelp("The client certificate for an https controller (or QUORATE_CERT).", valueName: "file"),
-        completion: .file())
-    var cert: String?
+    fileprivate static var cert: Self {
+        Self("The client certificate for an https controller (or QUORATE_CERT).", valueName: "file")
+    }
 
-    @Option(
-        name: .long,
-        help: ArgumentHelp(
-            "The client certificate's key (or QUORATE_KEY). The default is the certificate's file.", valueName: "file"),
-        completion: .file())
-    var key: String?
+    fileprivate static var key: Self {
+        Self("The client certificate's key (or QUORATE_KEY). The default is the certificate's file.", valueName: "file")
+    }
 
-    @Flag(name: .long, help: "Connect to the operator in Kubernetes, as the user of your kubeconfig.")
-    var kubernetes = false
+    fileprivate static var kubernetes: Self { "Connect to the operator in Kubernetes, as the user of your kubeconfig." }
 
-    @OptionGroup var kubeconfig: KubeconfigOptions
-
-    @Option(name: .long, help: ArgumentHelp("With --kubernetes: the namespace that the operator runs in.", valueName: "name"))
-    var operatorNamespace: String?
-
-    func validate() throws {
-        try ServerOptions.validate(namespace: self.operatorNamespace)
-        guard !self.kubernetes || self.server == nil else {
-            throw ValidationError("--kubernetes and --server cannot be combined.")
-        }
-        let isForKubernetes = !self.kubeconfig.words.isEmpty || self.operatorNamespace != nil
-        guard self.kubernetes || Caller.isPlugin || !isForKubernetes else {
-            throw ValidationError("--kubeconfig, --context and --operator-namespace require --kubernetes.")
-        }
+    fileprivate static var operatorNamespace: Self {
+        Self("With --kubernetes: the namespace that the operator runs in.", valueName: "name")
     }
 }

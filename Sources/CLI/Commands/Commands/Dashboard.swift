@@ -30,7 +30,7 @@ struct Dashboard: ControllerCommand {
         var client = context.client
         if self.allNamespaces { client.namespace = nil }
         let site = DashboardSite(client: client) { [command = self] namespace in
-            command.allNamespaces ? ServerOptions(command.server.connection, namespace: namespace).caller() : context.caller
+            command.allNamespaces ? command.server.with(namespace: namespace).caller() : context.caller
         }
         let server = HTTPServer(
             configuration: HTTPServerConfiguration(addresses: [.tcp(host: "127.0.0.1", port: Int(self.port))]),

@@ -92,7 +92,7 @@ struct Restore: ControllerCommand {
             }
             return
         }
-        guard self.name == nil, !self.approve, self.server.connection.server == nil, !self.keys.isGiven, !self.takeBack.undo,
+        guard self.name == nil, !self.approve, self.server.server == nil, !self.keys.isGiven, !self.takeBack.undo,
             !self.takeBack.cancel
         else {
             throw ValidationError(

@@ -19,7 +19,7 @@ protocol ObjectSubcommand: ControllerCommand {
 }
 
 extension ObjectSubcommand {
-    var server: ServerOptions { ServerOptions(self.options.connection, namespace: self.options.clusterNamespace) }
+    var server: ServerOptions { self.options.connection.serverOptions(namespace: self.options.clusterNamespace) }
 
     mutating func run() async throws {
         // Not in `validate`, which runs before unknown options are reported, and sees their values as arguments.
@@ -138,7 +138,7 @@ extension ObjectSubcommand {
         if request.allowsUnusedKey { words.append("--allow-unused-key") }
         words += (request.skippedChecks ?? []).flatMap { ["--skip-check", $0] }
         words += self.server.words + ["--approve", "--plan", plan.id]
-        let program = ServerOptions(self.options.connection, namespace: nil).caller().start
+        let program = self.options.connection.serverOptions(namespace: nil).caller().start
         return ([program] + words.map(UndeleteCommand.quoted)).joined(separator: " ")
     }
 }

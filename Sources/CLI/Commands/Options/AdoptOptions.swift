@@ -143,20 +143,7 @@ struct AdoptServerOptions: ParsableArguments {
         }
     }
 
-    var options: ServerOptions {
-        var options = ConnectionOptions()
-        options.server = self.server
-        options.kubernetes = false
-        options.cacert = nil
-        options.cert = nil
-        options.key = nil
-        options.operatorNamespace = nil
-        var kubeconfig = KubeconfigOptions()
-        kubeconfig.kubeconfig = nil
-        kubeconfig.context = nil
-        options.kubeconfig = kubeconfig
-        return ServerOptions(options, namespace: self.namespace)
-    }
+    var options: ServerOptions { ServerOptions(server: self.server, namespace: self.namespace) }
 }
 
 /// The command line spells engines in lower case.

@@ -62,7 +62,7 @@ struct KubernetesRunOptions: ParsableArguments {
                 "--allow-location \(wrong): expected NAMESPACE=s3://BUCKET/PREFIX or NAMESPACE=/PATH, with --kubernetes.")
         }
         guard self.kubernetes else {
-            guard self.kubeconfig.words.isEmpty, self.namespace == nil else {
+            guard !self.kubeconfig.isGiven, self.namespace == nil else {
                 throw ValidationError("--kubeconfig, --context and --namespace require --kubernetes.")
             }
             return
@@ -83,7 +83,7 @@ struct KubernetesRunOptions: ParsableArguments {
     /// In a pod the console is behind a service; nil elsewhere, for the address that every controller has.
     /// - Parameter apiServer: `KUBERNETES_SERVICE_HOST`: pods have addresses of the same kind.
     func listenAddress(apiServer: String? = ProcessEnvironment.variable("KUBERNETES_SERVICE_HOST")) -> String? {
-        guard self.kubernetes, self.kubeconfig.words.isEmpty, let apiServer, !apiServer.isEmpty else { return nil }
+        guard self.kubernetes, !self.kubeconfig.isGiven, let apiServer, !apiServer.isEmpty else { return nil }
         return apiServer.contains(":") ? "[::]:7300" : "0.0.0.0:7300"
     }
 

@@ -25,7 +25,12 @@ extension LiveExecutor {
         let hash = level == .restore ? await self.hash(after: manifest, among: snapshots, of: cluster) : nil
         return try await blocking {
             giveWay()
-            if places.backups.isInBucket { (try? self.buckets?.files(of: places.backups) as? PiecedFiles)?.forgetPieces() }
+            if places.backups.isInBucket {
+                // What was downloaded earlier does not show what the bucket has now.
+                (try? self.buckets?.files(of: places.backups) as? PiecedFiles)?.forgetPieces()
+                (self.disk as? BackupDisk)?.discardDownloads()
+            }
+
             let progress = Self.progress(report)
             var proof = SnapshotVerification(manifest, .checked, at: clock.now())
             do throws(RecoveryError) {
@@ -79,15 +84,10 @@ extension LiveExecutor {
                 ? try UndeleteScratch(in: places.cluster.dataDirectory, disk, named: ".proof-") : nil
             defer { scratch?.remove() }
             let (damaged, replay, missingIdentity) = try StoreVerification.checkArchive(
-                after: manifest, in: source, scratch: scratch.map { "\($0.path)/data" }, disk: disk, progress: progress)
+                after: manifest, in: source, scratch: scratch.map { "\($0.path)/data" }, expecting: hash, disk: disk,
+                progress: progress)
             proof.replayedRevision = replay?.revision
             proof.damagedSegments = damaged.prefix(8).map(DamagedSegment.init)
-            if let hash, let scratch, replay != nil, damaged.isEmpty,
-                let wrong = try ArchiveHashCheck.run(
-                    from: manifest, to: hash, in: source, scratch: "\(scratch.path)/data", disk: disk, progress: progress)
-            {
-                proof.damagedSegments = [DamagedSegment(wrong)]
-            }
             guard let missingIdentity else { return }
             guard places.identity == nil else { throw missingIdentity }
             proof.result = .bytesChecked

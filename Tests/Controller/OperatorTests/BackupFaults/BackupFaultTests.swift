@@ -14,9 +14,20 @@ struct BackupFaultTests {
         #expect(unhealed.count <= count / 20, "new writes are not protected at the end of these seeds: \(unhealed)")
     }
 
-    /// A segment replaced while the controller is down, an outage just after retention, a changed piece that the controller has
-    /// read before, and the manifest of another snapshot.
-    @Test("Seeds that once showed an untrue status", arguments: [126, 506, 527, 553] as [UInt64])
+    @Test(
+        "Seeds that once showed an untrue status",
+        arguments: [
+            126,  // A segment is replaced while the controller is down.
+            506,  // An outage follows retention.
+            527,  // A piece changes after the controller has read it.
+            553,  // A snapshot gets the manifest of another.
+            666, 1384,  // A segment gets the time marks of an earlier one, and of a later one.
+            968, 1418,  // The time mark that dated a snapshot is lost.
+            1005,  // The clock stays behind.
+            1240,  // A segment is copied into the store's root.
+            1730,  // An outage follows a handover.
+            1556,  // The store is replaced with a copy from before retention.
+        ] as [UInt64])
     func regressions(seed: UInt64) async {
         #expect(await Self.run(seed) == true)
     }
