@@ -80,9 +80,10 @@ extension SegmentSummary {
             self.runs = []
             self.seenAt = [:]
         } else if resized.contains(self.path + ".times") {
+            // The runs may be remembered from before. The dates of snapshots are read with each listing.
             self.lacksTimes = true
             self.runs = []
-            self.seenAt = [:]
+
         }
     }
 

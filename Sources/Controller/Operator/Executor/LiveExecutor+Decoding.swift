@@ -9,10 +9,15 @@ internal import Synchronization
 extension LiveExecutor {
     /// The disk on which one job reads a cluster's backups, with that cluster's identities and no other's. A cluster with its
     /// own credentials reads all of its bucket with them, never with the controller's.
+    /// - Parameter sharesDownloads: False to read every file from the bucket, even if another job has downloaded it.
     func backupDisk(
-        for places: ClusterPaths, reserve: FreeSpaceReserve = .standard, progress: DecodingDisk.Progress? = nil
+        for places: ClusterPaths, reserve: FreeSpaceReserve = .standard, sharesDownloads: Bool = true,
+        progress: DecodingDisk.Progress? = nil
     ) -> any Disk {
         var disk = self.disk
+        if !sharesDownloads, places.backups.isInBucket, let buckets {
+            disk = BackupDisk(disk, stores: buckets, scratch: places.cluster.dataDirectory)
+        }
         if case .s3(let place) = places.backups, place.credentialsSecret != nil, let stores = disk as? BackupDisk {
             disk = stores.reading(bucketOf: place)
         }

@@ -16,7 +16,7 @@ extension LiveExecutor {
     ) async throws -> SnapshotVerification {
         let places = ClusterPaths(cluster)
         let path = try SnapshotLocation.parse(manifest.uri).path
-        let disk = self.backupDisk(for: places, progress: Self.decoding(report))
+        let disk = self.backupDisk(for: places, sharesDownloads: false, progress: Self.decoding(report))
         let (clock, directory) = (self.clock, places.cluster.dataDirectory)
         // Retention may remove other snapshots meanwhile, which this listing allows for.
         let listing: Result<SnapshotListing, any Error>
@@ -25,11 +25,7 @@ extension LiveExecutor {
         let hash = level == .restore ? await self.hash(after: manifest, among: snapshots, of: cluster) : nil
         return try await blocking {
             giveWay()
-            if places.backups.isInBucket {
-                // What was downloaded earlier does not show what the bucket has now.
-                (try? self.buckets?.files(of: places.backups) as? PiecedFiles)?.forgetPieces()
-                (self.disk as? BackupDisk)?.discardDownloads()
-            }
+            if places.backups.isInBucket { (try? self.buckets?.files(of: places.backups) as? PiecedFiles)?.forgetPieces() }
 
             let progress = Self.progress(report)
             var proof = SnapshotVerification(manifest, .checked, at: clock.now())

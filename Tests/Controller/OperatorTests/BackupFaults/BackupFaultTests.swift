@@ -23,6 +23,8 @@ struct BackupFaultTests {
             553,  // A snapshot gets the manifest of another.
             666, 1384,  // A segment gets the time marks of an earlier one, and of a later one.
             968, 1418,  // The time mark that dated a snapshot is lost.
+            210,  // That mark remains, and later ones are lost.
+            762,  // Time marks change in a bucket after the controller has downloaded them.
             1005,  // The clock stays behind.
             1240,  // A segment is copied into the store's root.
             1730,  // An outage follows a handover.
