@@ -25,6 +25,7 @@ struct BackupFaultTests {
             968, 1418,  // The time mark that dated a snapshot is lost.
             210,  // That mark remains, and later ones are lost.
             762,  // Time marks change in a bucket after the controller has downloaded them.
+            466,  // The snapshot whose verification found that is removed.
             1005,  // The clock stays behind.
             1240,  // A segment is copied into the store's root.
             1730,  // An outage follows a handover.

@@ -31,7 +31,7 @@ final class SteppedController {
     init(on host: ControllerHost, bucket: MemoryFiles, source: SourceCluster, clock: TestClock) {
         self.disk = ProcessDisk(host)
         let buckets = BucketClient(bucket)
-        let disk = BackupDisk(self.disk, stores: buckets, scratch: "/fetched", keeps: .zero)
+        let disk = BackupDisk(self.disk, stores: buckets, scratch: "/fetched", keeps: .seconds(3600))
         self.clock = clock
         self.executor = LiveExecutor(
             runtime: LifecycleMembers(processes: [source.process]), connector: source,

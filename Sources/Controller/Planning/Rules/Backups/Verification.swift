@@ -23,7 +23,14 @@ extension BackupRules {
         var known = self.status.backup.verification ?? VerificationStatus()
         if let snapshots = self.input.observed.snapshots?.snapshots {
             let (names, damage) = (Set(snapshots.map(\.name)), known.damage)
-            known.proofs.removeAll { !names.contains($0.snapshot) && $0 != damage }
+            // Damage in the WAL archive outlasts the snapshot whose verification found it, until retention removes the segment.
+            let archives = self.input.observed.archives
+            func isListed(_ found: DamagedSegment) -> Bool {
+                !archives.isCurrent || archives.segments.contains { $0.path == found.path }
+            }
+            known.proofs.removeAll {
+                !names.contains($0.snapshot) && $0 != damage && !$0.damagedSegments.contains(where: isListed)
+            }
         }
         if let done = self.memory.verificationResult, done.request == known.underWay {
             let proof = done.result
