@@ -77,17 +77,18 @@ struct ServerOptions: ParsableArguments {
 
 extension ServerOptions {
     /// The options of a command line that has only these two.
-    init(server: String?, namespace: String?) {
-        self.init()
-        self.namespace = namespace
-        self.server = server
-        self.cacert = nil
-        self.cert = nil
-        self.key = nil
-        self.kubernetes = false
-        self.kubeconfig = nil
-        self.context = nil
-        self.operatorNamespace = nil
+    static func plain(server: String?, namespace: String?) -> ServerOptions {
+        var options = ServerOptions()
+        options.namespace = namespace
+        options.server = server
+        options.cacert = nil
+        options.cert = nil
+        options.key = nil
+        options.kubernetes = false
+        options.kubeconfig = nil
+        options.context = nil
+        options.operatorNamespace = nil
+        return options
     }
 
     func with(namespace: String?) -> ServerOptions {
@@ -111,7 +112,7 @@ struct ConnectionOptions: ParsableArguments {
     func validate() throws { try self.serverOptions(namespace: nil).validate() }
 
     func serverOptions(namespace: String?) -> ServerOptions {
-        var options = ServerOptions(server: self.server, namespace: namespace)
+        var options = ServerOptions.plain(server: self.server, namespace: namespace)
         options.cacert = self.cacert
         options.cert = self.cert
         options.key = self.key

@@ -143,7 +143,7 @@ struct AdoptServerOptions: ParsableArguments {
         }
     }
 
-    var options: ServerOptions { ServerOptions(server: self.server, namespace: self.namespace) }
+    var options: ServerOptions { .plain(server: self.server, namespace: self.namespace) }
 }
 
 /// The command line spells engines in lower case.
