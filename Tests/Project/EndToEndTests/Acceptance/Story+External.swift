@@ -88,8 +88,9 @@ extension Story {
         try await self.waitForTimeline(after: timeline)
         try #require(try await self.cluster().condition("RollbackDetected") == nil)
         let gap = try #require(try await self.backups().gaps.last)
+        // The next whole second after a timeline's end still restores that end.
         let error = try await #require(throws: TestSupportError.self) {
-            try await self.rehearse("--to-time", (gap.earliest + .seconds(1)).rfc3339)
+            try await self.rehearse("--to-time", (gap.earliest + .seconds(2)).rfc3339)
         }
         try #require("\(error)".contains("the backups have a gap"), "\(error)")
         try #require(try await self.rehearse("--to-revision", "\(before.revision)") == before.revision)
