@@ -49,6 +49,7 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module(
             "Recovery",
             "Backups Bolt Digests Domain EtcdWire KineTable KubernetesStorage Platform Store WALArchive WriteAheadLog YAML"),
+        Module("ExternalBackups", "Backups Codecs KubernetesStorage Platform YAML"),
         Module("ObjectRecovery", "Domain EtcdAPI EtcdWire KubernetesStorage Platform Recovery YAML"),
     ],
     "Controller": [
@@ -60,8 +61,8 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("EmbeddedStore", "Bolt EtcdAPI EtcdWire Platform Store WriteAheadLog DequeModule"),
         Module(
             "Operator",
-            "Backups ClusterState Codecs ControllerRuntime Digests Domain EtcdAPI EtcdWire KubernetesStorage ObjectRecovery",
-            "Planning Platform Recovery Resources Runtimes WALArchive Logging"),
+            "Backups ClusterState Codecs ControllerRuntime Digests Domain EtcdAPI EtcdWire ExternalBackups KubernetesStorage",
+            "ObjectRecovery Planning Platform Recovery Resources Runtimes WALArchive Logging"),
         Module("PKI", "Certificates ClusterState ControllerRuntime EtcdAPI Operator Platform Resources Runtimes"),
         Module(
             "DisasterRecovery",
@@ -103,6 +104,7 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("Drills", "Domain EtcdAPI EtcdWire Linearizability Platform Resources YAML"),
         Module("Rendering", "Backups Domain Drills EtcdWire ObjectRecovery Platform Recovery Resources YAML ArgumentParser"),
         Module("Adoption", "ClusterState Domain EtcdAPI EtcdWire Operator Planning Platform Rendering Resources Runtimes YAML"),
+        Module("ControlPlane", "Backups Domain ExternalBackups HelperPrograms Platform YAML"),
         Module(
             "ControllerService",
             "APIServer Agents BackupClients Backups CMalloc Certificates ControllerRuntime DisasterRecovery Domain",
@@ -110,8 +112,9 @@ let sources: KeyValuePairs<String, [Module]> = [
             "Resources Runtimes WALArchive YAML AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOSSL ServiceLifecycle UnixSignals"),
         Module(
             "Commands",
-            "APIServer Adoption Agents BackupClients Backups CZlib Certificates ClusterState Codecs ControllerRuntime",
-            "ControllerService Domain Drills EtcdAPI EtcdClient EtcdWire HTTPClients HTTPServer KubernetesOperator",
+            "APIServer Adoption Agents BackupClients Backups CZlib Certificates ClusterState Codecs ControlPlane",
+            "ControllerRuntime ControllerService Domain Drills EtcdAPI EtcdClient EtcdWire ExternalBackups HTTPClients",
+            "HTTPServer KubernetesOperator",
             "KubernetesStorage Member MemberCore ObjectRecovery Operator PKI Pages Planning Platform Recovery Rendering",
             "Resources Runtimes Simulation WALArchive YAML",
             "ArgumentParser AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix NIOSSL ServiceLifecycle UnixSignals"),
@@ -165,6 +168,7 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module(
             "ExternalArchiveTests",
             "Backups Bolt Domain EtcdAPI EtcdClient EtcdWire Platform Recovery Store TestSupport WALArchive"),
+        Module("ExternalBackupsTests", "Backups Codecs ExternalBackups FakeBackupStore Platform TestSupport"),
         Module("S3Tests", "Backups HelperPrograms Platform S3 TestSupport"),
     ],
     "Controller": [
@@ -214,6 +218,7 @@ let tests: KeyValuePairs<String, [Module]> = [
             "DisasterRecovery Domain Drills EmbeddedStore EtcdAPI EtcdClient EtcdWire FakeBackupStore FakeKubernetes",
             "HTTPClients HTTPServer KubernetesClient KubernetesOperator ManifestGenerator Operator PKI Platform Recovery",
             "Rendering Resources Runtimes S3 TestSupport YAML ArgumentParser Logging NIOCore NIOHTTP1 NIOPosix"),
+        Module("ControlPlaneTests", "Backups ControlPlane Domain ExternalBackups Platform YAML"),
         Module("DrillsTests", "Domain Drills EtcdAPI EtcdWire Linearizability Platform Resources TestSupport YAML"),
         Module("PagesTests", "Drills Pages Platform Resources TestSupport YAML"),
     ],

@@ -1,4 +1,5 @@
 # Backs up the etcd of a kubeadm cluster, from one of its control-plane hosts. See docs/external.md.
+# `quorate protect` writes such a spec, and starts the service.
 #
 #   sudo quorate run external.yaml
 apiVersion: quorate.dev/v1alpha1
@@ -17,6 +18,7 @@ spec:
     # metricsURLs: ["http://127.0.0.1:2381"]   # only if the client URLs do not serve /metrics
     # quota: 2Gi                               # only for members whose metrics cannot be read
     # clearNoSpace: true
+    # hostFiles: [/etc/kubernetes/pki]         # the CAs and keys for new hosts; needs encryption
   backup:
     store:
       s3: {bucket: etcd-backups, endpoint: "https://s3.example.com"}

@@ -13,6 +13,8 @@ package final class BackupStoreCache: BackupStores {
         var files: [BackupLocation: any BackupFiles] = [:]
         /// The buckets of specs, by what URIs in them begin with.
         var buckets: [String: S3Location] = [:]
+        /// How a bucket is reached that no spec names.
+        var access = S3Location(bucket: "")
     }
 
     typealias Open = @Sendable (BackupLocation) throws(BackupError) -> any BackupFiles
@@ -29,8 +31,17 @@ package final class BackupStoreCache: BackupStores {
         return try self.client(of: place)
     }
 
+    /// The files of the store at `s3://BUCKET/PREFIX`, reached as ``reachBuckets(as:)`` says.
+    package func files(ofStore uri: String) throws(BackupError) -> any BackupFiles {
+        let parts = uri.dropFirst("s3://".count).split(separator: "/")
+        var place = self.state.withLock { $0.access }
+        place.bucket = String(parts.first ?? "")
+        place.prefix = parts.dropFirst().joined(separator: "/")
+        return try self.client(of: .s3(place))
+    }
+
     package func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String) {
-        let buckets = self.state.withLock { $0.buckets }
+        let (buckets, access) = self.state.withLock { ($0.buckets, $0.access) }
         let known = buckets.keys.filter { uri == $0 || uri.hasPrefix("\($0)/") }.max { $0.utf8.count < $1.utf8.count }
         if let known, let place = buckets[known] {
             return (try self.client(of: .s3(place)), String(uri.dropFirst(known.count + 1)))
@@ -43,10 +54,14 @@ package final class BackupStoreCache: BackupStores {
         let same = buckets.sorted { $0.key < $1.key }.map(\.value).first {
             $0.bucket == parts[2] && $0.credentialsSecret == nil
         }
-        var place = same ?? S3Location(bucket: String(parts[2]))
+        var place = same ?? access
+        place.bucket = String(parts[2])
         place.prefix = ""
         return (try self.client(of: .s3(place)), parts.count > 3 ? String(parts[3]) : "")
     }
+
+    /// Reaches buckets that no spec names with the endpoint, CA and credentials of `access`, instead of the environment's.
+    package func reachBuckets(as access: S3Location) { self.state.withLock { $0.access = access } }
 
     package func reading(bucketOf place: S3Location) -> any BackupStores { OneBucket(stores: self, place: place) }
 

@@ -1,11 +1,13 @@
 internal import ArgumentParser
 internal import BackupClients
 internal import Backups
+internal import ClusterState
 internal import Codecs
 internal import Domain
 internal import Platform
 internal import Recovery
 internal import Rendering
+internal import Resources
 internal import Synchronization
 internal import WALArchive
 
@@ -17,21 +19,99 @@ struct IdentityOptions: ParsableArguments {
         completion: .file())
     var identity: [String] = []
 
-    /// This host's disk, with the buckets that the environment describes, on which compressed and encrypted files read as
-    /// their content. Downloads and decoded files are kept in `TMPDIR`, or in `/var/tmp` because `/tmp` may be memory.
-    func backupDisk() throws(CommandError) -> any Disk {
-        let (disk, scratch) = (RealDisk(), ProcessEnvironment.variable("TMPDIR") ?? "/var/tmp")
-        let identities = try self.identity.map { path throws(CommandError) in try Self.identities(at: path) }.flatMap(\.self)
-        let stores = BackupDisk(disk, stores: BackupStoreCache.shared, scratch: scratch, keeps: nil)
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "A cluster's spec, for its bucket's endpoint, CA and credentials, and its identity.", valueName: "file"),
+        completion: .file())
+    var spec: String?
+
+    @Option(
+        name: .customLong("s3-endpoint"),
+        help: ArgumentHelp("The bucket's endpoint, which may be http://. The default is AWS_ENDPOINT_URL.", valueName: "url"))
+    var s3Endpoint: String?
+
+    @Option(
+        name: .customLong("s3-cacert"), help: ArgumentHelp("The CA of the endpoint's certificate.", valueName: "file"),
+        completion: .file())
+    var s3Cacert: String?
+
+    @Option(
+        name: .customLong("s3-credentials"),
+        help: ArgumentHelp("A file like ~/.aws/credentials. The default is the AWS_* variables.", valueName: "file"),
+        completion: .file())
+    var s3Credentials: String?
+
+    var isGiven: Bool { !self.words.isEmpty }
+
+    /// These flags as they were given, for another command line.
+    var words: [String] {
+        let options = [
+            ("--spec", self.spec), ("--s3-endpoint", self.s3Endpoint), ("--s3-cacert", self.s3Cacert),
+            ("--s3-credentials", self.s3Credentials),
+        ]
+        return options.flatMap { name, value in value.map { [name, $0] } ?? [] } + self.identity.flatMap { ["--identity", $0] }
+    }
+
+    func backupDisk() throws(CommandError) -> any Disk { try self.open().disk }
+
+    /// - Parameter fallback: The cluster to take the settings from if there is no `--spec`.
+    func open(fallback: ClusterPaths? = nil) throws(CommandError) -> BackupAccess {
+        let paths = try self.specPaths() ?? fallback
+        var bucket = S3Location(bucket: "")
+        if case .s3(let named)? = paths?.backups { bucket = named }
+        // A spec may be from a lost host, or from Kubernetes. What it names there gives way to this host's environment.
+        func existing(_ path: String?) -> String? { path.flatMap { (try? RealDisk().stat($0)) == nil ? nil : $0 } }
+        bucket.credentialsSecret = nil
+        bucket.caSecret = nil
+        bucket.endpoint = self.s3Endpoint ?? bucket.endpoint
+        bucket.caFile = self.s3Cacert.map { absolutePath($0) } ?? existing(bucket.caFile)
+        bucket.credentialsFile = self.s3Credentials.map { absolutePath($0) } ?? existing(bucket.credentialsFile)
+        if paths != nil || bucket != S3Location(bucket: "") { BackupStoreCache.shared.reachBuckets(as: bucket) }
+        var files = self.identity
+        if files.isEmpty, case .file(let path)? = paths?.identity, existing(path) != nil { files = [path] }
+        let identities = try files.map { path throws(CommandError) in try BackupAccess.identities(at: path) }.flatMap(\.self)
+        return BackupAccess(identities: identities, identityFiles: files, store: paths?.backups.path)
+    }
+
+    private func specPaths() throws(CommandError) -> ClusterPaths? {
+        guard let spec else { return nil }
+        let read = ManifestFiles.read([spec])
+        guard read.errors.isEmpty else { throw CommandError(.usage, read.errors.joined(separator: "\n")) }
+        let clusters = read.objects.compactMap { $0 as? EtcdCluster }.filter { $0.spec.backup != nil }
+        guard clusters.count == 1 else {
+            throw CommandError(.usage, "--spec: \(spec) must have exactly one cluster with spec.backup, not \(clusters.count)")
+        }
+        return ClusterPaths(clusters[0], base: ProcessEnvironment.currentDirectory)
+    }
+}
+
+/// How a command reads backups without a controller.
+struct BackupAccess: Sendable {
+    let identities: [AgeIdentity]
+    let identityFiles: [String]
+    /// The backup store of the spec; nil without one.
+    let store: String?
+    /// This host's disk, with the buckets, on which compressed and encrypted files read as their content.
+    let disk: any Disk
+
+    /// Downloads and decoded files are kept in `TMPDIR`, or in `/var/tmp` because `/tmp` may be memory.
+    static var scratch: String { ProcessEnvironment.variable("TMPDIR") ?? "/var/tmp" }
+
+    init(identities: [AgeIdentity], identityFiles: [String], store: String?) {
+        self.identities = identities
+        self.identityFiles = identityFiles
+        self.store = store
+        let stores = BackupDisk(RealDisk(), stores: BackupStoreCache.shared, scratch: Self.scratch, keeps: nil)
         let meter = DecodingMeter()
-        return DecodingDisk(
+        self.disk = DecodingDisk(
             ArchiveDisk(stores), keyring: Keyring(remedy: "give its identity with --identity FILE") { identities },
-            scratch: scratch
+            scratch: Self.scratch
         ) { meter.show($0, done: $1, total: $2) }
     }
 
     /// Reads sequentially, so that the path may be a pipe, or `-` for standard input.
-    private static func identities(at path: String) throws(CommandError) -> [AgeIdentity] {
+    static func identities(at path: String) throws(CommandError) -> [AgeIdentity] {
         guard !AgeIdentity.appears(in: path) else {
             throw CommandError(.failed, "--identity: a private key was given instead of the path of an identity file")
         }

@@ -42,6 +42,7 @@ struct Quorate: AsyncParsableCommand {
                 name: "Machines", subcommands: [AgentCommand.self, HostCommand.self, Cordon.self, Drain.self, Uncordon.self]),
             CommandGroup(name: "Kubernetes objects", subcommands: [ObjectsCommand.self]),
             CommandGroup(name: "Members", subcommands: [MemberCommand.self, Simulate.self, InstallAgent.self]),
+            CommandGroup(name: "A Kubernetes control plane, on its hosts", subcommands: [Protect.self, RestoreHost.self]),
             CommandGroup(name: "Any running etcd cluster, without a controller", subcommands: [Diagnose.self]),
             CommandGroup(
                 name: "etcd's files, without a controller",

@@ -12,12 +12,12 @@ enum ScratchDirectory {
     }
 
     /// - Returns: The path of a new directory, which the caller removes.
-    static func make(prefix: String, for purpose: String) throws(CommandError) -> String {
-        var template = Array("\(self.parent)/\(prefix)XXXXXX".utf8CString)
+    static func make(prefix: String, for purpose: String, in parent: String = Self.parent) throws(CommandError) -> String {
+        var template = Array("\(parent)/\(prefix)XXXXXX".utf8CString)
         guard unsafe mkdtemp(&template) != nil else {
             let reason = unsafe String(cString: strerror(errno))
             throw CommandError(
-                .failed, "\(self.parent): cannot create a directory for \(purpose): \(reason); set TMPDIR to another directory")
+                .failed, "\(parent): cannot create a directory for \(purpose): \(reason); set TMPDIR to another directory")
         }
         return String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
     }

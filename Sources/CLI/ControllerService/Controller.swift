@@ -96,6 +96,7 @@ package enum Controller {
                     }
                     _ = await (tended, checked)
                     await archives.end(sendingFor: self.archiveFlushTimeout)
+                    if Task.isShuttingDownGracefully { await executor.releaseLeases() }
                 }
             })
         if memory.kubernetes == nil { services.append(UntilShutdown { await memory.client.look() }) }
@@ -193,7 +194,7 @@ package enum Controller {
             runtime: runtime, connector: connector, archives: archives, authorities: authorities, clock: clock, disk: disk,
             buckets: stores)
         observer.http = HTTPMetricsReader()
-        return (executor.comparingData(), observer)
+        return (executor.comparingData().protectingExternalClusters(on: ProcessEnvironment.hostName), observer)
     }
 
     /// Makes what `quorate host token` prints.

@@ -168,6 +168,9 @@ package struct DescribeView {
         var lines: [String] = []
         let zone = spec.timeZone.map { " \($0)" } ?? " UTC"
         let schedule = spec.schedule.map { "\($0)\(zone)\(spec.suspend ? " (suspended)" : "")" }
+        if let writer = status.writer {
+            lines.append(self.field("Writer", writer.host + (writer.isStandby ? "; this controller stands by" : ""), indent: 2))
+        }
         lines.append(self.field("Schedule", schedule ?? "none, only on request", indent: 2))
         if let next = status.nextScheduledTime, !spec.suspend { lines.append(self.field("Next", "\(next)", indent: 2)) }
         if status.missedRuns > 0 { lines.append(self.field("Missed", "\(status.missedRuns)", indent: 2)) }

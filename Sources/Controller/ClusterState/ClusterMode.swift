@@ -38,11 +38,13 @@ package enum ClusterMode: Sendable, Hashable {
     /// The conditions that the cluster can have, in the order of its status.
     package var conditions: [ConditionKind] { self.runsMembers ? Self.managedConditions : Self.externalConditions }
 
-    private static let managedConditions = ConditionKind.allCases.filter { $0 != .rollbackDetected }
+    private static let managedConditions = ConditionKind.allCases.filter {
+        ![.rollbackDetected, .standby, .encryptionKeysAtRisk].contains($0)
+    }
     private static let externalConditions: [ConditionKind] = [
         .available, .progressing, .degraded, .quorate, .allMembersReady, .backupReady, .authenticationRequired,
         .certificateExpiry, .schedulesReady, .alarmsActive, .clusterIDMismatch, .paused, .backupVerified, .updateAdvised,
-        .synced, .backupStoreLimited, .predecessorBackups, .rollbackDetected, .troubles,
+        .synced, .backupStoreLimited, .predecessorBackups, .rollbackDetected, .standby, .encryptionKeysAtRisk, .troubles,
     ]
 
     package func allows(_ request: MemberRequest) -> Bool { self.runsMembers }

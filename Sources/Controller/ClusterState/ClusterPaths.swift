@@ -127,9 +127,9 @@ extension EtcdCluster {
 
 extension SnapshotOwner {
     fileprivate init(_ cluster: EtcdCluster, at place: RuntimeConfiguration, store: BackupLocation) {
-        self.init(uid: place.uid, key: place.key, clusterID: place.clusterID)
         let (spec, status) = (cluster.spec, cluster.status)
-        self.writer.term = place.term ?? 0
+        self.init(uid: status.backup.writer?.uid ?? place.uid, key: place.key, clusterID: place.clusterID)
+        self.writer.term = status.backup.writer?.term ?? place.term ?? 0
         self.writer.replacesEarlierTerm = RecoveredStore(cluster)?.isAt(store) != false || spec.backup?.supersedes == place.uid
         guard let backup = spec.backup else { return }
         self.hasUsedStore = EmptyStoreAcceptance.isRequired(for: cluster, at: store)
@@ -143,7 +143,7 @@ extension SnapshotOwner {
         // A cluster that is still waiting to be created takes nothing from another, and one that is deleted or released does
         // not take back what it has given up.
         let isLeaving = cluster.metadata.deletionTimestamp != nil || ReleaseRequest.isGiven(to: cluster.metadata)
-        self.claimsStore = (status.token != nil || status.clusterID != nil) && !isLeaving
+        self.claimsStore = (status.token != nil || status.clusterID != nil) && !isLeaving && !status.isStandby
     }
 }
 

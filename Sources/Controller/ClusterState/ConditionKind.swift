@@ -4,5 +4,6 @@ package enum ConditionKind: Sendable, Hashable, CaseIterable {
     case dataLost, available, progressing, degraded, quorate, allMembersReady, allMembersUpdated, backupReady
     case authenticationRequired, certificateExpiry, schedulesReady, alarmsActive, clusterIDMismatch, recovering, paused
     case backupVerified, updateAdvised, synced, removedData, membersShareNode, storageAdvised, backupStoreLimited
-    case predecessorBackups, rollbackDetected, adopting, quorumAtRisk, fieldsDeferred, restarts, troubles
+    case predecessorBackups, rollbackDetected, standby, encryptionKeysAtRisk, adopting, quorumAtRisk, fieldsDeferred, restarts,
+        troubles
 }

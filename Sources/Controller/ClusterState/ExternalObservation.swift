@@ -8,6 +8,25 @@ package struct ExternalObservation: Sendable, Hashable {
     package var failure: String?
     /// The IDs of other clusters that respond at endpoints of the spec, by endpoint.
     package var otherClusters: [String: UInt64] = [:]
+    /// The IDs of the members that cannot be reached from here by design, as behind a load balancer. They are not down.
+    package var hiddenMembers: Set<UInt64> = []
+    /// Whether the endpoint is a proxy that lists only itself, so that the one member stands for the whole cluster.
+    package var isProxied = false
+    /// Nil if no election is held, or it has had no result.
+    package var election: ElectionObservation?
+    /// Why the lease keeps failing to be read or written.
+    package var electionFailure: String?
+    /// Nil if the spec names none, or another controller stores them.
+    package var hostFiles: HostFileBackup?
+    /// Sentences about values that are encrypted at rest: that their keys are in no backup, and what to keep for a KMS.
+    package var missingEncryptionKeys: String?
+    package var kmsAdvice: String?
+
+    /// Whether `spec.external.hostFiles` are in the backup store.
+    package enum HostFileBackup: Sendable, Hashable {
+        case pending, stored
+        case failed(String)
+    }
 
     package init() {}
 }

@@ -20,7 +20,8 @@ package struct SnapshotLineage: Sendable {
     package init(_ cluster: EtcdCluster, _ status: EtcdClusterStatus, _ listing: SnapshotListing?) {
         let snapshots = listing?.snapshots ?? []
         let source = status.lastRestore?.sourceClusterID ?? ""
-        var links = Links(uids: [cluster.metadata.uid], clusterIDs: [status.currentTimeline ?? "", source])
+        var links = Links(
+            uids: [status.backup.writer?.uid ?? cluster.metadata.uid], clusterIDs: [status.currentTimeline ?? "", source])
         links.connect(snapshots)
         self.own = snapshots.filter { links.contains($0) }
         let ids = Set(self.own.map(\.labels.clusterID) + [source])

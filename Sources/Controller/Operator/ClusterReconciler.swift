@@ -21,6 +21,7 @@ public final class ClusterReconciler: Sendable {
     private let zones: @Sendable (String) -> ZoneRules?
     private let log: Logger
     private let events: EventRecorder
+    private let problems: ProblemLog
     private let jobs: JobRunner
     private let idle: IdleClusters?
     private let baseDirectory: String
@@ -49,6 +50,7 @@ public final class ClusterReconciler: Sendable {
         }
         self.objects = objects
         self.events = EventRecorder(objects: objects)
+        self.problems = ProblemLog(log)
         self.executor = executor
         self.clock = clock
         self.baseDirectory = baseDirectory
@@ -68,6 +70,7 @@ public final class ClusterReconciler: Sendable {
         let key = ObjectKey.key(plural: EtcdCluster.plural, namespace: namespace, name: name)
         guard var cluster = try await self.objects.get(EtcdCluster.self, key: key) else {
             self.memories.withLock { $0[key] = nil }
+            self.problems.forget(key)
             self.jobs.cancel(Set(JobKind.allCases), of: key)
             self.idle?.forget(key)
             return nil
@@ -99,6 +102,7 @@ public final class ClusterReconciler: Sendable {
         self.jobs.cancel(decision.cancelledJobs, of: key)
         cluster.status = decision.status
         onStatus(cluster, decision.memory.metrics)
+        self.problems.update(cluster, events: decision.events, at: now)
         do {
             try await self.end(others, "it was requested for an earlier cluster of this name")
             return try await self.carryOut(decision, on: stored)

@@ -28,6 +28,7 @@ extension DecisionBuilder {
             $0.followTroubles()
         }
         self.backups {
+            $0.followElection()
             $0.measureArchive()
             $0.expireRequests()
             $0.followCheckpoints()

@@ -80,10 +80,13 @@ struct RuleSet: Sendable {
     private static let external = RuleSet(
         availability: [
             .membership { $0.forgetExternal() },
+            .membership { $0.followWriter() },
             // A paused cluster is still archived, so its timeline must stay correct.
             .membership { $0.followTimeline() },
             .membership { $0.pause() },
+            .backups { $0.takeSnapshotWithoutQuorum() },
             .membership { $0.waitForExternalQuorum() },
+            .membership { $0.standBy() },
         ],
         changes: [
             .backups { $0.takeFirstSnapshot() },

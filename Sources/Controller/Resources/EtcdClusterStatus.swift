@@ -11,6 +11,8 @@ public struct EtcdClusterStatus: Sendable, Hashable {
     package var timelineID: String?
     /// The ID of an external cluster's last rollback, until a snapshot records that the user has accepted it.
     package var rollbackID: String?
+    /// The value of `spec.external.clusterID`, if a restore has replaced that cluster.
+    package var replacedClusterID: String?
     /// The `--initial-cluster-token` of this incarnation.
     public var token: String?
     /// The leader's name.
@@ -78,6 +80,8 @@ public enum MemberState: String, Sendable, Hashable, CaseIterable {
     case learner = "Learner"
     case unhealthy = "Unhealthy"
     case removing = "Removing"
+    /// A member of an external cluster that has no client URL of its own which the controller could reach.
+    case unknown = "Unknown"
 }
 
 /// What the controller last saw of a member.
@@ -144,6 +148,8 @@ public struct BackupStatus: Sendable, Hashable {
     /// Nil until the members' data has been compared.
     package var lastAgreement: DataAgreement?
     package var divergences: [DivergenceStatus] = []
+    /// Nil unless the cluster is external, and its backup store has a lease.
+    package var writer: BackupWriter?
 
     public init() {}
 }

@@ -19,6 +19,8 @@ package struct ExternalSpec: Sendable, Hashable {
     package var quota: Int64?
     /// Whether a NOSPACE alarm is cleared, which takes a defragmentation and, if that is not enough, a compaction.
     package var clearNoSpace = false
+    /// Absolute paths of files and directories on the controller's host that are backed up too.
+    package var hostFiles: [String] = []
 
     package init() {}
 
@@ -39,6 +41,17 @@ extension EtcdCluster {
     /// The number of voting members that the cluster should have. For an external cluster, its member list says that.
     package var desiredReplicas: Int {
         self.spec.external == nil ? self.spec.replicas : max(1, self.status.members.count { $0.state != .learner })
+    }
+}
+
+extension EtcdCluster {
+    /// Whether a spec file names the host files, and the keys that they are encrypted for. A client of the API may have changed
+    /// the recipients before the file named any.
+    package var hasTrustedHostFiles: Bool {
+        guard let note = SpecFileNote(self.metadata.annotations[SpecFileNote.annotation]) else { return false }
+        guard let stated = note.spec.flatMap({ try? EtcdClusterSpec.read(stored: $0, file: note.file) }) else { return false }
+        return stated.external?.hostFiles == self.spec.external?.hostFiles
+            && stated.backup?.encryption?.recipients == self.spec.backup?.encryption?.recipients
     }
 }
 

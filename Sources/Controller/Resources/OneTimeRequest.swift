@@ -35,6 +35,8 @@ public enum OneTimeRequests {
         case deleted = "ClusterDeleted"
         /// There was no such cluster until the order expired.
         case unknownCluster = "ClusterNotFound"
+        /// Another controller writes the cluster's backups.
+        case standby = "Standby"
     }
 
     /// The name among those of clusters that a slip of the hand may have turned into `name`.

@@ -250,8 +250,14 @@ private struct Alarm: Sendable {
             from: { _, condition in condition.lastTransitionTime + .seconds(15) },
             remedy: { _, _ in "Check whether the backup store is slow, and see the controller's log." }),
         Alarm(
+            "BackupReady", .unknown, reasons: ["HostFilesPending"], "Host files not stored",
+            from: { _, condition in condition.lastTransitionTime + .seconds(60) },
+            remedy: { _, _ in "Check whether the backup store is slow, and see the controller's log." }),
+        Alarm(
             "BackupReady", .unknown, "Backups cannot be read",
-            when: { cluster, condition in cluster.spec.backup != nil && condition.reason != "ArchiveLagUnknown" },
+            when: { cluster, condition in
+                cluster.spec.backup != nil && !["ArchiveLagUnknown", "HostFilesPending"].contains(condition.reason)
+            },
             remedy: { name, condition in
                 switch condition.reason {
                 case "StoreUnavailable":
@@ -277,7 +283,8 @@ private struct Alarm: Sendable {
             remedy: { name, condition in
                 switch condition.reason {
                 case "ArchiveInterrupted", "ArchiveDisagrees", "ArchiveIncomplete": "Take a snapshot: quorate snapshot \(name)"
-                case "ExistingBackups", "StoreNotOwned", "StoreOwnershipLost", "ArchiveSourceUnreachable": ""
+                case "ExistingBackups", "StoreNotOwned", "StoreOwnershipLost", "ArchiveSourceUnreachable", "WriterLost": ""
+                case "HostFilesFailed": "Correct spec.external.hostFiles, or let the controller read them."
                 case "SourceDiffers": "See what the next snapshot is waiting for: quorate plan \(name)"
                 case "DamagedSnapshot": "Take another: quorate snapshot \(name)"
                 case "ArchiveBehind": "Check whether the backup store is full or slow."
@@ -294,6 +301,9 @@ private struct Alarm: Sendable {
         Alarm(
             "BackupVerified", .unknown, reasons: ["NotProven"], "Backup not verified",
             remedy: { _, _ in "Fix the cause. The next verification runs on schedule." }),
+        Alarm(
+            "EncryptionKeysAtRisk", .true, reasons: ["NotBackedUp"], "Encryption keys not backed up",
+            remedy: { _, _ in "Add kube-apiserver's --encryption-provider-config to spec.external.hostFiles." }),
         Alarm(
             "SchedulesReady", .false, "Schedule without a time zone",
             remedy: { _, _ in "Correct timeZone in the spec, or install tzdata on the host." }),

@@ -68,6 +68,48 @@ struct DiagnosisTests {
         #expect(self.problems { $0.observed.external?.revision = nil } == ["Cannot be observed"])
     }
 
+    @Test("A disk that is too slow for many fsyncs is reported, although it has been fast for weeks")
+    func suddenlySlowDisk() {
+        func sample(slow: Double, after seconds: Int) -> MemberMetrics {
+            var sample = self.metrics
+            sample.time = self.now + .seconds(seconds)
+            let buckets: [(Double, Double)] = [(0.001, 1e6), (0.512, 1e6), (1.024, 1e6 + slow)]
+            sample.logSyncs = Distribution(
+                count: 1e6 + slow, sum: 1000 + slow * 0.6, buckets: buckets.map { .init(upperBound: $0, count: $1) })
+            return sample
+        }
+        func diagnose(slow: Double) -> Diagnosis {
+            let samples = [sample(slow: 0, after: -5), sample(slow: slow, after: 0)]
+            return Diagnosis(self.cluster, self.observed, metrics: ["m1": samples], data: DataCheck(), now: self.now)
+        }
+        #expect(diagnose(slow: 6).problems.map(\.summary) == ["Slow disk"])
+        #expect(diagnose(slow: 0).notChecked.contains { $0.hasPrefix("The current fsync latency of m1") })
+    }
+
+    @Test("A member that cannot be reached by design is not down, and nothing is defragmented while it is hidden")
+    func hiddenMember() {
+        let decision = self.decision {
+            $0.fill()
+            $0.cluster.spec.external?.quota = 64 << 20
+            $0.cluster.spec.external?.clearNoSpace = true
+            $0.observed.probes[2].status = nil
+            $0.observed.external?.hiddenMembers = [3]
+        }
+        #expect(decision.action == nil && decision.status.members.map(\.state) == [.ready, .ready, .unknown])
+        #expect(decision.status.conditions.first { $0.type == "Degraded" }?.reason == "MembersNotObserved")
+    }
+
+    @Test("A standby maintains nothing")
+    func standby() {
+        let decision = self.decision {
+            let writer = BackupWriter(uid: "u", term: 1, host: "cp-2", isStandby: true)
+            $0.cluster.spec.maintenance.compaction = .revision(retention: 10)
+            $0.cluster.status.backup.writer = writer
+            $0.observed.external?.election = .elected(.init(writer))
+        }
+        #expect(decision.action == nil && decision.status.conditions.first { $0.type == "Standby" }?.reason == "WriterActive")
+    }
+
     /// Makes every member's file 64 MiB, half of it free, and raises NOSPACE.
     private mutating func fill() {
         self.observed.alarms = [AlarmMember(memberID: 1, alarm: .noSpace)]

@@ -283,6 +283,7 @@ struct Maker {
             external.clientSecret = SecretNameSpec(name: self.label())
             external.passwordSecret = SecretKeySpec(name: self.label())
         }
+        if backup?.encryption?.recipients.isEmpty == false { external.hostFiles = ["/etc/kubernetes/pki"] }
         (spec.external, spec.backup) = (external, backup)
         return spec
     }
@@ -363,6 +364,10 @@ struct Maker {
         status.clusterID = self.maybe { $0.text() }
         status.timelineID = self.maybe { $0.text() }
         status.rollbackID = self.maybe { $0.text() }
+        status.replacedClusterID = self.maybe { $0.text() }
+        status.backup.writer = self.maybe {
+            BackupWriter(uid: $0.text(), term: $0.int(), host: $0.text(), isStandby: $0.pick([true, false]))
+        }
         status.token = self.maybe { $0.text() }
         status.leader = self.maybe { $0.text() }
         status.readyReplicas = self.int()

@@ -106,7 +106,7 @@ import YAML
         // In comments, so that the examples for external clusters can be applied as they are.
         let optional = [
             "user", "passwordFile", "passwordSecret.name", "passwordSecret.key", "clusterID", "metricsURLs",
-            "metricsURLs[]", "quota", "clearNoSpace",
+            "metricsURLs[]", "quota", "clearNoSpace", "hostFiles", "hostFiles[]",
         ].map { "spec.external.\($0)" }
         let missing = all.subtracting(shown).subtracting(targets).subtracting(ofPods).subtracting(refused + optional)
         #expect(missing.isEmpty, "\(missing.sorted())")

@@ -1720,6 +1720,12 @@ spec:
                     type: boolean
                     description: After a NOSPACE alarm, defragment, compact all history if that is not enough, and clear the alarm.
                     default: false
+                  hostFiles:
+                    type: array
+                    items:
+                      type: string
+                      minLength: 1
+                    description: "Files and directories of the controller's host to back up, encrypted. Only a spec file may name them."
                 description: A cluster that something else runs, which is backed up and monitored through its client API.
               paused:
                 type: boolean
@@ -1753,6 +1759,9 @@ spec:
               rollbackID:
                 type: string
                 description: For an external cluster, the ID of a rollback that is yet to be accepted.
+              replacedClusterID:
+                type: string
+                description: The value of spec.external.clusterID, if a restore replaced it.
               token:
                 type: string
                 description: The current initial cluster token.
@@ -1788,7 +1797,7 @@ spec:
                       description: Leader, Follower or Learner. Empty if unknown.
                     state:
                       type: string
-                      description: Starting, Ready, Learner, Unhealthy or Removing.
+                      description: Starting, Ready, Learner, Unhealthy, Removing or Unknown.
                     endpoint:
                       type: string
                       description: "The member's client URL."
@@ -2135,6 +2144,25 @@ spec:
                           type: boolean
                           description: Whether the archive may have been read from it since.
                     description: Members whose data differed, until a snapshot records which backups came from them.
+                  writer:
+                    type: object
+                    required:
+                    - uid
+                    properties:
+                      uid:
+                        type: string
+                        description: "The uid under which the cluster's controllers write to the store."
+                      term:
+                        type: integer
+                        format: int64
+                        description: "The writer's term, which rises with each takeover."
+                      host:
+                        type: string
+                        description: The host of the controller that writes the backups.
+                      standby:
+                        type: boolean
+                        description: Whether that is another controller.
+                    description: For an external cluster, which of its controllers writes the backups.
                 description: Snapshots and the WAL archive.
               maintenance:
                 type: object

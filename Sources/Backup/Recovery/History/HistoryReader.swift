@@ -39,7 +39,7 @@ package final class HistoryReader {
     package init(
         _ input: HistoryInput, liveSnapshot: String? = nil, scratch: String, disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) {
-        self.live = try liveSnapshot.map { path throws(RecoveryError) in PastState(try .open(path, disk: disk), disk: disk) }
+        self.live = try liveSnapshot.map { path throws(RecoveryError) in try PastState(path: path, disk: disk) }
         self.catalog = try CatalogSearch(input, disk: disk, progress: progress)
         self.input = input
         self.scratch = scratch

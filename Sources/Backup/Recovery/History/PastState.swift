@@ -34,6 +34,11 @@ package struct PastState: Sendable {
         (self.revision, self.compactRevision) = (database.revision, database.compactRevision)
     }
 
+    /// The last state of a snapshot or a data directory.
+    package init(path: String, disk: any Disk) throws(RecoveryError) {
+        self.init(try .open(path, disk: disk), disk: disk)
+    }
+
     /// - Parameter file: Has the revision in its history.
     init(_ file: DatabaseFile, revision: Int64, disk: any Disk) throws(RecoveryError) {
         self.compactRevision = try file.read(on: disk) { database throws(BoltError) in try MetaBucket(database).compactRevision

@@ -44,8 +44,8 @@ struct S3Address: Sendable, Hashable {
         if parsed.scheme == "http", !isNamed, !Self.isLoopback(parsed.name) {
             throw BackupError(
                 .refused,
-                "\(place.uri): \(configured?.source ?? "") is \(endpoint), which is not encrypted; use https, or set the "
-                    + "endpoint in the spec"
+                "\(place.uri): \(configured?.source ?? "") is \(endpoint), which is not encrypted; use https, or give the "
+                    + "endpoint in the spec or with --s3-endpoint"
             )
         }
         let isAWS = ([Self.defaultDomain] + Self.partitions.map { $0.domain }).contains { parsed.name.hasSuffix(".\($0)") }

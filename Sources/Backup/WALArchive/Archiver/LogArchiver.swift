@@ -351,9 +351,10 @@ public final class LogArchiver {
 
 extension LogArchiver {
     /// Opens the archive of an external cluster's timeline.
+    /// - Parameter isContinued: See ``WatchedCluster/continuesArchive``.
     /// - Returns: Its end; nil if the timeline has no archive yet.
-    /// - Throws: ``TimelineEnd`` if its last revision cannot be read here. Nothing else shows that the cluster continues it.
-    func resume(timeline: UInt64, now: Timestamp) throws -> RevisionTail? {
+    /// - Throws: ``TimelineEnd`` if its last revision cannot be read here, unless the cluster is known to continue it.
+    func resume(timeline: UInt64, isContinued: Bool = false, now: Timestamp) throws -> RevisionTail? {
         if self.archive?.clusterID == timeline, let tail { return tail }
         self.close()
         let elsewhere = ArchivesElsewhere(root: self.root, disk: self.disk)
@@ -363,7 +364,7 @@ extension LogArchiver {
         let unknown = TimelineEnd(timeline, "this host has no archived revision that it could compare with the cluster")
         let handedOver = handover.flatMap { try? RevisionRecord(decoding: $0.lastRecord) }?.events.last
         if let handover, location.map({ $0.base < handover.location.base }) ?? true {
-            guard handedOver != nil || handover.end == handover.location.base else { throw unknown }
+            guard isContinued || handedOver != nil || handover.end == handover.location.base else { throw unknown }
             self.archive = try self.beginRevisions(of: timeline, after: handover.end, now)
             self.tail = RevisionTail(revision: Int64(clamping: handover.end), event: handedOver)
             return self.tail

@@ -121,7 +121,8 @@ actor LogArchiveFollower {
     private func round(_ watched: WatchedCluster, _ connector: any EtcdConnector, _ clock: any WallClock) async -> Duration {
         guard self.beginRound(at: clock.now()), self.timelineEnd == nil else { return self.pause }
         do {
-            let tail = try self.archiver.resume(timeline: watched.timelineID, now: self.now)
+            let tail = try self.archiver.resume(
+                timeline: watched.timelineID, isContinued: watched.continuesArchive, now: self.now)
             guard var batch = try await self.read(watched, after: tail, connector, clock), self.beginRound(at: clock.now())
             else {
                 return self.pause

@@ -9,6 +9,8 @@ package struct WatchedCluster: Sendable, Hashable {
     package var timelineID: UInt64
     /// What the cluster reported for the timeline's newest snapshot.
     package var snapshotHash: MemberHash?
+    /// Whether the cluster is known to continue an archive whose last revision this host cannot read.
+    package var continuesArchive = false
 
     package init(clusterID: UInt64, timelineID: UInt64, snapshotHash: MemberHash? = nil) {
         self.clusterID = clusterID

@@ -33,6 +33,13 @@ public struct AgeIdentity: Sendable, CustomStringConvertible, CustomReflectable 
         self.recipient = AgeRecipient(key: try AgePrimitives.publicKey(of: key))
     }
 
+    /// Creates a new identity, and the text of a file for it as `age-keygen` writes one.
+    package static func generate() throws(CodecError) -> (identity: AgeIdentity, file: String) {
+        let identity = try AgeIdentity(key: randomBytes(32))
+        let secret = Bech32.encode(identity.key, prefix: "age-secret-key-").uppercased()
+        return (identity, "# public key: \(identity.recipient)\n\(secret)\n")
+    }
+
     /// Whether a text contains a private key, so that it must be neither printed nor stored. A file name such as
     /// `age-secret-key-1.txt` does not.
     package static func appears(in text: String) -> Bool {

@@ -88,6 +88,9 @@ struct BackupsCommand: ControllerCommand {
         guard let pending = cluster.status.rollbackID else {
             return context.print("\(cluster.reference): there is no rollback to accept")
         }
+        if let writer = cluster.status.backup.writer, writer.isStandby {
+            throw CommandError(.failed, "nothing was accepted: this controller stands by. Run this command on \(writer.host)")
+        }
         guard pending == id else {
             throw CommandError(
                 .unsafe, "nothing was accepted: the last rollback is not \(id). To see it:  quorate describe \(self.name)")

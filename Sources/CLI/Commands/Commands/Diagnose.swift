@@ -1,3 +1,4 @@
+internal import ExternalBackups
 internal import ArgumentParser
 internal import ClusterState
 internal import ControllerService
@@ -89,6 +90,7 @@ struct Diagnose: AsyncParsableCommand {
         let connector = GRPCConnector()
         let diagnosis = await self.diagnose(access, connector, output)
         let largest = self.output == .spec ? [] : await self.largestResources(diagnosis, access, connector, output)
+        let notes = self.output == .spec ? [] : await self.encryptionNotes(diagnosis, access, connector)
         await connector.close()
         switch self.output {
         case .spec:
@@ -97,10 +99,12 @@ struct Diagnose: AsyncParsableCommand {
             }
             var spec = access.spec
             spec.clusterID = diagnosis.status.clusterID
-            spec.endpoints += diagnosis.members.map(\.status.endpoint).filter { !$0.isEmpty && !spec.endpoints.contains($0) }
+            spec.endpoints += diagnosis.members.filter { $0.status.state != .unknown }.map(\.status.endpoint).filter {
+                !$0.isEmpty && !spec.endpoints.contains($0)
+            }
             return output.write(DiagnosisView.spec(named: self.name, spec))
-        case .json: output.print(DiagnosisView.node(diagnosis, largest: largest))
-        case nil: output.print(DiagnosisView.lines(diagnosis, largest: largest, style: output.terminal.style))
+        case .json: output.print(DiagnosisView.node(diagnosis, largest: largest, notes: notes))
+        case nil: output.print(DiagnosisView.lines(diagnosis, largest: largest, notes: notes, style: output.terminal.style))
         }
         if !diagnosis.problems.isEmpty { throw CommandError.quietly(.failed) }
     }
@@ -123,6 +127,19 @@ struct Diagnose: AsyncParsableCommand {
         }
         let now = metrics.values.joined().map(\.time).max() ?? SystemClock().now()
         return Diagnosis(cluster, observed, metrics: metrics, data: data, now: now)
+    }
+
+    private func encryptionNotes(
+        _ diagnosis: Diagnosis, _ access: EtcdctlOptions.Access, _ connector: GRPCConnector
+    ) async -> [String] {
+        let probe = ExternalProbe(connector: connector, credentials: access.credentials, timeout: .seconds(5))
+        guard let member = diagnosis.members.first(where: { $0.status.dbSize > 0 }),
+            let found = await probe.encryptionAtRest(at: member.status.endpoint), !found.keyIDs.isEmpty
+        else { return [] }
+        let note =
+            "Secrets are encrypted at rest (\(found.keyIDs.joined(separator: ", "))), so a backup needs the encryption "
+            + "configuration too. quorate protect stores it, with the CAs."
+        return [note] + [found.kmsAdvice].compactMap(\.self)
     }
 
     private func largestResources(

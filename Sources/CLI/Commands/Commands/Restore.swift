@@ -106,7 +106,7 @@ struct Restore: ControllerCommand {
         guard self.files.isGiven else {
             return try await RequestCancellation.onSignal { try await command.runWithController() }
         }
-        try self.files.run(from: self.from, to: self.moment, Output.standard(), disk: try self.files.keyring.backupDisk())
+        try self.files.run(from: self.from, to: self.moment)
     }
 
     func run(in context: Context) async throws {

@@ -1,3 +1,6 @@
+internal import ExternalBackups
+internal import Codecs
+internal import Backups
 internal import ArgumentParser
 internal import Domain
 internal import Platform
@@ -20,6 +23,11 @@ struct RestoreFileOptions: ParsableArguments {
     @Option(
         name: .long, help: "With --snapshot-file, the distribution whose restore steps to print. The default is this host's.")
     var distribution: KubernetesDistribution?
+
+    @Option(
+        name: .long, help: ArgumentHelp("Also unpack the store's host files into this new directory.", valueName: "dir"),
+        completion: .directory)
+    var hostFiles: String?
 
     @Option(name: .customLong("name"), help: ArgumentHelp("The member's name. The default is `default`.", valueName: "name"))
     var memberName: String?
@@ -90,7 +98,7 @@ struct RestoreFileOptions: ParsableArguments {
     var isGiven: Bool {
         self.describesDataDirectory || self.snapshotFile != nil || self.bumpRevision != nil || self.markCompacted != nil
             || self.etcdVersion != nil || self.skipHashCheck || self.allowForeignSources || self.sourceCluster != nil
-            || self.sourceVersion != nil || self.json || !self.keyring.identity.isEmpty
+            || self.sourceVersion != nil || self.json || self.keyring.isGiven || self.hostFiles != nil
     }
 
     func validate() throws {
@@ -121,7 +129,9 @@ struct RestoreFileOptions: ParsableArguments {
         guard self.dataDir != nil || self.snapshotFile != nil else {
             throw ValidationError("--data-dir or --snapshot-file is required: the directory or the file to create.")
         }
-        guard !sources.isEmpty else { throw ValidationError("--from is required: the source to restore from.") }
+        guard !sources.isEmpty || self.keyring.spec != nil else {
+            throw ValidationError("--from is required: the source to restore from.")
+        }
     }
 
     private func cluster() throws(NewClusterError) -> NewCluster {
@@ -150,8 +160,15 @@ struct RestoreFileOptions: ParsableArguments {
         return request
     }
 
+    /// Reads the spec's backup store if there are no sources.
+    func run(from sources: [String], to point: RestoreTargetOptions) throws(CommandError) {
+        let access = try self.keyring.open()
+        let sources = sources.isEmpty ? [access.store].compactMap(\.self) : sources
+        try self.run(from: sources, to: point, Output.standard(), disk: access.disk, identities: access.identities)
+    }
+
     func run(
-        from sources: [String], to point: RestoreTargetOptions, _ output: Output, disk: any Disk
+        from sources: [String], to point: RestoreTargetOptions, _ output: Output, disk: any Disk, identities: [AgeIdentity] = []
     ) throws(CommandError) {
         var request = try self.request(from: sources, to: point.target)
         request.allowsDamagedLog = point.allowDamagedLog
@@ -166,13 +183,31 @@ struct RestoreFileOptions: ParsableArguments {
         } else {
             output.print(RestoreReportView.lines(report, style: output.terminal.style) + self.nextSteps(on: disk))
         }
+        if let hostFiles { try self.unpackHostFiles(of: report, into: hostFiles, identities, output) }
+    }
+
+    private func unpackHostFiles(
+        of report: RestoreReport, into directory: String, _ identities: [AgeIdentity], _ output: Output
+    ) throws(CommandError) {
+        guard let snapshot = report.snapshot,
+            let files = try OfflineStore(String(FileName(try Files.local(snapshot.uri)).folder.dropLast()))
+                .hostFiles(of: snapshot.labels.cluster, at: report.writtenBy, identities)
+        else { throw CommandError(.failed, "the data was restored, but the sources have no host files for --host-files") }
+        try inStore { () throws(BackupError) in try files.unpack(into: absolutePath(directory), on: RealDisk()) }
+        output.note("Unpacked \(Human.count(files.contents.count, "file")) of \(files.host) into \(directory).\n")
     }
 
     private func nextSteps(on disk: any Disk) -> [String] {
         guard let snapshotFile else { return [] }
         let known = self.distribution ?? .detect(on: disk)
-        let steps = (known ?? .kubeadm).restoreSteps(from: absolutePath(snapshotFile))
-        return ["", "To restore a \(known ?? .kubeadm) cluster\(known == nil ? " (--distribution selects another)" : ""):"]
-            + steps.enumerated().map { "  \($0 + 1). \($1)" }
+        let distribution = known ?? .kubeadm
+        let steps = distribution.restoreSteps(from: absolutePath(snapshotFile))
+        let remarks = [
+            distribution == .kubeadm ? nil : "from its documentation and source; Quorate's tests have not run these steps",
+            known == nil ? "--distribution selects another" : nil,
+        ].compactMap(\.self)
+        let shortcut = distribution == .kubeadm ? ["From a backup store, sudo quorate restore-host does all of this."] : []
+        return ["", "To restore a \(distribution) cluster\(remarks.map { " (\($0))" }.joined()):"]
+            + steps.enumerated().map { "  \($0 + 1). \($1)" } + [distribution.keysNotice] + shortcut
     }
 }

@@ -25,7 +25,7 @@ struct RestoreFiles: ParsableCommand {
 
             --from also takes the SQLite database of K3s, state.db, as the only source. Stop K3s first.
 
-            To restore a cluster that a controller manages, use `quorate restore`.
+            To restore a cluster that a controller manages, use `quorate restore`; for kubeadm, `quorate restore-host`.
 
             Examples:
               quorate restore-files --from snapshot.db --data-dir ./new
@@ -39,6 +39,8 @@ struct RestoreFiles: ParsableCommand {
                 --to-time 2026-11-22T14:03:22Z
               quorate restore-files --from ./backups --snapshot-file restored.db \\
                 --timeline 6b02f5a1c41d9e07
+              quorate restore-files --spec control-plane.yaml \\
+                  --snapshot-file restored.db --host-files ./host-files
               quorate restore-files --from /var/lib/rancher/k3s/server/db/state.db \\
                 --data-dir ./new --bump-revision 0
             """)
@@ -58,6 +60,6 @@ struct RestoreFiles: ParsableCommand {
     }
 
     func run() throws {
-        try self.files.run(from: self.from, to: self.moment, Output.standard(), disk: try self.files.keyring.backupDisk())
+        try self.files.run(from: self.from, to: self.moment)
     }
 }

@@ -7,7 +7,7 @@ internal import YAML
 
 /// What `quorate diagnose` prints.
 enum DiagnosisView {
-    static func lines(_ diagnosis: Diagnosis, largest: [UsageReport.Row] = [], style: Style) -> [String] {
+    static func lines(_ diagnosis: Diagnosis, largest: [UsageReport.Row] = [], notes: [String] = [], style: Style) -> [String] {
         let status = diagnosis.status
         var lines: [String] = []
         if let id = status.clusterID {
@@ -31,7 +31,12 @@ enum DiagnosisView {
         if !diagnosis.notChecked.isEmpty {
             lines += ["", style.paint("Not checked", .yellow)] + diagnosis.notChecked.map { "  \($0)" }
         }
-        if diagnosis.problems.isEmpty { lines += ["", style.paint("No problem found.", .green)] }
+        if !notes.isEmpty { lines += ["", style.paint("For backups", .yellow)] + notes.map { "  \($0)" } }
+        if diagnosis.problems.isEmpty {
+            let isComplete = diagnosis.notChecked.isEmpty
+            let verdict = isComplete ? "No problem found." : "No problem found in what could be checked."
+            lines += ["", style.paint(verdict, isComplete ? .green : .yellow)]
+        }
         return Array(lines.drop(while: \.isEmpty))
     }
 
@@ -45,7 +50,7 @@ enum DiagnosisView {
         return texts.map { TextTable.Cell($0.isEmpty ? "-" : $0) }
     }
 
-    static func node(_ diagnosis: Diagnosis, largest: [UsageReport.Row] = []) -> Node {
+    static func node(_ diagnosis: Diagnosis, largest: [UsageReport.Row] = [], notes: [String] = []) -> Node {
         let problems = diagnosis.problems.map {
             Node.mapping(["summary": .string($0.summary), "message": .string($0.message), "remedy": .string($0.remedy)])
         }
@@ -58,6 +63,7 @@ enum DiagnosisView {
         result["largestResources"] = .sequence(
             largest.map { .mapping(["name": .string($0.name), "objects": .int($0.objects), "estimatedBytes": .int($0.bytes)]) })
         result["problems"] = .sequence(problems)
+        result["notes"] = .sequence(notes.map { .string($0) })
         result["notChecked"] = .sequence(diagnosis.notChecked.map { .string($0) })
         return .mapping(result)
     }
@@ -79,6 +85,27 @@ enum DiagnosisView {
         return .mapping(result)
     }
 
+    private static let schedules = """
+            schedule: "0 */6 * * *"
+            archive: {}
+            verification: {schedule: "30 3 * * *"}
+            retention: {keepLast: 8, daily: 3}
+
+        """
+
+    /// The spec of `quorate protect`: a cluster's access, store and encryption, with the usual schedules.
+    static func spec(_ cluster: EtcdCluster) -> String {
+        let spec = cluster.document["spec"]
+        var backup = Mapping()
+        for field in ["store", "encryption"] { backup[field] = spec?["backup"]?[field] }
+        let document: Mapping = [
+            "apiVersion": .string(apiVersion), "kind": .string(EtcdCluster.kind),
+            "metadata": .mapping(["name": .string(cluster.metadata.name)]),
+            "spec": .mapping(["external": spec?["external"] ?? .null, "backup": .mapping(backup)]),
+        ]
+        return Node.mapping(document).yaml() + self.schedules
+    }
+
     /// The spec that backs the cluster up, and changes nothing in it.
     static func spec(named name: String, _ external: ExternalSpec) -> String {
         var spec = EtcdClusterSpec()
@@ -93,11 +120,8 @@ enum DiagnosisView {
                 # Backups go to ./backups on the controller's host. To survive its loss, use a bucket, and encrypt them:
                 # store: {s3: {bucket: BUCKET}}
                 # encryption: {recipients: [AGE_PUBLIC_KEY]}
-                schedule: "0 */6 * * *"
-                archive: {}
-                verification: {schedule: "30 3 * * *"}
-                retention: {keepLast: 8, daily: 3}
+                # New hosts need the control plane's CAs and encryption keys too: see quorate protect.
 
-            """
+            """ + self.schedules
     }
 }

@@ -1,3 +1,5 @@
+internal import Domain
+internal import ControlPlane
 internal import ArgumentParser
 internal import Glibc
 internal import Platform
@@ -47,6 +49,36 @@ enum KubernetesDistribution: String, CaseIterable, ExpressibleByArgument {
         }
     }
 
+    /// What its control plane cannot be rebuilt without, besides etcd's data, as far as this host has it.
+    func hostFiles(on system: any HostSystem) throws(CommandError) -> [String] {
+        let paths: [String] =
+            switch self {
+            case .kubeadm: try KubeadmHost.hostFiles(on: system)
+            case .kubespray:
+                ["/etc/ssl/etcd/ssl", "/etc/kubernetes/ssl", "/etc/kubernetes/kubeadm-config.yaml", StaticPod.directory]
+            case .k3s, .rke2:
+                ["token", "cred", "tls"].map { "/var/lib/rancher/\(self)/server/\($0)" } + ["/etc/rancher/\(self)"]
+            case .k0s: ["/var/lib/k0s/pki", "/etc/k0s"]
+            // Its secrets are in the machine configuration, which is kept outside of the nodes.
+            case .talos: []
+            }
+        return try system.existing(paths)
+    }
+
+    /// What else a restore on new hosts needs.
+    var keysNotice: String {
+        let needed =
+            switch self {
+            case .kubeadm:
+                "the CAs and sa.key of /etc/kubernetes/pki, and the encryption configuration if Secrets are encrypted"
+            case .kubespray: "/etc/kubernetes/ssl and /etc/ssl/etcd/ssl, with the key for encryption at rest"
+            case .k3s, .rke2: "the token in /var/lib/rancher/\(self)/server/token, which unlocks the CAs and encryption keys"
+            case .talos: "the machine configuration, with its CAs and the key for encryption at rest"
+            case .k0s: "/var/lib/k0s/pki, and any configuration for encryption at rest"
+            }
+        return "New hosts also need \(needed).\(self == .talos ? "" : " --host-files DIR unpacks what the store has of them.")"
+    }
+
     /// The steps that restore the whole cluster from a snapshot file.
     func restoreSteps(from path: String) -> [String] {
         let file = EtcdRestore.quoted(path)
@@ -54,21 +86,24 @@ enum KubernetesDistribution: String, CaseIterable, ExpressibleByArgument {
         case .kubeadm:
             return [
                 "Copy \(file) to every control-plane host. Finish each step on all hosts before the next.",
-                "Stop the control plane, and wait until crictl ps shows no etcd: mv /etc/kubernetes/manifests{,.stopped}",
-                "Keep the old data, if any: mv /var/lib/etcd /var/lib/etcd.$(date +%s)",
-                "With each host's name and peer URL from its etcd.yaml: etcdutl snapshot restore \(file) --data-dir /var/lib/etcd "
-                    + "--name NAME --initial-advertise-peer-urls URL --initial-cluster NAME1=URL1,NAME2=URL2,NAME3=URL3",
-                "Start the control plane: mv -T /etc/kubernetes/manifests{.stopped,} && systemctl restart kubelet",
+                "Stop the control plane: systemctl stop kubelet; pkill -x 'etcd|kube-apiserver|kube-controller|kube-scheduler'",
+                "Once etcd has exited, keep its data: mv /var/lib/etcd/member "
+                    + "/var/lib/etcd/member.before-$(date -u +%Y%m%dt%H%M%Sz)",
+                "With each host's name and peer URL from its etcd.yaml: quorate restore-files --from \(file) --bump-revision 0 "
+                    + "--data-dir /var/lib/etcd/new --name NAME --initial-cluster NAME1=URL1,NAME2=URL2,NAME3=URL3",
+                "Start the control plane: mv /var/lib/etcd/new/member /var/lib/etcd/ && systemctl start kubelet",
             ]
         case .kubespray:
             return [
+                "Stop etcd on enough hosts that it has no quorum. While it has one, the playbook ignores the snapshot.",
                 "Put the lost hosts in the inventory group broken_etcd.",
                 "ansible-playbook recover-control-plane.yml --limit etcd,kube_control_plane -e etcd_snapshot=\(file)",
             ]
         case .k3s, .rke2:
             return [
                 "Stop \(self) on all servers.",
-                "On one: \(self) server --cluster-reset --cluster-reset-restore-path=\(file) --token ORIGINAL_TOKEN",
+                "On one: \(self) server --cluster-reset --cluster-reset-restore-path=\(file) --etcd-s3=false "
+                    + "--token ORIGINAL_TOKEN",
                 "Start \(self) on that server.",
                 "On each other server, move /var/lib/rancher/\(self)/server/db aside, and start \(self).",
             ]
@@ -79,7 +114,8 @@ enum KubernetesDistribution: String, CaseIterable, ExpressibleByArgument {
             ]
         case .k0s:
             return [
-                "Unpack an archive that k0s backup made, replace its etcd-snapshot.db with \(file), and pack it again.",
+                "This needs an archive from an earlier k0s backup. Unpack it, replace its etcd-snapshot.db with \(file), and "
+                    + "pack it again.",
                 "On a fresh controller: k0s restore ARCHIVE", "Start that controller, and join the others to it again.",
             ]
         }

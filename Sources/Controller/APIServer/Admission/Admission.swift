@@ -203,6 +203,15 @@ extension EtcdCluster: AdmittedResource {
 
     /// A client of the API must not choose a program or a file that members use.
     public static func refusals(fromAPI new: EtcdCluster, changing old: EtcdCluster?) -> [SpecError] {
+        if let names = new.spec.external?.hostFiles, !names.isEmpty,
+            names != old?.spec.external?.hostFiles || new.spec.backup?.encryption != old?.spec.backup?.encryption
+                || new.spec.backup?.store != old?.spec.backup?.store
+        {
+            let refusal =
+                "can be set, and its store and encryption changed, only in the files that `quorate run` watches, because the "
+                + "controller reads those files: move the spec there"
+            return [.init("spec.external.hostFiles", refusal)]
+        }
         if new.spec.storage != old?.spec.storage, let refusal = new.spec.storage.refusal {
             return [.init("spec.storage.quota", refusal)]
         }

@@ -75,7 +75,9 @@ extension LiveExecutor {
         case .retire(let member, let label):
             return .movedAside(path: try await self.runtime.retire(member, of: places.cluster, label: label))
         case .takeSnapshot(let name, let labels, let endpoint):
-            return .snapshot(try await self.takeSnapshot(name, labels, endpoint, places, report))
+            let isWithoutQuorum = cluster.status.leader == nil && cluster.status.readyReplicas == 0
+            return .snapshot(
+                try await self.takeSnapshot(name, labels, endpoint, places, isWithoutQuorum: isWithoutQuorum, report))
         case .removeSnapshots(let manifests):
             defer { self.listings.change(places.backups) }
             try await self.store(places.backups).claimed(by: places.snapshotOwner).remove(manifests)
@@ -105,7 +107,8 @@ extension LiveExecutor {
             self.identityChecks.forget(places.cluster.uid)
             self.archiveListings.forget(places.cluster.uid)
             if cluster.mode.runsMembers { try await self.runtime.release(places.cluster) }
-            self.listings.forget(places.cluster.uid)
+            self.listings.forget(places.snapshotOwner.uid)
+            self.externalTasks?.forget(places.cluster.uid)
             self.dataWatch?.forget(places.cluster)
             self.migrationWatch?.forget(places.cluster.uid)
         case .addLearner, .promote, .removeMember, .updatePeerURL, .moveLeader, .compact, .defragment, .disarmNoSpace,
@@ -246,6 +249,7 @@ extension LiveExecutor {
     /// Leaves a cluster's snapshots to the next cluster of its name. A cluster whose data goes with its namespace is lost, not
     /// deleted: it keeps its backup store, so that the next one waits for a decision instead of starting empty.
     private func releaseStore(of cluster: EtcdCluster, _ places: ClusterPaths) async throws {
+        guard !cluster.status.isStandby else { return }
         defer { self.listings.change(places.backups) }
         if cluster.mode.runsMembers,
             try await (self.runtime as? any NamespacedRuntime)?.isLostWithNamespace(places.cluster) == true
@@ -265,7 +269,7 @@ extension LiveExecutor {
         guard var error = failure.withLock({ $0 }), self.retries(.forget, of: cluster) else { return }
         error.message +=
             ". The release of the backup store is retried for \(Self.releaseTimeout.components.seconds) s. If it does not "
-            + "succeed, the next cluster of this name needs spec.backup.supersedes: \(cluster.metadata.uid)"
+            + "succeed, the next cluster of this name needs spec.backup.supersedes: \(places.snapshotOwner.uid)"
         throw error
     }
 
@@ -294,7 +298,8 @@ extension LiveExecutor {
     }
 
     private func takeSnapshot(
-        _ name: String, _ labels: SnapshotLabels, _ endpoint: String, _ places: ClusterPaths, _ report: @escaping Report
+        _ name: String, _ labels: SnapshotLabels, _ endpoint: String, _ places: ClusterPaths, isWithoutQuorum: Bool,
+        _ report: @escaping Report
     ) async throws -> SnapshotManifest {
         defer { self.listings.change(places.backups) }
         let store = try await self.store(places.backups).claimed(by: places.snapshotOwner)
@@ -302,7 +307,9 @@ extension LiveExecutor {
         if let done = own.first(where: { $0.name == name }) { return done }
         let connection = self.connect([endpoint])
         // After a linearizable read, the member has the revision that an external cluster's archive began with.
-        if labels.externalClusterID != nil { _ = try await connection.range(RangeRequest(key: [0], keysOnly: true)) }
+        if labels.externalClusterID != nil, !isWithoutQuorum {
+            _ = try await connection.range(RangeRequest(key: [0], keysOnly: true))
+        }
         // The stream does not name its cluster: the status on the same connection does.
         let status = try await connection.status()
         let clusterID = String(status.header.clusterID, radix: 16)

@@ -19,6 +19,8 @@ public struct LiveExecutor: ActionExecutor {
     /// Nil where members' data is not compared.
     var dataWatch: DataWatch?
     var migrationWatch: MigrationWatch?
+    /// Nil where external clusters hold no election.
+    var externalTasks: ExternalTasks?
     let previews = PreviewedDatabases()
     let sentRecords = SentRecords()
     let identityChecks = IdentityChecks()
@@ -62,14 +64,17 @@ public struct LiveExecutor: ActionExecutor {
 extension LiveObserver {
     public func observe(_ cluster: EtcdCluster) async -> ObservedCluster {
         let beganAt = self.clock.now()
-        let places = ClusterPaths(cluster)
+        var (cluster, places) = (cluster, ClusterPaths(cluster))
         var observed =
             if let external = places.external { await self.observeExternal(external, of: cluster) } else {
                 await self.observeMembers(of: cluster, places)
             }
+        let continuesArchive = await self.followElection(&cluster, &observed)
+        if observed.external?.election != nil { places = ClusterPaths(cluster) }
         await self.observeSnapshots(places, &observed)
-        observed.archive = await self.archive(of: cluster, places, observed, beganAt)
-        if cluster.spec.backup?.archive != nil, let snapshots = observed.snapshots?.snapshots,
+        await self.storeHostFiles(of: cluster, &observed)
+        observed.archive = await self.archive(of: cluster, places, observed, beganAt, continuesArchive: continuesArchive)
+        if cluster.spec.backup?.archive != nil, !cluster.status.isStandby, let snapshots = observed.snapshots?.snapshots,
             let listings = self.archiveListings
         {
             let damaged = observed.damagedSegmentPaths(cluster.status)
@@ -125,15 +130,19 @@ extension LiveObserver {
         if observed.snapshots == nil { observed.backupFailure = observed.storeTrouble?.error.message }
     }
 
+    /// - Parameter continuesArchive: See ``followElection(_:_:)``.
     private func archive(
-        of cluster: EtcdCluster, _ places: ClusterPaths, _ observed: ObservedCluster, _ observedAt: Timestamp
+        of cluster: EtcdCluster, _ places: ClusterPaths, _ observed: ObservedCluster, _ observedAt: Timestamp,
+        continuesArchive: Bool?
     ) async -> ArchiveObservation? {
         // While the store is missing, the spool keeps the writes for when it is back.
-        guard let spec = cluster.spec.backup?.archive, [nil, .missing].contains(observed.snapshots?.conflict) else {
+        guard let spec = cluster.spec.backup?.archive, [nil, .missing].contains(observed.snapshots?.conflict),
+            let continuesArchive, !cluster.status.isStandby
+        else {
             return await self.archives.state(of: cluster.storeKey, following: nil)
         }
         var source = LogArchives.Source(
-            cluster: "\(places.cluster.key)/\(places.cluster.uid)", root: places.spool,
+            cluster: "\(places.cluster.key)/\(places.snapshotOwner.uid)", root: places.spool,
             store: places.backups, log: "", endpoints: [], maxLag: spec.maxLag,
             kept: observed.storeTrouble == nil ? KeptSnapshots(observed, cluster) : nil, writer: places.snapshotOwner.writer)
         source.encoding = places.encoding
@@ -143,7 +152,7 @@ extension LiveObserver {
         let hasSource =
             places.external == nil
             ? await self.addLog(of: cluster, observed, observedAt, to: &source)
-            : self.addWatch(of: cluster, observed, to: &source)
+            : self.addWatch(of: cluster, observed, continuesArchive: continuesArchive, to: &source)
         return hasSource ? await self.archives.state(of: cluster.storeKey, following: source) : nil
     }
 

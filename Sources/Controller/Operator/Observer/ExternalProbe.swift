@@ -1,3 +1,4 @@
+package import ExternalBackups
 package import ClusterState
 package import EtcdAPI
 internal import EtcdWire
@@ -22,13 +23,16 @@ package struct ExternalProbe: Sendable {
     }
 
     /// The result has a probe for each member of its member list, in that order, or else for each member of the status.
-    package func observe(_ spec: ExternalSpec, _ status: EtcdClusterStatus) async -> ObservedCluster {
+    /// - Parameter clusterID: The cluster to observe instead of the pinned one.
+    package func observe(
+        _ spec: ExternalSpec, _ status: EtcdClusterStatus, as clusterID: UInt64? = nil
+    ) async -> ObservedCluster {
         var (observed, external) = (ObservedCluster(), ExternalObservation())
         // The members that were found earlier keep the cluster in sight while those of the spec are down.
         var probes = await self.probe(spec.endpoints + Self.usable(status.members.map(\.endpoint), beside: spec.endpoints))
         let named = probes.filter { spec.endpoints.contains($0.name) }
         let reported = Set(named.compactMap { $0.status?.header.clusterID })
-        let pinned = (spec.clusterID ?? status.clusterID).flatMap { UInt64($0, radix: 16) }
+        let pinned = clusterID ?? status.pinnedClusterID(spec).flatMap { UInt64($0, radix: 16) }
         let clusterID = pinned ?? (reported.count == 1 ? reported.first : nil)
         for probe in named where probe.status?.header.clusterID != clusterID {
             external.otherClusters[probe.name] = probe.status?.header.clusterID
@@ -59,6 +63,11 @@ package struct ExternalProbe: Sendable {
             external.failure = "only members whose data differs from the majority's respond"
         }
         observed.probes = Self.assign(probes, to: observed.membership?.members ?? Self.members(of: status))
+        external.hiddenMembers = Self.hiddenMembers(among: observed.membership?.members ?? [], probes)
+        for (place, member) in (observed.membership?.members ?? []).enumerated()
+        where external.hiddenMembers.contains(member.id) {
+            observed.probes[place].failure = "no client URL leads to it from here"
+        }
         observed.external = external
         return observed
     }
@@ -105,7 +114,13 @@ package struct ExternalProbe: Sendable {
     ) async {
         let (connection, clusterID) = (self.connect(member.name), member.status?.header.clusterID)
         do throws(EtcdError) {
-            let list = try await connection.memberList(MemberListRequest(linearizable: false))
+            var list = try await connection.memberList(MemberListRequest(linearizable: false))
+            // etcd's grpc-proxy lists itself instead of the members, without a header.
+            if list.header.clusterID == 0, let header = member.status?.header {
+                external.isProxied = true
+                list.header = header
+                list.members = [Member(id: header.memberID, name: "proxy", peerURLs: [], clientURLs: [member.name])]
+            }
             guard list.header.clusterID == clusterID else { return }
             observed.membership = ObservedMembership(
                 clusterID: list.header.clusterID, members: list.members.sorted { $0.id < $1.id })
@@ -140,6 +155,32 @@ package struct ExternalProbe: Sendable {
             (isLocal || !LiveObserver.isLocal(url)) && endpoints.contains { $0.prefix(5) == url.prefix(5) }
         }
         return Array(usable.prefix(Self.maxDiscoveredURLs))
+    }
+
+    /// The members whose silence says nothing about them, because no URL that could be called is theirs alone.
+    /// - Parameter probes: Named after their endpoints.
+    static func hiddenMembers(among members: [Member], _ probes: [MemberProbe]) -> Set<UInt64> {
+        let responding = Set(probes.compactMap { $0.status?.header.memberID })
+        func results(of member: Member) -> [MemberProbe] { probes.filter { member.clientURLs.contains($0.name) } }
+        // A member that responds only at another address shows that the advertised URLs cannot be reached from here.
+        let isIndirect = members.contains { responding.contains($0.id) && results(of: $0).allSatisfy { $0.status == nil } }
+        let hidden = members.filter { member in
+            guard !responding.contains(member.id), !member.clientURLs.isEmpty else { return false }
+            let isOwnLoopback =
+                member.clientURLs.allSatisfy(LiveObserver.isLocal) && !member.peerURLs.contains(where: LiveObserver.isLocal)
+            // Its URLs were not called, or other members respond there.
+            return isIndirect || isOwnLoopback || results(of: member).allSatisfy { $0.status != nil }
+        }
+        return Set(hidden.map(\.id))
+    }
+
+    /// Samples the values that kube-apiserver may have encrypted; nil if the member does not respond.
+    package func encryptionAtRest(at endpoint: String) async -> EncryptionAtRest? {
+        let prefix = EncryptionAtRest.samplePrefix
+        let request = RangeRequest(
+            key: prefix, rangeEnd: prefix.dropLast() + [UInt8(ascii: "0")], limit: EncryptionAtRest.sampleSize,
+            serializable: true)
+        return (try? await self.connect(endpoint).range(request)).map { EncryptionAtRest(values: $0.kvs.map(\.value)) }
     }
 
     private static func members(of status: EtcdClusterStatus) -> [Member] {

@@ -1,3 +1,4 @@
+internal import ExternalBackups
 internal import Backups
 package import ClusterState
 package import EtcdAPI
@@ -23,6 +24,13 @@ extension LiveObserver {
             let probe = ExternalProbe(
                 connector: self.connector, credentials: access?.credentials, timeout: max(self.adoptionTimeout, .seconds(3)))
             var observed = await probe.observe(spec, cluster.status)
+            if observed.external?.revision == nil, let other = observed.external?.otherClusters.values.min(),
+                await self.externalTasks?.isRestored(other, of: cluster) == true
+            {
+                let restored = await probe.observe(spec, cluster.status, as: other)
+                // While hosts are restored one by one, both clusters have members, and at most one has a quorum.
+                if restored.external?.revision != nil { observed = restored }
+            }
             // On Kubernetes, a directory store may be lost with the operator's pod.
             if let mounts = await self.runtime.volumes(of: ClusterPaths(cluster).cluster)?.controllerMounts {
                 observed.volumes = VolumeObservation()
@@ -36,9 +44,34 @@ extension LiveObserver {
         }
     }
 
+    /// Holds the election of an external cluster's writer, and gives the cluster the role that its next status will have.
+    /// - Returns: Whether the previous writer's archive is known to continue; nil if no archive may be written in this turn.
+    func followElection(_ cluster: inout EtcdCluster, _ observed: inout ObservedCluster) async -> Bool? {
+        guard observed.external != nil, let externalTasks else { return false }
+        let continuity = await externalTasks.elect(cluster, &observed)
+        guard let election = observed.external?.election else { return false }
+        // The status must have the previous writer's timeline first.
+        let isInherited = election.lease?.isInherited(by: cluster.status, uid: cluster.metadata.uid) ?? cluster.status.isStandby
+        cluster.status.backup.writer = election.writer(after: cluster.status.backup.writer)
+        return isInherited || continuity == .pending ? nil : continuity == .confirmed
+    }
+
+    func storeHostFiles(of cluster: EtcdCluster, _ observed: inout ObservedCluster) async {
+        guard observed.external != nil, let externalTasks else { return }
+        let endpoint = observed.members.first { $0.status?.isLearner == false }?.endpoint
+        let credentials = endpoint.flatMap { self.credentials.scoped(to: cluster)[$0] }
+        let probe = ExternalProbe(connector: self.connector, credentials: credentials, timeout: .seconds(5))
+        await externalTasks.storeHostFiles(of: cluster, &observed) {
+            guard let endpoint else { return nil }
+            return await probe.encryptionAtRest(at: endpoint)
+        }
+    }
+
     /// Makes the archive read from the voters of an external cluster, except those whose data differs from the majority's.
     /// Returns false until the cluster has a timeline.
-    func addWatch(of cluster: EtcdCluster, _ observed: ObservedCluster, to source: inout LogArchives.Source) -> Bool {
+    func addWatch(
+        of cluster: EtcdCluster, _ observed: ObservedCluster, continuesArchive: Bool, to source: inout LogArchives.Source
+    ) -> Bool {
         let status = cluster.status
         guard let clusterID = status.clusterID.flatMap({ UInt64($0, radix: 16) }),
             let timelineID = status.timelineID.flatMap({ UInt64($0, radix: 16) })
@@ -50,6 +83,7 @@ extension LiveObserver {
         source.credentials = source.endpoints.first.flatMap { self.credentials.scoped(to: cluster)[$0] }
         let snapshot = observed.snapshots?.snapshots.last { $0.labels.clusterID == status.timelineID }
         source.watched = WatchedCluster(clusterID: clusterID, timelineID: timelineID, snapshotHash: snapshot?.labels.memberHash)
+        source.watched?.continuesArchive = continuesArchive
         return true
     }
 }

@@ -22,6 +22,8 @@ public struct LiveObserver: ClusterObserver {
     let clientScans: ClientScans?
     /// Nil if there is no disk to read WAL archives from.
     var archiveListings: ArchiveListings?
+    /// Nil for an observer that changes nothing.
+    var externalTasks: ExternalTasks?
     /// Nil if the members of an adopted cluster are not probed over HTTP.
     package var http: (any HTTPProbe)?
 
@@ -222,7 +224,8 @@ extension LiveExecutor {
         if let root = observed.root, root.login == .asSpecified, !root.isKept, observed.isAuthEnabled == true {
             _ = try? await self.authorities.keepRootPassword(of: cluster)
         }
-        self.scoped(to: cluster).compareData(of: place, &observed, observedAt: observedAt)
+        // Each comparison makes the members read their whole database, so it is left to the writer.
+        if !cluster.status.isStandby { self.scoped(to: cluster).compareData(of: place, &observed, observedAt: observedAt) }
         return observed
     }
 
@@ -240,6 +243,7 @@ extension LiveExecutor {
             archives: archives, authorities: self.authorities,
             credentials: self.credentials, clock: self.clock, clientScans: self.clientScans)
         observer.archiveListings = self.archiveListings
+        observer.externalTasks = self.externalTasks
         observer.http = self.metrics.reader as? any HTTPProbe
         return observer
     }

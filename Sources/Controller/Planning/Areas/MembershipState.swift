@@ -10,6 +10,7 @@ struct MembershipState: AreaState {
     var clusterID: String?
     var timelineID: String?
     var rollbackID: String?
+    var replacedClusterID: String?
     var token: String?
     var members: [MemberStatus]
     var revision: Int64
@@ -32,6 +33,7 @@ struct MembershipState: AreaState {
         self.clusterID = all.status.clusterID
         self.timelineID = all.status.timelineID
         self.rollbackID = all.status.rollbackID
+        self.replacedClusterID = all.status.replacedClusterID
         self.token = all.status.token
         self.members = all.status.members
         self.revision = all.status.revision
@@ -55,6 +57,7 @@ struct MembershipState: AreaState {
         all.status.clusterID = self.clusterID
         all.status.timelineID = self.timelineID
         all.status.rollbackID = self.rollbackID
+        all.status.replacedClusterID = self.replacedClusterID
         all.status.token = self.token
         all.status.members = self.members
         all.status.revision = self.revision

@@ -38,6 +38,8 @@ extension Conditions {
         case .backupStoreLimited: ifAny(self.backupStoreLimited())
         case .predecessorBackups: ifAny(self.predecessorBackups())
         case .rollbackDetected: ifAny(self.rollbackDetected())
+        case .standby: ifAny(self.standby())
+        case .encryptionKeysAtRisk: ifAny(self.encryptionKeysAtRisk())
         case .adopting: ifAny(self.adopting())
         case .quorumAtRisk: ifAny(self.quorumAtRisk())
         case .fieldsDeferred: ifAny(self.fieldsDeferred())

@@ -8,7 +8,11 @@ extension Conditions {
         case .available: self.withoutQuorum("Available").map { [$0] }
         case .progressing:
             [self.make("Progressing", .false, "AsSpecified", "Quorate does not change the members of an external cluster.")]
-        case .degraded: self.withoutMembers().map { [$0] }
+        case .degraded: (self.withoutMembers() ?? self.withHiddenMembers("Degraded")).map { [$0] }
+        case .allMembersReady: self.withHiddenMembers("AllMembersReady").map { [$0] }
+        case .backupReady:
+            self.status.isStandby ? [self.standbyBackupReady()].compactMap(\.self) : self.withHostFiles().map { [$0] }
+        case .backupVerified: self.status.isStandby ? [] : nil
         case .quorate: self.withoutQuorum("Quorate").map { [$0] }
         case .authenticationRequired: self.refusedUser().map { [$0] }
         case .certificateExpiry: self.status.tls == nil ? [] : nil
@@ -20,6 +24,30 @@ extension Conditions {
 
     func rollbackDetected() -> Condition? {
         self.builder.rollbackNotice.map { self.make(RollbackAcceptance.condition, .true, "NotAccepted", $0) }
+    }
+
+    func encryptionKeysAtRisk() -> Condition? {
+        let external = self.builder.input.observed.external
+        return external?.missingEncryptionKeys.map { self.make("EncryptionKeysAtRisk", .true, "NotBackedUp", $0) }
+            ?? external?.kmsAdvice.map { self.make("EncryptionKeysAtRisk", .unknown, "HeldByKMS", $0) }
+    }
+
+    /// `BackupReady` while the data is backed up, and the host files are not.
+    private func withHostFiles() -> Condition? {
+        guard let files = self.builder.input.observed.external?.hostFiles, files != .stored, self.backupReady().status == .true
+        else { return nil }
+        guard case .failed(let cause) = files else {
+            return self.make("BackupReady", .unknown, "HostFilesPending", "spec.external.hostFiles have not been stored yet.")
+        }
+        return self.make("BackupReady", .false, "HostFilesFailed", "spec.external.hostFiles are not backed up: \(cause).")
+    }
+
+    /// Unknown while all members that can be observed are ready, and others cannot be observed.
+    private func withHiddenMembers(_ type: String) -> Condition? {
+        guard let notice = self.status.hiddenMembersNotice(self.builder.input.observed),
+            self.status.members.allSatisfy({ [.ready, .unknown].contains($0.state) })
+        else { return nil }
+        return self.make(type, .unknown, "MembersNotObserved", notice)
     }
 
     /// False only if the members say so. A cluster that the controller cannot reach may well serve its clients.
@@ -39,5 +67,18 @@ extension Conditions {
     private func refusedUser() -> Condition? {
         self.builder.userRefusal == nil
             ? nil : self.make("AuthenticationRequired", .true, "ControllerRefused", self.builder.externalFailure)
+    }
+}
+
+extension EtcdClusterStatus {
+    /// Says which members cannot be observed by design; nil if all can.
+    func hiddenMembersNotice(_ observed: ObservedCluster) -> String? {
+        let remedy = "Add an endpoint for each member to observe all of them."
+        if observed.external?.isProxied == true { return "The endpoint is a proxy, which hides the members. \(remedy)" }
+        let names = self.members.filter { $0.state == .unknown }.map(\.name)
+        guard !names.isEmpty else { return nil }
+        return
+            "No client URL leads from here to \(MetricText.list(names)), as behind a load balancer or with loopback listeners. "
+            + remedy
     }
 }

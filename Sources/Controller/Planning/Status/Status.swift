@@ -13,6 +13,7 @@ extension DecisionBuilder {
             $0.reportArchive()
             $0.reportSnapshots()
             $0.reportPredecessors()
+            $0.explainPendingSnapshots()
         }
         self.blockFailures()
         if turn.action == nil { self.forgetSeenSuccesses() }
@@ -96,7 +97,8 @@ extension DecisionBuilder {
         case .scaleUp, .scaleDown, .replace: return .scaling
         default: break
         }
-        return status.readyReplicas == self.desiredReplicas ? .running : .degraded
+        return status.readyReplicas + status.members.count { $0.state == .unknown } == self.desiredReplicas
+            ? .running : .degraded
     }
 
     private func memberStatuses() -> [MemberStatus] {
@@ -148,7 +150,9 @@ extension DecisionBuilder {
         member.runsOldProgram = self.runsOldProgram(view) ?? member.runsOldProgram
         member.state = self.state(of: view)
         member.role = self.role(of: view)
-        let healthy = member.state == .ready || ((member.state == .learner || view.isAdopted) && view.isHealthy)
+        let healthy =
+            member.state == .ready || member.state == .unknown
+            || ((member.state == .learner || view.isAdopted) && view.isHealthy)
         member.unhealthySince = healthy ? nil : (member.unhealthySince ?? self.now)
         return member
     }
@@ -160,6 +164,9 @@ extension DecisionBuilder {
         if view.isLost { return .unhealthy }
         if view.isAdopted { return view.isHealthy ? .removing : .unhealthy }
         if view.isHealthy { return view.isLearner ? .learner : .ready }
+        if let id = view.id, self.input.observed.external?.hiddenMembers.contains(id) == true, !view.isLearner {
+            return .unknown
+        }
         if view.isLearner { return .learner }
         let wasReady = view.previous?.state == .ready || view.previous?.state == .unhealthy
         return wasReady || view.isUnmanaged ? .unhealthy : .starting

@@ -65,7 +65,7 @@ package struct Diagnosis: Sendable {
                     remedy: "Start it, or remove it: etcdctl member remove \(learner.id)"))
         }
 
-        let unmeasured = self.members.map(\.status.name).filter { metrics[$0] == nil }
+        let unmeasured = self.members.filter { $0.status.state != .unknown }.map(\.status.name).filter { metrics[$0] == nil }
         if !unmeasured.isEmpty {
             let hasQuota = self.members.allSatisfy { $0.quotaBytes != nil }
             let checks = hasQuota ? "Latency and load" : "Latency, load, quota and fragmentation"
@@ -74,6 +74,13 @@ package struct Diagnosis: Sendable {
                 "\(checks) of \(MetricText.list(unmeasured)): /metrics could not be read at the client URL\(others). Give "
                     + "etcd's --listen-metrics-urls with --metrics-urls\(hasQuota ? "" : ", or its quota with --quota").")
         }
+        let idle = histories.filter { $0.value.spotCheck(\.logSyncs).map { $0.count < MetricsHistory.leastSpotCount } ?? false }
+        if !idle.isEmpty {
+            self.notChecked.append(
+                "The current fsync latency of \(MetricText.list(idle.keys.sorted())): too few writes completed during the "
+                    + "measurement, so the table shows the latency since the start. Measure for longer with --seconds.")
+        }
+        if let notice = self.status.hiddenMembersNotice(observed) { self.notChecked.append("Some members. \(notice)") }
         if self.members.contains(where: { $0.status.endpoint.hasPrefix("https:") }) {
             let files = observed.certificateFiles.keys.sorted().joined(separator: ", ")
             self.notChecked.append("The expiry of certificates\(files.isEmpty ? "" : " other than \(files)").")

@@ -21,6 +21,8 @@ extension MetricsHistory {
     private static let readingSpan: Duration = .seconds(180)
     /// With fewer there is nothing to tell.
     private static let leastCount = 5.0
+    /// The fewest samples of a spot check whose median says how a disk is now.
+    static let leastSpotCount = 3.0
     /// So few that are slow are an accident, though each is the slowest hundredth of a hundred.
     private static let accidents = 2.0
 
@@ -30,10 +32,13 @@ extension MetricsHistory {
     func percentile(_ metric: (MemberMetrics) -> Distribution?, isSmooth: Bool = false) -> Reading {
         guard let points = self.points(metric) else { return .missing }
         let parts: [Distribution]
+        var floor = 0.0
         if self.isSpotCheck {
-            // With few samples during the check, those since the member started are used.
-            let recent = self.samples.first.flatMap(metric).flatMap(points.last.since)
-            parts = [recent.flatMap { $0.count >= Self.leastCount * 4 ? $0 : nil } ?? points.last]
+            // With few samples during the check, those since the member started are used. But a slow disk is one cause of few.
+            let recent = self.spotCheck(metric)
+            let isEnough = recent.map { $0.count >= Self.leastCount * 4 } ?? false
+            if let recent, !isEnough, !isSmooth, recent.count >= Self.leastSpotCount { floor = recent.quantile(0.5) ?? 0 }
+            parts = [isEnough ? recent ?? points.last : points.last]
         } else {
             guard let middle = points.middle, let first = points.first, let recent = points.last.since(middle),
                 let earlier = middle.since(first)
@@ -47,7 +52,13 @@ extension MetricsHistory {
             }
             return part.count < Self.leastCount ? 0 : part.without(slowest: Self.accidents).quantile(0.99) ?? 0
         }
-        return .held(low: times.min() ?? 0, high: times.max() ?? 0)
+        return .held(low: max(floor, times.min() ?? 0), high: max(floor, times.max() ?? 0))
+    }
+
+    /// What was counted between the first and the last sample of a spot check; nil if there is only one.
+    func spotCheck(_ metric: (MemberMetrics) -> Distribution?) -> Distribution? {
+        guard self.samples.count > 1, let first = self.samples.first.flatMap(metric) else { return nil }
+        return self.samples.last.flatMap(metric)?.since(first)
     }
 
     /// How much a counter rises in a minute.

@@ -118,7 +118,7 @@ extension MemberState {
     public var tone: Tone {
         switch self {
         case .ready: .good
-        case .starting, .learner, .removing: .notice
+        case .starting, .learner, .removing, .unknown: .notice
         case .unhealthy: .bad
         }
     }

@@ -15,6 +15,9 @@ extension EtcdClusterStatus: Fielded {
             "timelineID", &self.timelineID, .text, "For an external cluster, the ID that its new backups are stored under.")
         list.field(
             "rollbackID", &self.rollbackID, .text, "For an external cluster, the ID of a rollback that is yet to be accepted.")
+        list.field(
+            "replacedClusterID", &self.replacedClusterID, .text,
+            "The value of spec.external.clusterID, if a restore replaced it.")
         list.field("token", &self.token, .text, "The current initial cluster token.")
         list.field("leader", &self.leader, .text, "The name of the leader.")
         list.field("readyReplicas", &self.readyReplicas, .integer, "The number of healthy voting members.")
@@ -60,7 +63,8 @@ extension MemberStatus: Fielded {
         list.field("name", &self.name, .text, "The member's name in etcd: the cluster's name and an ordinal.", .required)
         list.field("id", &self.id, .text, "The member's etcd ID, in hexadecimal. Empty until it is known.")
         list.field("role", &self.role, .text, "Leader, Follower or Learner. Empty if unknown.")
-        list.field("state", &self.state, .choice(unknown: .unhealthy), "Starting, Ready, Learner, Unhealthy or Removing.")
+        list.field(
+            "state", &self.state, .choice(unknown: .unhealthy), "Starting, Ready, Learner, Unhealthy, Removing or Unknown.")
         list.field("endpoint", &self.endpoint, .text, "The member's client URL.")
         list.field("peerURL", &self.peerURL, .text, "The member's peer URL.")
         list.field("host", &self.host, .text, "The host or node that the member runs on.", isOmitted: self.host.isEmpty)
@@ -112,6 +116,7 @@ extension BackupStatus: Fielded {
             "divergences", &self.divergences, .list(of: .object),
             "Members whose data differed, until a snapshot records which backups came from them.",
             isOmitted: self.divergences.isEmpty)
+        list.field("writer", &self.writer, .object, "For an external cluster, which of its controllers writes the backups.")
     }
 }
 

@@ -45,6 +45,14 @@ extension ExternalSpec: Fielded {
             "clearNoSpace", &self.clearNoSpace, .bool,
             "After a NOSPACE alarm, defragment, compact all history if that is not enough, and clear the alarm.",
             isOmitted: !self.clearNoSpace)
+        list.field(
+            "hostFiles", &self.hostFiles, .list(of: .path),
+            "Files and directories of the controller's host to back up, encrypted. Only a spec file may name them.",
+            isOmitted: self.hostFiles.isEmpty)
+        list.rule(
+            "hostFiles",
+            message: self.hostFiles.count <= 64 && self.hostFiles.allSatisfy { $0.hasPrefix("/") }
+                ? nil : "give at most 64 absolute paths")
     }
 }
 
@@ -62,7 +70,12 @@ extension EtcdClusterSpec {
         for (field, isSet) in isSet where isSet {
             list.rule(field, message: "cannot be set for an external cluster, because Quorate does not run its members")
         }
-        let hasFiles = ExternalSpec.fileFields.contains { external[keyPath: $0.value] != nil }
+        let isEncrypted = self.backup?.encryption?.recipients.isEmpty == false
+        list.rule(
+            "external",
+            message: external.hostFiles.isEmpty || isEncrypted
+                ? nil : "hostFiles are stored only encrypted: add spec.backup.encryption.recipients")
+        let hasFiles = !external.hostFiles.isEmpty || ExternalSpec.fileFields.contains { external[keyPath: $0.value] != nil }
         list.rule(
             "external", "runtime",
             message: hasFiles && self.runtime.kubernetes != nil

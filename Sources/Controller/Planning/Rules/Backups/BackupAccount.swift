@@ -197,6 +197,9 @@ package enum BackupAccount {
             report.notes.append("the list of snapshots is \(age): \(problem.error.message)")
         }
         report.notes += builder.divergenceNotes
+        if let writer = builder.status.backup.writer, writer.isStandby {
+            report.notes.append("this controller stands by: see \(writer.host) for whether new writes are being backed up")
+        }
         guard let backup = builder.spec.backup else {
             report.notes.append("spec.backup is missing: no snapshots are taken, and none are removed")
             return

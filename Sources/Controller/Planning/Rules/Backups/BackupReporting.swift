@@ -36,7 +36,7 @@ extension BackupRules {
     /// Finds how far the archive is, and which times can be restored. The stored status is up to a minute older: in a quiet
     /// cluster nothing else changes it.
     mutating func measureArchive() {
-        guard self.spec.backup?.archive != nil else {
+        guard self.spec.backup?.archive != nil, !self.status.isStandby else {
             self.state.backup.archiveLag = nil
             self.state.backup.recoveryWindow = nil
             return

@@ -25,6 +25,7 @@ extension BackupRules {
         if self.cluster.metadata.deletionTimestamp != nil {
             return (.deleted, "\(self.name) was deleted before the snapshot was taken.")
         }
+        if let refusal = self.standbyRefusal { return (.standby, "\(refusal). Run quorate snapshot \(self.name) there.") }
         guard snapshot.status.phase == .pending else { return nil }
         let again = "to request another, run quorate snapshot \(self.name)"
         if let end = snapshot.end, end <= self.now {
@@ -35,6 +36,27 @@ extension BackupRules {
         // A schedule's own is taken late rather than never, and a late one does no harm.
         guard self.spec.paused, !snapshot.isScheduled else { return nil }
         return (.paused, "\(self.name) is paused, so no snapshot is taken. After quorate resume \(self.name), \(again).")
+    }
+
+    /// Tells each pending request what it waits for.
+    mutating func explainPendingSnapshots() {
+        for request in self.openSnapshots {
+            let obstacle = self.blocked.first { $0.action == "Snapshot \(request.metadata.name)" }?.reason
+            let standby = self.status.isStandby ? "waiting to see whether the writer of the backups is still running" : nil
+            let isWithoutQuorum = !self.view.isQuorate && self.status.clusterID != nil
+            if let cause = obstacle ?? standby ?? (isWithoutQuorum ? "waiting for the cluster to have a quorum" : nil) {
+                self.explainWait(of: request, cause)
+            }
+        }
+    }
+
+    mutating func explainWait(of request: EtcdSnapshot, _ cause: String) {
+        guard request.status.phase == .pending, request.status.reason.isEmpty, request.status.message != cause,
+            !self.snapshotWrites.contains(where: { $0.metadata.name == request.metadata.name })
+        else { return }
+        var request = request
+        request.status.message = cause
+        self.write(request)
     }
 
     /// Shows the progress of the snapshot job on the request that it runs for.

@@ -26,7 +26,7 @@ extension BackupRules {
             }
             return nil
         }
-        if let pending = self.openSnapshots.first { return self.takeSnapshot(pending) }
+        if let pending = self.openSnapshots.first { return self.takeSnapshot(pending, from: self.snapshotSource()) }
         guard let backup = self.spec.backup, backup.schedule != nil || self.needsSnapshot else { return nil }
         guard !backup.suspend else {
             self.block("Snapshot", "spec.backup.suspend is true", until: "it is false")
@@ -67,9 +67,9 @@ extension BackupRules {
         }
     }
 
-    private mutating func takeSnapshot(_ pending: EtcdSnapshot) -> RuleResult? {
+    mutating func takeSnapshot(_ pending: EtcdSnapshot, from source: MemberView?) -> RuleResult? {
         var pending = pending
-        guard let source = self.snapshotSource(), let endpoint = source.endpoint else {
+        guard let source, let endpoint = source.endpoint else {
             self.block(
                 "Snapshot \(pending.metadata.name)", "no healthy member", until: "a member is healthy", isTransient: true)
             return nil
@@ -89,7 +89,10 @@ extension BackupRules {
             }
             return nil
         }
-        if self.awaitsArchive(pending) { return self.wait("Waiting for the archive to catch up.", for: .milliseconds(250)) }
+        if self.awaitsArchive(pending) {
+            self.explainWait(of: pending, "waiting for the WAL archive to catch up")
+            return self.wait("Waiting for the archive to catch up.", for: .milliseconds(250))
+        }
         var labels = self.snapshotLabels(member: source.name)
         labels.isCheckpoint = pending.isCheckpoint
         let action = Action.takeSnapshot(name: pending.metadata.name, labels: labels, endpoint: endpoint)
@@ -122,7 +125,7 @@ extension BackupRules {
     /// An external cluster's archive must begin before a snapshot, and it shows whether the snapshot belongs to the current
     /// timeline. The wait is limited, because a snapshot matters even more if the archive has failed.
     private func awaitsArchive(_ request: EtcdSnapshot) -> Bool {
-        guard self.mode.archivesFromWatch, self.spec.backup?.archive != nil, !self.input.isPlan,
+        guard self.mode.archivesFromWatch, self.spec.backup?.archive != nil, !self.input.isPlan, self.view.isQuorate,
             let created = request.metadata.creationTimestamp
         else { return false }
         // The cluster may have been restored while it, or this controller, was down.
@@ -249,7 +252,8 @@ extension RuleContext {
 
     func snapshotLabels(member: String) -> SnapshotLabels {
         var labels = SnapshotLabels(
-            cluster: self.name, uid: self.cluster.metadata.uid, clusterID: self.status.currentTimeline ?? "", member: member,
+            cluster: self.name, uid: self.status.backup.writer?.uid ?? self.cluster.metadata.uid,
+            clusterID: self.status.currentTimeline ?? "", member: member,
             takenAt: self.now)
         labels.ancestorClusterIDs = self.lineage.ancestorClusterIDs
         labels.completedRestores = self.status.completedRestores

@@ -38,7 +38,7 @@ extension RuleContext {
     typealias StoreNotice = (reason: String, message: String)
 
     /// Whether snapshots may be taken and removed, as far as the last listing shows.
-    var ownsStore: Bool { self.input.observed.snapshots?.conflict == nil }
+    var ownsStore: Bool { self.input.observed.snapshots?.conflict == nil && !self.status.isStandby }
 
     /// Why a new cluster does not start, for the condition `Available`; nil while the store is only slow to respond.
     var emptyStartNotice: StoreNotice? {
@@ -97,7 +97,7 @@ extension RuleContext {
 
     /// Why nothing is written to the backup store; nil if the cluster may write there.
     var ownershipProblem: StoreNotice? {
-        guard let conflict = self.input.observed.snapshots?.conflict else { return nil }
+        guard let conflict = self.input.observed.snapshots?.conflict, !self.status.isStandby else { return nil }
         if case .otherCluster = conflict {
             if let wait = self.emptyStartObstacle {
                 return ("ExistingBackups", "\(self.name) will not start empty: \(wait.why). It waits until \(wait.until)")
@@ -111,6 +111,11 @@ extension RuleContext {
             "\(stopped) \(elsewhere); or, to take this one over, set spec.backup.supersedes: \(uid)"
         }
         switch conflict {
+        case .laterTerm where !self.mode.runsMembers:
+            return ("StoreOwnershipLost", "\(stopped) This controller stands by once it has read the lease.")
+        case .superseded(let uid) where !self.mode.runsMembers:
+            let takeBack = "run quorate delete ec \(self.name), and apply the spec again with spec.backup.supersedes: \(uid)"
+            return ("StoreOwnershipLost", "\(stopped) \(elsewhere); or, to reclaim this store, \(takeBack)")
         case .laterTerm, .superseded:
             let takeBack =
                 "; or, to reclaim this store, stop the other controller and restart this one once with --recover "

@@ -16,7 +16,7 @@ extension MembershipRules {
 
     /// Pins the cluster ID, and begins a timeline whenever the cluster may not continue the current one.
     mutating func followTimeline() -> RuleResult? {
-        let result = self.beginNextTimeline()
+        let result = self.status.isStandby ? nil : self.beginNextTimeline()
         self.followRollback()
         return result
     }
@@ -38,6 +38,7 @@ extension MembershipRules {
             return nil
         }
         self.state.recordRestoredCluster(clusterID, revision: revision)
+        self.recordReplacedClusterID()
         // A counter would repeat itself if the status is stored in the cluster that was restored.
         let seed = "\(self.cluster.metadata.uid) \(self.status.timelineID ?? "") \(self.now.nanoseconds)"
         let timeline = UInt64(truncatingIfNeeded: self.now.seconds) << 32 | UInt64(CRC32C.checksum(Array(seed.utf8)))
@@ -115,7 +116,7 @@ extension RuleContext {
             return nil
         }
         let id = String(other, radix: 16)
-        guard let expected = self.spec.external?.clusterID ?? self.status.clusterID else {
+        guard let expected = self.spec.external.flatMap(self.status.pinnedClusterID) else {
             return "The endpoints belong to different clusters, such as \(endpoint) to \(id). Give those of only one."
         }
         return "\(endpoint) belongs to cluster \(id), not to \(expected). Correct the endpoints or, if that cluster has "
@@ -127,8 +128,20 @@ extension RuleContext {
         // After a rollback, only the user knows which timeline has the data that they want.
         let needsTimeline = !self.heldTimelines.isEmpty || self.hasUnrecordedAcceptance
         let target = time.map { " --to-time \($0)" } ?? (needsTimeline ? " --timeline TIMELINE" : "")
-        let identity = self.spec.backup?.encryption == nil ? "" : " --identity KEY_FILE"
-        return
-            "quorate restore-files --from \(EtcdRestore.quoted(self.storePath))\(identity)\(target) --snapshot-file restored.db"
+        var options = [("--from", self.storePath)]
+        if case .s3(let bucket) = ClusterPaths(self.cluster).backups {
+            let access = [
+                ("--s3-endpoint", bucket.endpoint), ("--s3-cacert", bucket.caFile ?? ""),
+                ("--s3-credentials", bucket.credentialsFile ?? ""),
+            ]
+            options += access.filter { !$0.1.isEmpty }
+        }
+        if case .file(let path)? = ClusterPaths(self.cluster).identity {
+            options.append(("--identity", path))
+        } else if self.spec.backup?.encryption != nil {
+            options.append(("--identity", "KEY_FILE"))
+        }
+        let words = options.map { "\($0) \(EtcdRestore.quoted($1))" }.joined(separator: " ")
+        return "quorate restore-files \(words)\(target) --snapshot-file restored.db"
     }
 }

@@ -24,7 +24,7 @@ extension MaintenanceRules {
                 until: "it is true, or you compact, defragment and run etcdctl alarm disarm")
             return nil
         }
-        guard self.view.listed.allSatisfy({ $0.isHealthy && !$0.isLearner }) || self.jobs.defragmentingMember != nil else {
+        guard self.areAllMembersHealthy || self.jobs.defragmentingMember != nil else {
             self.block("Disarm NOSPACE", "not every member is healthy", until: "every member is healthy", isTransient: true)
             return nil
         }
@@ -33,6 +33,11 @@ extension MaintenanceRules {
 }
 
 extension RuleContext {
+    /// Whether every member is a healthy voter. A proxy hides how they are.
+    var areAllMembersHealthy: Bool {
+        self.input.observed.external?.isProxied != true && self.view.listed.allSatisfy { $0.isHealthy && !$0.isLearner }
+    }
+
     /// How far an external cluster's current timeline is archived on the controller's host.
     var archivedRevisions: SpooledLog? {
         guard self.mode.archivesFromWatch, let archive = self.input.observed.archive else { return nil }

@@ -66,7 +66,7 @@ extension MaintenanceRules {
         // One that did not help is only reported, and does not hold up the others.
         let next = waiting.first { !self.isSuspended($0.defragmentation) } ?? waiting.first
         guard let next, let endpoint = next.endpoint, self.jobs[.defragmentation] == nil else { return nil }
-        guard self.operation == nil, self.view.isQuorate, self.view.listed.allSatisfy({ $0.isHealthy && !$0.isLearner }) else {
+        guard self.operation == nil, self.view.isQuorate, self.areAllMembersHealthy else {
             self.block(
                 "Defragment \(next.name)", "not every member is healthy", until: "every member is healthy", isTransient: true)
             if self.input.cluster.status.blocked.allSatisfy({ $0.action != "Defragment \(next.name)" }) {

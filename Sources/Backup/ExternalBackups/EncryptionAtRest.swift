@@ -1,0 +1,45 @@
+internal import KubernetesStorage
+
+/// The keys with which kube-apiserver has encrypted a sample of a cluster's values.
+package struct EncryptionAtRest: Sendable, Hashable {
+    /// The values to sample: the first Secrets, which is what most clusters encrypt.
+    package static let samplePrefix = Array("/registry/secrets/".utf8)
+    package static let sampleSize: Int64 = 10
+
+    /// Each as `PROVIDER:VERSION:NAME`, such as `aescbc:v1:key1`. Sorted.
+    package let keyIDs: [String]
+
+    package init(values: [[UInt8]]) {
+        let ids = values.compactMap { value -> String? in
+            if case .encrypted(let id)? = StorageEncoding(value) { id } else { nil }
+        }
+        self.keyIDs = Set(ids).sorted()
+    }
+
+    /// Why a restore after the loss of the hosts could not decrypt the values; nil if it could, or only a KMS is needed.
+    package func missingKeys(in files: HostFiles?) -> String? {
+        let configurations = (files?.encryptionConfigurations ?? [:]).values.map { String(decoding: $0, as: UTF8.self) }
+        let missing = self.keyIDs.filter { id in
+            let name = id.split(separator: ":").last ?? ""
+            return !configurations.contains { $0.split { $0.isWhitespace || "\"',:{}".contains($0) }.contains(name) }
+        }
+        guard !missing.isEmpty else { return nil }
+        return "Secrets are encrypted at rest with \(missing.joined(separator: ", ")), and no backup has the encryption "
+            + "configuration. If the hosts are lost, they cannot be decrypted."
+    }
+
+    /// What to keep for values that a KMS protects; nil if there are none.
+    package var kmsAdvice: String? {
+        let providers = self.keyIDs.filter { $0.hasPrefix("kms:") }
+        guard !providers.isEmpty else { return nil }
+        return "Secrets are encrypted at rest through a KMS (\(providers.joined(separator: ", "))), which Quorate cannot back "
+            + "up. Keep its keys, including the rotated ones that older backups need, and the plugin with its credentials."
+    }
+}
+
+extension HostFiles {
+    /// The files that configure kube-apiserver's encryption at rest, by path.
+    package var encryptionConfigurations: [String: [UInt8]] {
+        self.contents.filter { String(decoding: $0.value, as: UTF8.self).contains("EncryptionConfig") }
+    }
+}

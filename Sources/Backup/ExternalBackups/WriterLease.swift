@@ -1,0 +1,135 @@
+package import Backups
+internal import YAML
+
+/// The contents of `.lease.NAME.json`: which of an external cluster's controllers writes its backups, and what the next one
+/// needs to continue them.
+///
+/// The lease only elects. Writes are fenced by the term in `.owners.json`, so a lease whose owner is no longer listed there is
+/// void. It holds no time: a standby measures on its own clock for how long the file has not changed.
+package struct WriterLease: Sendable, Hashable {
+    /// How much of the cluster a controller can read.
+    package enum Access: Int, Sendable, Hashable, Comparable {
+        case unreachable, withoutQuorum, quorum
+
+        package static func < (left: Access, right: Access) -> Bool { left.rawValue < right.rawValue }
+    }
+
+    /// A revision of the cluster, and its place in the Raft log.
+    package struct Position: Sendable, Hashable {
+        var revision: Int64
+        var raftIndex: UInt64
+        var raftTerm: UInt64
+
+        package init(revision: Int64, raftIndex: UInt64, raftTerm: UInt64) {
+            self.revision = revision
+            self.raftIndex = raftIndex
+            self.raftTerm = raftTerm
+        }
+
+        /// False if the cluster was restored in between.
+        func continues(_ earlier: Position) -> Bool {
+            self.revision >= earlier.revision && self.history.discontinuity(since: earlier.history) == nil
+        }
+
+        private var history: HistoryPosition {
+            HistoryPosition(revision: self.revision, raftIndex: self.raftIndex, raftTerm: self.raftTerm)
+        }
+    }
+
+    /// The owner in `.owners.json`. All controllers of the cluster write under its uid, and each takeover raises its term.
+    package var owner: StoreWriter
+    /// The uid of the writer's own `EtcdCluster` object; empty if it is not known.
+    package var holder: String
+    /// The name of the writer's host.
+    package var host: String
+    package var access = Access.unreachable
+    /// Counts the writes, so that each one changes the file.
+    var renewals: UInt64 = 0
+    /// Whether the writer has shut down, so that a standby need not wait.
+    package internal(set) var isReleased = false
+    /// False if the store has no conditional writes: two standbys could then both win.
+    package internal(set) var supportsFailover = true
+
+    /// The etcd cluster ID, the current timeline and an unaccepted rollback, all hexadecimal.
+    package var clusterID: String?
+    package var timelineID: String?
+    package var rollbackID: String?
+    /// The last position that is known to belong to that timeline.
+    package var position: Position?
+    /// The voters, as etcd's `--initial-cluster`.
+    package var members = ""
+    /// The age public keys that new backups are encrypted for.
+    package var recipients: [String] = []
+
+    package init(owner: StoreWriter, holder: String, host: String) {
+        self.owner = owner
+        self.holder = holder
+        self.host = host
+    }
+}
+
+// MARK: The file
+
+extension WriterLease {
+    private static let maxBytes = 1 << 16
+
+    /// - Parameter cluster: `NAMESPACE/NAME`, or the name alone.
+    static func fileName(of cluster: String) -> String { ".lease.\(FileName(cluster).leaf).json" }
+
+    /// The lease of a cluster; nil if there is none, or it is damaged. Blocks.
+    package static func read(of cluster: String, in files: any BackupFiles) throws(BackupError) -> WriterLease? {
+        try self.readForUpdate(of: cluster, in: files).lease
+    }
+
+    static func readForUpdate(
+        of cluster: String, in files: any BackupFiles
+    ) throws(BackupError) -> (lease: WriterLease?, unchanged: PutCondition) {
+        // If the file changes between the two calls, the tag is the older one, and a write fails.
+        guard let file = try files.stat(self.fileName(of: cluster)) else { return (nil, .absent) }
+        return (WriterLease(decoding: try files.read(file.name, at: 0, count: self.maxBytes)), .unchanged(file.tag))
+    }
+
+    private init?(decoding bytes: [UInt8]) {
+        guard let node = try? Node.read(json: bytes), let cluster = node["cluster"]?.string, let uid = node["uid"]?.string,
+            let term = node["term"]?.int, (0..<1 << 62).contains(term), let holder = node["holder"]?.string
+        else { return nil }
+        self.init(
+            owner: StoreWriter(cluster: cluster, uid: uid, term: Int64(term)), holder: holder, host: node["host"]?.string ?? "")
+        self.access = Access(rawValue: Int(clamping: node["access"]?.int ?? 0)) ?? .unreachable
+        self.renewals = UInt64(clamping: node["renewals"]?.int ?? 0)
+        self.isReleased = node["released"]?.bool ?? false
+        self.supportsFailover = node["failover"]?.bool ?? false
+        func id(_ key: String) -> String? { node[key]?.string.flatMap { UInt64($0, radix: 16) == nil ? nil : $0 } }
+        self.clusterID = id("clusterID")
+        self.timelineID = id("timelineID")
+        self.rollbackID = id("rollbackID")
+        if let revision = node["revision"]?.int, let index = node["raftIndex"]?.int, let raftTerm = node["raftTerm"]?.int {
+            self.position = Position(
+                revision: Int64(clamping: revision), raftIndex: UInt64(clamping: index), raftTerm: UInt64(clamping: raftTerm))
+        }
+        self.members = node["members"]?.string ?? ""
+        self.recipients = node["recipients"]?.sequence?.compactMap(\.string) ?? []
+    }
+
+    var bytes: [UInt8] {
+        var fields = Mapping()
+        fields["cluster"] = .string(self.owner.cluster)
+        fields["uid"] = .string(self.owner.uid)
+        fields["term"] = .int(self.owner.term)
+        fields["holder"] = .string(self.holder)
+        fields["host"] = .string(self.host)
+        fields["access"] = .int(self.access.rawValue)
+        fields["renewals"] = .int(self.renewals)
+        fields["released"] = .bool(self.isReleased)
+        fields["failover"] = .bool(self.supportsFailover)
+        fields["clusterID"] = self.clusterID.map { .string($0) }
+        fields["timelineID"] = self.timelineID.map { .string($0) }
+        fields["rollbackID"] = self.rollbackID.map { .string($0) }
+        fields["revision"] = self.position.map { .int($0.revision) }
+        fields["raftIndex"] = self.position.map { .int($0.raftIndex) }
+        fields["raftTerm"] = self.position.map { .int($0.raftTerm) }
+        fields["members"] = .string(self.members)
+        fields["recipients"] = .sequence(self.recipients.map { .string($0) })
+        return Node.mapping(fields).json() + [UInt8(ascii: "\n")]
+    }
+}

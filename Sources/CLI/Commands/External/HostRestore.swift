@@ -1,0 +1,140 @@
+internal import Backups
+internal import ControlPlane
+internal import Domain
+internal import ExternalBackups
+internal import Platform
+internal import Recovery
+internal import Rendering
+internal import Resources
+
+/// The steps of `quorate restore-host` that a host in place and a new one share.
+struct HostRestore: Sendable {
+    let command: RestoreHost
+    let store: OfflineStore
+    let access: BackupAccess
+    /// The store's snapshots, without those that would be a newer base than `--snapshot`.
+    private let source: BackupSource
+    private let timeline: String?
+    /// The highest revision of any snapshot.
+    private let highestRevision: Int64
+    /// The name of the `EtcdCluster`.
+    let name: String
+    /// Names what this restore creates.
+    let time = SystemClock().now().namePart
+
+    var output: Output { .standard() }
+
+    /// Lists the store. Blocks.
+    init(_ command: RestoreHost, store path: String, access: BackupAccess) throws(CommandError) {
+        let listed = try Output.standard().run { _ throws(RecoveryError) in try BackupSource(store: path, disk: access.disk) }
+        guard var source = listed, let name = source.clusterNames.first else {
+            throw CommandError(.failed, "\(path) has no backups. A bucket has them in s3://BUCKET/NAMESPACE/NAME by default")
+        }
+        guard source.clusterNames.count == 1 else {
+            throw CommandError(.unsafe, "\(path) has the backups of several clusters: use quorate restore-files --cluster")
+        }
+        self.highestRevision = source.snapshots.map(\.contents.reached).max() ?? 0
+        var timeline = command.moment.timeline
+        if let pinned = command.pins.snapshot {
+            guard let place = source.snapshots.firstIndex(where: { $0.name == pinned }) else {
+                throw CommandError(.failed, "\(path) no longer has the snapshot \(pinned): begin again on the first host")
+            }
+            // Another base could give the same keys with other leases, and so another cluster ID.
+            let id = source.snapshots[place].labels.clusterID
+            source.snapshots =
+                Array(source.snapshots[...place]) + source.snapshots[(place + 1)...].filter { $0.labels.clusterID != id }
+            timeline = id
+        }
+        self.command = command
+        self.store = try OfflineStore(path)
+        self.access = access
+        self.source = source
+        self.timeline = timeline
+        self.name = name
+    }
+
+    /// Restores the data. A preview does that in a scratch directory, which it removes again.
+    /// - Parameters:
+    ///   - dataDirectory: The member's. If the restore is approved, the result is in its staging directory.
+    ///   - lastSeen: The highest revision that a running member reports.
+    func build(
+        _ cluster: NewCluster, in dataDirectory: String, for version: EtcdLevel?, lastSeen: Int64
+    ) async throws -> RestoreReport {
+        let (disk, pins) = (RealDisk(), self.command.pins)
+        let scratch = self.command.approve ? KubeadmHost.stagingDirectory(in: dataDirectory) : try Self.makeScratch()
+        var request = RestoreRequest(
+            from: [], to: "\(scratch)/data", target: self.command.moment.target, cluster: cluster,
+            bump: pins.bumpRevision.map { .by($0) } ?? .fromEvidence)
+        request.backups = self.source
+        request.timeline = self.timeline
+        request.allowsDamagedLog = self.command.moment.allowDamagedLog
+        request.release = version
+        request.lastSeen = max(lastSeen, self.highestRevision)
+        return try await offThread { [request] in
+            try disk.deleteTree(request.dataDirectory)
+            // The running member needs room too.
+            let size = self.source.snapshots.last?.sizeBytes ?? 0
+            if let shortage = FreeSpaceReserve.standard.shortage(writing: min(size, .max / 2) * 2, at: scratch) {
+                throw CommandError(.failed, "the restore needs more space in \(scratch): \(shortage)")
+            }
+            var isKept = false
+            defer { if !isKept { try? disk.deleteTree(scratch) } }
+            try disk.makeDirectory(scratch)
+            let report = try self.output.run { progress throws(RecoveryError) in
+                try Recovery.Restore.run(request, disk: self.access.disk, progress: progress)
+            }
+            if let expected = pins.clusterID, expected != report.clusterID {
+                throw CommandError(
+                    .unsafe,
+                    "the backups give the cluster ID \(report.clusterID) here, not \(expected), so the data would differ from "
+                        + "the first host's. Nothing was changed. Begin again on the first host")
+            }
+            isKept = self.command.approve
+            return report
+        }
+    }
+
+    private static func makeScratch() throws(CommandError) -> String {
+        try ScratchDirectory.make(prefix: "quorate-restore-", for: "the restored data", in: BackupAccess.scratch)
+    }
+
+    /// Lets the controllers accept the restored cluster, and the old one again after an undo.
+    /// - Returns: What to do if the store could not be told.
+    func announce(_ ids: [String]) async -> [String] {
+        do {
+            try await offThread { for id in ids { try RestoredClusters(of: self.name, in: self.store.files).add(id) } }
+            return []
+        } catch {
+            return [
+                "The backup store could not be told of the new cluster ID: \(error)",
+                "For backups to resume, set spec.external.clusterID: \"\(ids.last ?? "")\" on every host.",
+            ]
+        }
+    }
+
+    /// The command that restores exactly the data of a report.
+    func pinnedCommand(_ report: RestoreReport, extra: [String]) -> String {
+        var words = ["sudo", "quorate", "restore-host"] + (self.command.from.map { ["--from", $0] } ?? [])
+        words += self.command.keyring.words
+        // Only the host that created the identity has it in its spec.
+        if self.command.keyring.identity.isEmpty { words += self.access.identityFiles.flatMap { ["--identity", $0] } }
+        words += report.snapshot.map { ["--snapshot", $0.name] } ?? []
+        words += ["--to-revision", "\(report.revision)"] + (self.command.moment.allowDamagedLog ? ["--allow-damaged-log"] : [])
+        return shellCommand(words + extra + ["--approve"])
+    }
+
+    /// The fields of a preview and of a report that describe the data.
+    func describe(_ report: RestoreReport) -> [String] {
+        let fields = [
+            ("Restored to", [RestoreView.recoveryPoint(report.revision, report.writtenBy)]),
+            ("From", report.parts.map { "\($0.file): \($0.what)" }),
+            ("Lost", ["any writes after revision \(report.revision)"] + report.omitted), ("Notes", report.notes),
+        ]
+        return fields.flatMap { RestoreView.field($0.0, $0.1) }
+    }
+
+    /// What happens to the backups next.
+    var backupsNotice: String {
+        "The earlier backups are kept until you accept the rollback, as quorate describe \(self.name) then says."
+    }
+}

@@ -1,0 +1,49 @@
+package import Resources
+
+/// The result of the election of the controller that writes an external cluster's backups.
+package enum ElectionObservation: Sendable, Hashable {
+    /// The backup store has not responded yet.
+    case pending
+    /// No lease concerns this controller, and ownership of the store alone decides whether it writes.
+    case noLease
+    case elected(Lease)
+
+    package struct Lease: Sendable, Hashable {
+        /// What a standby has seen of the writer.
+        package enum Liveness: Sendable, Hashable {
+            case renewing, notSeen, expired
+        }
+
+        package var writer: BackupWriter
+        /// The uid of the writer's own object.
+        package var holder = ""
+        package var liveness = Liveness.renewing
+        package var supportsFailover = true
+        /// Where the writer's backups stand, all hexadecimal.
+        package var clusterID: String?
+        package var timelineID: String?
+        package var rollbackID: String?
+
+        package init(_ writer: BackupWriter) {
+            self.writer = writer
+        }
+
+        /// Whether the lease describes another controller's work, which a cluster with this status is to follow.
+        package func isInherited(by status: EtcdClusterStatus, uid: String) -> Bool {
+            let known = status.backup.writer
+            return self.writer.isStandby || status.isStandby || self.writer.uid != known?.uid ?? uid
+                || self.writer.term != known?.term ?? 0
+        }
+    }
+
+    package var lease: Lease? { if case .elected(let lease) = self { lease } else { nil } }
+
+    /// The writer that the status is to name. A controller that has lost its lease file goes on in its term.
+    package func writer(after known: BackupWriter?) -> BackupWriter? {
+        switch self {
+        case .pending: known
+        case .noLease: known?.isStandby == true ? nil : known
+        case .elected(let lease): lease.writer
+        }
+    }
+}

@@ -1,0 +1,40 @@
+internal import Backups
+internal import Platform
+
+/// The background work for external clusters that a running controller does, and a plan does not: it elects the writer of their
+/// backups, and stores their host files.
+struct ExternalTasks: Sendable {
+    let host: String
+    let clock: any WallClock
+    let disk: any Disk
+    let buckets: (any BackupStores)?
+    let elections: PeriodicTasks<ElectionState>
+    /// Whether a restore has produced the cluster with an ID.
+    let restoredClusters: PeriodicTasks<[String: Bool]>
+    let hostFiles: PeriodicTasks<HostFileState>
+
+    /// The files of a backup store. Blocks.
+    func files(of store: BackupLocation) throws(BackupError) -> any BackupFiles {
+        guard store.isInBucket else { return DirectoryFiles(path: store.path, disk: self.disk) }
+        guard let buckets else { throw BackupError(.refused, "\(store.path): buckets are not supported here") }
+        return try buckets.files(of: store)
+    }
+
+    func forget(_ uid: String) {
+        self.elections.forget(uid)
+        self.restoredClusters.forget(uid)
+        self.hostFiles.forget(uid)
+    }
+}
+
+extension LiveExecutor {
+    /// The same executor, which also takes part in the election of external clusters' writers, and stores their host files.
+    /// - Parameter host: The name of this host.
+    package func protectingExternalClusters(on host: String) -> LiveExecutor {
+        var executor = self
+        executor.externalTasks = ExternalTasks(
+            host: host, clock: self.clock, disk: self.disk, buckets: self.buckets, elections: PeriodicTasks(self.clock),
+            restoredClusters: PeriodicTasks(self.clock), hostFiles: PeriodicTasks(self.clock))
+        return executor
+    }
+}

@@ -1,0 +1,44 @@
+/// `status.backup.writer`: which of an external cluster's controllers writes its backups, as this one last saw it.
+package struct BackupWriter: Sendable, Hashable {
+    /// The uid under which all of them write to the backup store.
+    package var uid: String
+    /// Rises with each takeover.
+    package var term: Int64
+    /// The name of the writer's host.
+    package var host: String
+    /// Whether the writer is another controller.
+    package var isStandby: Bool
+
+    /// The condition that a standby has instead of `BackupReady`.
+    package static let standbyCondition = "Standby"
+    /// Its reason until the writer is seen to renew the lease.
+    package static let notSeenReason = "WriterNotSeen"
+
+    package init(uid: String, term: Int64, host: String, isStandby: Bool) {
+        self.uid = uid
+        self.term = term
+        self.host = host
+        self.isStandby = isStandby
+    }
+}
+
+extension BackupWriter: Fielded {
+    package static var blank: BackupWriter { BackupWriter(uid: "", term: 0, host: "", isStandby: false) }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("uid", &self.uid, .text, "The uid under which the cluster's controllers write to the store.", .required)
+        list.field("term", &self.term, .integer, "The writer's term, which rises with each takeover.")
+        list.field("host", &self.host, .text, "The host of the controller that writes the backups.")
+        list.field("standby", &self.isStandby, .bool, "Whether that is another controller.")
+    }
+}
+
+extension EtcdClusterStatus {
+    /// Whether another controller writes this external cluster's backups, and maintains it.
+    package var isStandby: Bool { self.backup.writer?.isStandby == true }
+
+    /// The cluster ID that an external cluster must have: the spec's, unless a restore replaced that, or the last known.
+    package func pinnedClusterID(_ spec: ExternalSpec) -> String? {
+        (spec.clusterID == self.replacedClusterID ? nil : spec.clusterID) ?? self.clusterID
+    }
+}

@@ -1,0 +1,243 @@
+internal import Backups
+internal import ExternalBackups
+internal import FakeBackupStore
+internal import Platform
+internal import Synchronization
+internal import Testing
+
+/// A controller as far as the election concerns it: it steps, and then acts in the role and the term of the outcome.
+private struct Controller: Sendable {
+    var election = WriterElection()
+    var candidate: WriterElection.Candidate
+    /// Uptimes of different hosts have nothing in common.
+    var bootedAt: Duration
+
+    init(_ name: String, bootedAt: Duration = .zero) {
+        var lease = WriterLease(owner: StoreWriter(cluster: "default/cp", uid: name), holder: name, host: "host-\(name)")
+        lease.access = .quorum
+        lease.clusterID = "c1"
+        lease.timelineID = name == "a" ? "71" : nil
+        lease.position = WriterLease.Position(revision: 10, raftIndex: 20, raftTerm: 2)
+        self.candidate = WriterElection.Candidate(lease, role: nil)
+        self.bootedAt = bootedAt
+    }
+
+    var term: Int64? { if case .writer(let lease, _)? = self.election.outcome { lease.owner.term } else { nil } }
+
+    mutating func step(in files: any BackupFiles, at time: Duration) throws(BackupError) {
+        try self.election.step(self.candidate, in: files, at: time - self.bootedAt)
+        switch self.election.outcome {
+        case .writer(let lease, _)?:
+            self.follow(lease, as: .writer)
+            try Self.claim(lease.owner, in: files)
+        case .standby(let lease, _)?: self.follow(lease, as: .standby)
+        case .noLease?, nil: break
+        }
+    }
+
+    private mutating func follow(_ lease: WriterLease, as role: WriterElection.Role) {
+        self.candidate.role = role
+        self.candidate.lease.owner = lease.owner
+        self.candidate.lease.timelineID = lease.timelineID
+    }
+
+    static func claim(_ owner: StoreWriter, in files: any BackupFiles) throws(BackupError) {
+        guard try StoreOwners(reading: files)[owner.uid]?.term ?? -1 < owner.term else { return }
+        let text = #"{"owners": [{"cluster": "\#(owner.cluster)", "uid": "\#(owner.uid)", "term": \#(owner.term)}]}"#
+        try files.put(".owners.json", Array(text.utf8), if: .always)
+    }
+}
+
+@Suite("The election of an external cluster's writer")
+struct WriterElectionTests {
+    private var files: any BackupFiles
+    private let memory = MemoryFiles()
+    private var all = [Controller("a"), Controller("b", bootedAt: .seconds(-86_400)), Controller("c", bootedAt: .seconds(-7))]
+    private var now = Duration.zero
+
+    init() throws {
+        self.files = self.memory
+        try Controller.claim(self.all[0].candidate.lease.owner, in: self.memory)
+    }
+
+    /// Steps some of the controllers every five seconds.
+    private mutating func run(_ running: [Int], seconds: Int) {
+        for _ in 0..<seconds / 5 {
+            self.now += .seconds(5)
+            for index in running { try? self.all[index].step(in: self.files, at: self.now) }
+        }
+    }
+
+    @Test("A standby takes over the timeline after 30 s without a renewal, and the old writer returns as a standby")
+    mutating func takeover() throws {
+        self.run([0, 1, 2], seconds: 300)
+        #expect(self.all.map(\.term) == [0, nil, nil])
+        self.run([1, 2], seconds: 25)
+        #expect(self.all[1...].map(\.term) == [nil, nil])
+        self.run([1, 2], seconds: 5)
+        guard case .writer(let lease, let continuity)? = self.all[1].election.outcome else {
+            throw BackupError(.refused, "no writer")
+        }
+        #expect(lease.owner.uid == "a" && lease.timelineID == "71" && lease.host == "host-b" && continuity == .confirmed)
+        #expect(throws: (any Error).self) {
+            try FencedFiles(files: self.files, writer: self.all[0].candidate.lease.owner).put("late", [1], if: .always)
+        }
+        self.run([0, 1, 2], seconds: 300)
+        #expect(self.all.map(\.term) == [nil, 1, nil])
+    }
+
+    @Test("A released lease is taken over at once")
+    mutating func release() throws {
+        self.run([0, 1], seconds: 20)
+        try self.all[0].election.release(in: self.files)
+        self.run([1], seconds: 5)
+        #expect(self.all[1].term == 1)
+    }
+
+    @Test("An archive is not continued if the cluster went back, or the writer was never seen", arguments: [false, true])
+    mutating func continuity(wasSeen: Bool) {
+        self.run(wasSeen ? [0, 1] : [0], seconds: 20)
+        if wasSeen { self.all[1].candidate.lease.position = WriterLease.Position(revision: 1010, raftIndex: 5, raftTerm: 2) }
+        self.run([1], seconds: 40)
+        guard case .writer(_, .unknown)? = self.all[1].election.outcome else {
+            Issue.record("\(self.all[1].election)")
+            return
+        }
+    }
+
+    @Test("An outage of the store causes no takeover, because only the writer's spool has the writes")
+    mutating func outage() {
+        self.run([0, 1], seconds: 20)
+        self.memory.fail { _, _ in .refusal(.unavailable) }
+        self.run([0, 1], seconds: 600)
+        self.memory.fail(nil)
+        self.run([1], seconds: 20)
+        self.run([0, 1], seconds: 60)
+        #expect(self.all.map(\.term) == [0, nil, nil])
+    }
+
+    @Test("An error during the wait for a takeover does not end the timeline")
+    mutating func errorWhileWaiting() {
+        self.run([0, 1], seconds: 20)
+        self.memory.fail { _, _ in .refusal(.unavailable) }
+        self.run([1], seconds: 5)
+        self.memory.fail(nil)
+        self.run([1], seconds: 40)
+        guard case .writer(_, .confirmed)? = self.all[1].election.outcome else {
+            Issue.record("\(self.all[1].election)")
+            return
+        }
+    }
+
+    @Test("A writer that cannot read the cluster gives way only to a standby that can", arguments: [false, true])
+    mutating func blindWriter(standbyCanRead: Bool) {
+        self.run([0, 1], seconds: 20)
+        self.all[0].candidate.lease.access = .unreachable
+        self.all[1].candidate.lease.access = standbyCanRead ? .quorum : .unreachable
+        self.run([0, 1], seconds: 60)
+        #expect(self.all.map(\.term) == (standbyCanRead ? [nil, 1, nil] : [0, nil, nil]))
+    }
+
+    @Test("Another cluster of the same name takes no part, unless a restore produced it", arguments: [false, true])
+    mutating func otherCluster(isRestored: Bool) throws {
+        self.run([0], seconds: 20)
+        self.all[1].candidate.lease.clusterID = "c2"
+        if isRestored { try RestoredClusters(of: "default/cp", in: self.files).add("c2") }
+        self.run([1], seconds: 60)
+        #expect(isRestored ? self.all[1].term == 1 : self.all[1].election.outcome == .noLease)
+    }
+
+    @Test("Nothing is written to an empty store")
+    mutating func emptyStore() throws {
+        try self.files.remove([".owners.json"])
+        self.run([0, 1], seconds: 60)
+        #expect(try self.files.list("") == [] && self.all[0].election.outcome == .noLease)
+    }
+
+    @Test("A damaged lease is written again by the writer")
+    mutating func damagedLease() throws {
+        self.run([0, 1], seconds: 20)
+        try self.files.put(".lease.cp.json", Array("{\"term\": -1".utf8), if: .always)
+        self.run([1, 0], seconds: 60)
+        #expect(self.all.map(\.term) == [0, nil, nil])
+        #expect(try WriterLease.read(of: "default/cp", in: self.files)?.holder == "a")
+    }
+
+    @Test("Without conditional writes, only a standby that names the writer takes over")
+    mutating func unconditionalStore() {
+        self.files = UnconditionalFiles(files: self.memory)
+        self.run([0, 1, 2], seconds: 20)
+        self.run([1, 2], seconds: 300)
+        guard case .standby(let lease, .expired)? = self.all[1].election.outcome, !lease.supportsFailover else {
+            Issue.record("\(self.all[1].election)")
+            return
+        }
+        self.all[2].candidate.supersedes = lease.holder
+        self.run([1, 2], seconds: 5)
+        #expect(self.all[1...].map(\.term) == [nil, 1])
+    }
+
+    @Test("Of two standbys that have both read the expired lease, one wins")
+    mutating func race() {
+        self.run([0, 1, 2], seconds: 20)
+        self.run([1, 2], seconds: 25)
+        let rival = Mutex(self.all[2])
+        let (memory, time) = (self.memory, self.now + .seconds(5))
+        memory.fail { operation, _ in
+            guard operation == .put else { return nil }
+            memory.fail(nil)
+            rival.withLock { try? $0.step(in: memory, at: time) }
+            return nil
+        }
+        self.run([1], seconds: 10)
+        #expect(self.all[1].term == nil && rival.withLock { $0.term } == 1)
+    }
+
+    @Test("Through crashes, pauses and lost responses, a term has one writer, and one is left in the end", arguments: 1...60)
+    mutating func faults(seed: Int) {
+        var random = SeededRandom(seed: UInt64(seed))
+        var writers: [Int64: Int] = [:]
+        var running = [0, 1, 2]
+        self.run(running, seconds: 10)
+        for _ in 0..<300 {
+            if Int.random(in: 0..<8, using: &random) == 0 { running = [0, 1, 2].filter { _ in Bool.random(using: &random) } }
+            for index in running.shuffled(using: &random) {
+                let fault = Int.random(in: 0..<40, using: &random)
+                if fault == 0 { self.all[index].election = WriterElection() }
+                self.memory.fail { operation, _ in
+                    fault == 1 ? .refusal(.unavailable) : fault < 5 && operation == .put ? .lostAnswer : nil
+                }
+                try? self.all[index].step(in: self.files, at: self.now)
+                guard let term = self.all[index].term else { continue }
+                #expect(writers.updateValue(index, forKey: term) ?? index == index, "term \(term)")
+            }
+            self.now += .seconds(5)
+        }
+        self.memory.fail(nil)
+        self.run([0, 1, 2], seconds: 45)
+        #expect(self.all.compactMap(\.term).count == 1 && writers.count > 1)
+    }
+}
+
+/// A store that ignores the conditions of writes, and says so.
+private struct UnconditionalFiles: BackupFiles {
+    let files: MemoryFiles
+
+    var uri: String { self.files.uri }
+    var limitation: String? { "no conditional writes" }
+
+    func list(_ prefix: String) throws(BackupError) -> [BackupFile] { try self.files.list(prefix) }
+    func stat(_ name: String) throws(BackupError) -> BackupFile? { try self.files.stat(name) }
+    func upload(_ name: String) throws(BackupError) -> any BackupUpload { try self.files.upload(name) }
+    func remove(_ names: [String]) throws(BackupError) { try self.files.remove(names) }
+    func sweep() throws(BackupError) { try self.files.sweep() }
+    func freeBytes() -> Int64? { nil }
+
+    func read(_ name: String, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
+        try self.files.read(name, at: offset, count: count)
+    }
+
+    func put(_ name: String, _ bytes: [UInt8], if condition: PutCondition) throws(BackupError) -> BackupFile {
+        try self.files.put(name, bytes, if: .always)
+    }
+}
