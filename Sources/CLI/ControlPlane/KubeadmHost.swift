@@ -130,12 +130,17 @@ package struct KubeadmHost: Sendable {
     static func requireUnused(_ member: String, on system: any HostSystem) throws(CommandError) {
         let database = "\(member)/snap/db"
         guard try system.exists(database) else { return }
-        let isFree = try onDisk { () throws(DiskError) in
-            let file = try system.disk.open(database, .readWrite)
-            defer { try? file.close() }
-            return try file.tryFlock()
+        // An exiting process loses its command line before it closes its files.
+        for _ in 0..<40 {
+            let isFree = try onDisk { () throws(DiskError) in
+                let file = try system.disk.open(database, .readWrite)
+                defer { try? file.close() }
+                return try file.tryFlock()
+            }
+            if isFree { return }
+            system.sleep(for: .milliseconds(250))
         }
-        guard isFree else { throw CommandError(.unsafe, "\(database) is in use by another process; no data was changed") }
+        throw CommandError(.unsafe, "\(database) is in use by another process; no data was changed")
     }
 
     /// The files and directories that a control plane cannot be rebuilt without, as far as this host has them.

@@ -76,6 +76,21 @@ struct HostFilesTests {
         #expect(try self.store.versions() == [late])
     }
 
+    @Test("The stored sample's host files and lease are read")
+    func storedSample() throws {
+        let directory = try TemporaryDirectory()
+        let sample = Repository.path("Tests/Project/EndToEndTests/Stored/ac316ed.bucket.tgz")
+        try #require(try Command.runAndWait("/usr/bin/tar", ["-xzf", sample, "-C", directory.path]).status == 0)
+        let identities = try AgeIdentity.all(inFile: "\(directory.path)/identity", on: RealDisk())
+        let files = DirectoryFiles(path: "\(directory.path)/bucket", disk: RealDisk())
+        let store = HostFileStore(of: "default/c", in: files)
+        let sets = try store.versions().map { try store.read($0, with: identities) }
+        #expect(sets.map(\.host) == ["cp-1", "cp-2"] && sets.last?.contents.values.first == Array("renewed\n".utf8))
+        let lease = try #require(try WriterLease.read(of: "default/c", in: files))
+        #expect(
+            lease.host == "cp-2" && lease.owner.term == 1 && lease.timelineID == "6b3652b87d14cdfc" && lease.supportsFailover)
+    }
+
     @Test("Files are unpacked below a new directory")
     func unpacking() throws {
         try self.files.unpack(into: "/out", on: self.disk)

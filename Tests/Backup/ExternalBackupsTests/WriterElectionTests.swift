@@ -143,6 +143,7 @@ struct WriterElectionTests {
         self.run([0], seconds: 20)
         self.all[1].candidate.lease.clusterID = "c2"
         if isRestored { try RestoredClusters(of: "default/cp", in: self.files).add("c2") }
+        #expect(try (self.files.stat(".cluster-id.cp.c2") != nil) == isRestored)
         self.run([1], seconds: 60)
         #expect(isRestored ? self.all[1].term == 1 : self.all[1].election.outcome == .noLease)
     }

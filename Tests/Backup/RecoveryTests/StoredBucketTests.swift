@@ -1,3 +1,4 @@
+import Codecs
 import Backups
 import Domain
 import FakeBackupStore
@@ -133,6 +134,18 @@ import WALArchive
         let error = #expect(throws: RecoveryError.self) { try restore(.time(time)) }
         #expect(error?.what.contains("came from \(divergence.member)") == true)
         #expect(try restore(.time(time), anyway: true).omitted.contains { $0.contains("came from \(divergence.member)") })
+    }
+
+    @Test("An encrypted store that two controllers wrote in turn restores to the hash that etcd reported")
+    func failover() throws {
+        let directory = try TemporaryDirectory()
+        _ = try self.load("ac316ed", in: directory)
+        let identities = try AgeIdentity.all(inFile: "\(directory.path)/identity", on: RealDisk())
+        let reader = DecodingDisk(
+            ArchiveDisk(RealDisk()), keyring: Keyring(remedy: "") { identities }, scratch: "\(directory.path)/scratch")
+        let report = try Restore.resolve(
+            RestoreRequest(from: ["\(directory.path)/bucket"], to: "\(directory.path)/out"), disk: reader)
+        #expect(report.revision == 22 && report.hashKV == 2_569_225_384)
     }
 
     @Test("A compressed directory store with a checkpoint is verified, and restores from it to the hash that etcd reported")

@@ -84,6 +84,15 @@ struct KubeadmHostTests {
         #expect(self.system.state.withLock { $0.isKubeletRunning })
     }
 
+    @Test("The lock of an etcd that is still exiting is waited for")
+    func exitingEtcd() throws {
+        let file = try self.system.disk.open("/mnt/etcd/member/snap/db", .readWrite)
+        try #require(try file.tryFlock())
+        self.system.state.withLock { $0.exitingFile = file }
+        try self.restore()
+        #expect(self.system.state.withLock { $0.etcdStarts } == ["old", "new"])
+    }
+
     @Test("After a power cut at any point, etcd never starts without data, the old data exists, and a second run completes")
     func powerCuts() throws {
         let disks = Mutex<[SimulatedDisk]>([])

@@ -14,6 +14,8 @@ final class ModelHost: HostSystem {
         /// What etcd found in `member/snap/db` at each start.
         var etcdStarts: [String?] = []
         var ignoresSignals = false
+        /// A file that a process has open for a moment after it is no longer listed.
+        var exitingFile: (any DiskFile)?
     }
 
     static let etcdArguments = [
@@ -82,7 +84,7 @@ final class ModelHost: HostSystem {
     }
 
     func processes() -> [HostProcess] { self.state.withLock { $0.processes } }
-    func sleep(for duration: Duration) {}
+    func sleep(for duration: Duration) { try? self.state.withLock { $0.exitingFile.take() }?.close() }
 
     func terminate(_ process: HostProcess, force: Bool) {
         self.state.withLock { state in if !state.ignoresSignals { state.processes.removeAll { $0 == process } } }

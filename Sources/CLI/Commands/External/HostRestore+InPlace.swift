@@ -30,8 +30,7 @@ extension HostRestore {
         }
         let observed = try await Self.observe(host)
         let (cluster, excluded) = try await self.chooseCluster(on: host, observed)
-        let lastSeen = observed.probes.compactMap { $0.status?.header.revision }.max() ?? 0
-        let report = try await self.build(cluster, in: host.dataDirectory, for: host.etcd.version, lastSeen: lastSeen)
+        let report = try await self.build(cluster, on: host, withID: oldID, observed)
         defer { if self.command.approve { try? disk.deleteTree(KubeadmHost.stagingDirectory(in: host.dataDirectory)) } }
         let others = cluster.members.map(\.name).filter { $0 != host.name }.joined(separator: ", ")
         let isFirst = pins.clusterID == nil && !others.isEmpty
@@ -56,11 +55,31 @@ extension HostRestore {
             try await Self.waitUntilServing(host)
             return self.output.print(["Backups resume by themselves. \(self.backupsNotice)"])
         }
-        let identity = self.access.identityFiles.isEmpty ? "" : ", with a copy of the identity"
+        let identity = self.access.identityFiles.first.map { ", which need \($0) too" } ?? ""
         self.output.print([
             "", "It serves once \(cluster.members.count / 2 + 1) members are restored. Run this on \(others)\(identity):",
             "  \(self.pinnedCommand(report, extra: Self.pins(of: report, cluster, id: report.clusterID)))",
         ])
+    }
+
+    /// Restores the backups or, for the only survivor of a quorum loss, its own data: the backups lack the last seconds.
+    private func build(
+        _ cluster: NewCluster, on host: KubeadmHost, withID id: String?, _ observed: ObservedCluster
+    ) async throws -> RestoreReport {
+        let (directory, version) = (host.dataDirectory, host.etcd.version)
+        let lastSeen = observed.probes.compactMap { $0.status?.header.revision }.max() ?? 0
+        if cluster.members.count == 1, observed.external?.revision == nil, self.command.moment.target == .latest,
+            self.command.pins.snapshot == nil, id != nil,
+            let backedUp = try await offThread({ self.lastRevision(continuedBy: host.name, of: id) })
+        {
+            do {
+                let report = try await self.build(cluster, in: directory, for: version, lastSeen: lastSeen, fromMember: true)
+                if report.revision >= backedUp { return report }
+            } catch {
+                self.output.note("This member's own data cannot be used: \(error)\n")
+            }
+        }
+        return try await self.build(cluster, in: directory, for: version, lastSeen: lastSeen)
     }
 
     private func replaceData(of host: KubeadmHost, withID oldID: String?, by report: RestoreReport) async throws {

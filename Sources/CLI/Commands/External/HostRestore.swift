@@ -57,29 +57,36 @@ struct HostRestore: Sendable {
     /// - Parameters:
     ///   - dataDirectory: The member's. If the restore is approved, the result is in its staging directory.
     ///   - lastSeen: The highest revision that a running member reports.
+    ///   - fromMember: Whether to read a copy of the member's own data instead of the backups. It must have no quorum.
     func build(
-        _ cluster: NewCluster, in dataDirectory: String, for version: EtcdLevel?, lastSeen: Int64
+        _ cluster: NewCluster, in dataDirectory: String, for version: EtcdLevel?, lastSeen: Int64, fromMember: Bool = false
     ) async throws -> RestoreReport {
         let (disk, pins) = (RealDisk(), self.command.pins)
         let scratch = self.command.approve ? KubeadmHost.stagingDirectory(in: dataDirectory) : try Self.makeScratch()
         var request = RestoreRequest(
-            from: [], to: "\(scratch)/data", target: self.command.moment.target, cluster: cluster,
+            from: fromMember ? ["\(scratch)/copy"] : [], to: "\(scratch)/data", target: self.command.moment.target,
+            cluster: cluster,
             bump: pins.bumpRevision.map { .by($0) } ?? .fromEvidence)
-        request.backups = self.source
-        request.timeline = self.timeline
+        request.backups = fromMember ? nil : self.source
+        request.timeline = fromMember ? nil : self.timeline
         request.allowsDamagedLog = self.command.moment.allowDamagedLog
         request.release = version
         request.lastSeen = max(lastSeen, self.highestRevision)
         return try await offThread { [request] in
-            try disk.deleteTree(request.dataDirectory)
+            for path in [request.dataDirectory, "\(scratch)/copy"] { try disk.deleteTree(path) }
             // The running member needs room too.
             let size = self.source.snapshots.last?.sizeBytes ?? 0
-            if let shortage = FreeSpaceReserve.standard.shortage(writing: min(size, .max / 2) * 2, at: scratch) {
+            if let shortage = FreeSpaceReserve.standard.shortage(
+                writing: min(size, .max / 3) * (fromMember ? 3 : 2), at: scratch)
+            {
                 throw CommandError(.failed, "the restore needs more space in \(scratch): \(shortage)")
             }
             var isKept = false
             defer { if !isKept { try? disk.deleteTree(scratch) } }
-            try disk.makeDirectory(scratch)
+            try disk.makeDirectory(fromMember ? "\(scratch)/copy" : scratch)
+            if fromMember {
+                try LocalHost().run(["cp", "-a", "--reflink=auto", "\(dataDirectory)/member", "\(scratch)/copy/"])
+            }
             let report = try self.output.run { progress throws(RecoveryError) in
                 try Recovery.Restore.run(request, disk: self.access.disk, progress: progress)
             }
@@ -92,6 +99,16 @@ struct HostRestore: Sendable {
             isKept = self.command.approve
             return report
         }
+    }
+
+    /// The last revision of the backups, if a member of the cluster with this ID may continue them; otherwise nil. Blocks.
+    func lastRevision(continuedBy member: String, of clusterID: String?) -> Int64? {
+        let catalog = CatalogReader(self.source, disk: self.access.disk).catalog
+        guard let labels = self.source.snapshots.last?.labels, labels.externalClusterID == clusterID,
+            self.timeline.map({ $0 == labels.clusterID }) ?? (catalog.lastRollback()?.isAccepted != false),
+            !self.source.snapshots.divergences.contains(where: { $0.member == member && $0.timelineID == labels.clusterID })
+        else { return nil }
+        return catalog[labels.clusterID].map { Int64(clamping: $0.lastKnownEntry) }
     }
 
     private static func makeScratch() throws(CommandError) -> String {
@@ -119,7 +136,10 @@ struct HostRestore: Sendable {
         // Only the host that created the identity has it in its spec.
         if self.command.keyring.identity.isEmpty { words += self.access.identityFiles.flatMap { ["--identity", $0] } }
         words += report.snapshot.map { ["--snapshot", $0.name] } ?? []
-        words += ["--to-revision", "\(report.revision)"] + (self.command.moment.allowDamagedLog ? ["--allow-damaged-log"] : [])
+        // A member's own data has no snapshot, and does not change while it has no quorum.
+        words +=
+            report.snapshot == nil ? self.timeline.map { ["--timeline", $0] } ?? [] : ["--to-revision", "\(report.revision)"]
+        words += self.command.moment.allowDamagedLog ? ["--allow-damaged-log"] : []
         return shellCommand(words + extra + ["--approve"])
     }
 
@@ -127,7 +147,12 @@ struct HostRestore: Sendable {
     func describe(_ report: RestoreReport) -> [String] {
         let fields = [
             ("Restored to", [RestoreView.recoveryPoint(report.revision, report.writtenBy)]),
-            ("From", report.parts.map { "\($0.file): \($0.what)" }),
+            (
+                "From",
+                report.snapshot == nil
+                    ? ["this member's own data, which has all that the backups have"]
+                    : report.parts.map { "\($0.file): \($0.what)" }
+            ),
             ("Lost", ["any writes after revision \(report.revision)"] + report.omitted), ("Notes", report.notes),
         ]
         return fields.flatMap { RestoreView.field($0.0, $0.1) }

@@ -23,7 +23,7 @@ extension ProtectionPlan {
                 var state = "the controller is starting"
                 if let cluster = try? await client.get(EtcdCluster.self, self.command.name) {
                     if Self.isProtected(cluster.status) { return cluster }
-                    state = Self.progress(of: cluster.status) ?? state
+                    state = Self.progress(of: cluster.status) ?? "the backups are starting"
                     if cluster.status.jobs.contains(where: { $0.type == .snapshot }) {
                         deadline = clock.uptime() + Self.timeout
                     }
@@ -110,6 +110,8 @@ extension ProtectionPlan {
                 "      \(shellCommand(restore))"
             ]
         guard role == nil, limitation == nil, cluster.status.members.count > 1 else { return lines }
-        return lines + ["", "For failover, run the same quorate protect command on the other control-plane hosts."]
+        let next = "For failover, run the same quorate protect command on the other control-plane hosts."
+        let copy = "Add --identity with a copy of the identity, so that they can verify and restore the backups too."
+        return lines + ["", next] + (backup?.encryption?.identityFile == nil ? [] : [copy])
     }
 }

@@ -174,6 +174,14 @@ struct ProtectionPlan: Sendable {
             self.warnings.append(
                 "Another host encrypts for \(stored.joined(separator: ", ")). A restore may need both identities.")
         }
+        // With a copy, this host can verify the backups, and restore them without a flag.
+        if !isPresent, self.identities.contains(where: { encryption.recipients.contains($0.recipient.description) }),
+            self.command.keyring.identity.count == 1, let given = self.command.keyring.identity.first,
+            let bytes = try? system.read(absolutePath(given)), AgeIdentity.appears(in: String(decoding: bytes, as: UTF8.self))
+        {
+            encryption.identityFile = path
+            self.files.append(.init(path, bytes, purpose: "a copy of the age identity", isSecret: true))
+        }
         if local.contains(where: { encryption.recipients.contains($0.recipient.description) }) {
             encryption.identityFile = path
         }

@@ -44,7 +44,8 @@ extension Conditions {
         case .quorumAtRisk: ifAny(self.quorumAtRisk())
         case .fieldsDeferred: ifAny(self.fieldsDeferred())
         case .restarts: self.restarts()
-        case .troubles: self.troubles()
+        // A standby leaves the comparison of the members' data to the writer.
+        case .troubles: self.troubles().filter { !self.status.isStandby || $0.type != TroubleKind.memberDiffers.type }
         }
     }
 }

@@ -98,12 +98,13 @@ private final class FailoverSite {
         let second = try await self.wait(on: "b", until: "b has archived the write") {
             $0.status.backup.recoveryWindow?.latest ?? written > written && $0.condition("BackupReady")?.status == .true
         }
-        #expect(second.timelineID == first.timelineID && second.backup.lastSnapshot?.uri == first.backup.lastSnapshot?.uri)
+        #expect(second.timelineID == first.timelineID)
 
         try self.start("a")
         try await self.wait(on: "a", until: "a stands by") { $0.status.isStandby }
         let restore = ["quorate", "restore-files", "--spec", "c.yaml", "--identity", self.workspace.identityFile, "--json"]
         let text = try await self.workspace.run(restore + ["--snapshot-file", "latest.db", "--host-files", "files"])
+        try await self.workspace.run(restore + ["--snapshot-file", "between.db", "--to-revision", "\(revision - 1)"])
         let hash = try await client.hashKV(HashKVRequest(revision: revision)).hash
         let json = text.drop { $0 != "{" }.split(separator: "\n").filter { !$0.hasPrefix("Unpacked") }.joined(separator: "\n")
         let report = try Node.read(json: Array(json.utf8))

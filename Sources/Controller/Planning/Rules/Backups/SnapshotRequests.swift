@@ -44,7 +44,11 @@ extension BackupRules {
             let obstacle = self.blocked.first { $0.action == "Snapshot \(request.metadata.name)" }?.reason
             let standby = self.status.isStandby ? "waiting to see whether the writer of the backups is still running" : nil
             let isWithoutQuorum = !self.view.isQuorate && self.status.clusterID != nil
-            if let cause = obstacle ?? standby ?? (isWithoutQuorum ? "waiting for the cluster to have a quorum" : nil) {
+            let isUnreachable = !self.mode.runsMembers && isWithoutQuorum && self.view.voters.allSatisfy { $0.response == nil }
+            let unreachable = "no member responds. An etcd that was restarted without a quorum serves nothing until it has one"
+            if let cause = isUnreachable
+                ? unreachable : obstacle ?? standby ?? (isWithoutQuorum ? "waiting for the cluster to have a quorum" : nil)
+            {
                 self.explainWait(of: request, cause)
             }
         }

@@ -6,8 +6,8 @@ internal import Resources
 // Several controllers of one external cluster: one writes the backups and maintains the cluster, and the others stand by.
 
 extension BackupRules {
-    /// Records the result of the election. A standby keeps its schedule where the writer's is, so that a takeover costs no
-    /// snapshot.
+    /// Records the result of the election. A standby keeps its schedule where the writer's is, so that a takeover counts no
+    /// missed runs.
     mutating func followElection() {
         let before = self.cluster.status.backup.writer
         // A standby whose volume is not mounted sees no lease, but the writer may still be at work.
