@@ -76,6 +76,7 @@ package struct WriterElection: Sendable {
     /// The previous writer's last position, until it has been compared with the cluster.
     private var inherited: WriterLease.Position?
     private var continuity = Continuity.unknown
+    private var hasCheckedWriteAccess = false
     /// The result of the last step that succeeded.
     package private(set) var outcome: Outcome?
 
@@ -111,7 +112,7 @@ package struct WriterElection: Sendable {
                 let isRenewing = silence < Self.leaseDuration
                 self.watch = watch
                 self.outcome = .standby(lease, isExpired ? .expired : isRenewing ? .renewing : .notSeen)
-                return
+                return try self.checkWriteAccess(as: own, in: files)
             }
             next = lease
             next.owner.term = max(lease.owner.term, term) + 1
@@ -131,6 +132,16 @@ package struct WriterElection: Sendable {
             self.continuity = position.continues(inherited) ? .confirmed : .unknown
         }
         self.outcome = .writer(next, self.continuity)
+    }
+
+    /// A standby only reads, and would otherwise find out that it may not write when it has to take over.
+    private mutating func checkWriteAccess(as own: WriterLease, in files: any BackupFiles) throws(BackupError) {
+        guard !self.hasCheckedWriteAccess else { return }
+        let name = "\(WriterLease.fileName(of: own.owner.cluster)).check-\(own.holder)"
+        try files.put(name, [UInt8(ascii: "\n")], if: .always)
+        self.hasCheckedWriteAccess = true
+        // A takeover does not need the permission to delete.
+        try? files.remove([name])
     }
 
     /// Lets a standby take over at once. Call it after the last upload. Blocks.

@@ -59,8 +59,8 @@ package struct KubeadmHost: Sendable {
         }
     }
 
-    /// Chooses the data that an undo brings back. It is named by its cluster ID, so that the same command means the same on every
-    /// host, and when it is repeated.
+    /// Chooses the data that an undo brings back. It is named by its cluster ID, so that the same command means the same on
+    /// every host, and when it is repeated.
     /// - Parameters:
     ///   - wanted: Nil if the user has named none.
     ///   - clusterID: Reads the cluster ID of a `member` directory.

@@ -13,6 +13,8 @@ package struct BackupWriter: Sendable, Hashable {
     package static let standbyCondition = "Standby"
     /// Its reason until the writer is seen to renew the lease.
     package static let notSeenReason = "WriterNotSeen"
+    /// The reason of a standby's `BackupReady` while it cannot read or write the lease.
+    package static let unavailableReason = "LeaseUnavailable"
 
     package init(uid: String, term: Int64, host: String, isStandby: Bool) {
         self.uid = uid

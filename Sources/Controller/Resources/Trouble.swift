@@ -254,9 +254,13 @@ private struct Alarm: Sendable {
             from: { _, condition in condition.lastTransitionTime + .seconds(60) },
             remedy: { _, _ in "Check whether the backup store is slow, and see the controller's log." }),
         Alarm(
+            "BackupReady", .unknown, reasons: [BackupWriter.unavailableReason], "No failover to this controller",
+            remedy: { _, _ in "Let it write to the store. On a file server, its user needs the same UID on every host." }),
+        Alarm(
             "BackupReady", .unknown, "Backups cannot be read",
             when: { cluster, condition in
-                cluster.spec.backup != nil && !["ArchiveLagUnknown", "HostFilesPending"].contains(condition.reason)
+                cluster.spec.backup != nil
+                    && !["ArchiveLagUnknown", "HostFilesPending", BackupWriter.unavailableReason].contains(condition.reason)
             },
             remedy: { name, condition in
                 switch condition.reason {

@@ -86,6 +86,16 @@ struct WriterElectionTests {
         #expect(self.all.map(\.term) == [nil, 1, nil])
     }
 
+    @Test("A standby that may not write fails while the writer is still at work")
+    mutating func readOnlyStandby() throws {
+        self.run([0], seconds: 10)
+        self.memory.fail { operation, _ in operation == .put ? .refusal(.refused) : nil }
+        #expect(throws: BackupError.self) { try self.all[1].step(in: self.files, at: self.now) }
+        self.memory.fail(nil)
+        try self.all[1].step(in: self.files, at: self.now)
+        #expect(try self.files.list("").map(\.name) == [".lease.cp.json", ".owners.json"])
+    }
+
     @Test("A released lease is taken over at once")
     mutating func release() throws {
         self.run([0, 1], seconds: 20)

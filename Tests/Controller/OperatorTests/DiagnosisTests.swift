@@ -97,6 +97,13 @@ struct DiagnosisTests {
         }
         #expect(decision.action == nil && decision.status.members.map(\.state) == [.ready, .ready, .unknown])
         #expect(decision.status.conditions.first { $0.type == "Degraded" }?.reason == "MembersNotObserved")
+        let withoutQuorum = self.decision {
+            $0.observed.external?.revision = nil
+            $0.observed.external?.hiddenMembers = [2, 3]
+            $0.observed.probes[0].status?.leader = 0
+            for index in 1...2 { $0.observed.probes[index].status = nil }
+        }
+        #expect(!withoutQuorum.status.members.contains { $0.state == .unknown })
     }
 
     @Test("A standby maintains nothing")

@@ -17,7 +17,7 @@ struct RestoreHost: AsyncParsableCommand {
 
             On a control-plane host, it builds the member's data, stops the kubelet and the control plane's pods, moves the \
             old data aside, and starts them again. Other pods keep running. The first host prints the command for the others. \
-            --undo, on every host, brings the old data back.
+            --undo, on every host, puts the old files back.
 
             On a new host, it unpacks the CAs and keys, writes the data directory, and prints the `kubeadm init` command.
 
@@ -26,7 +26,7 @@ struct RestoreHost: AsyncParsableCommand {
             Examples:
               sudo quorate restore-host --to-time 2026-11-22T14:03:22Z
               sudo quorate restore-host --members cp-1 --approve
-              sudo quorate restore-host --undo --approve
+              sudo quorate restore-host --undo
               sudo quorate restore-host --from s3://backups/default/control-plane \\
                   --s3-credentials credentials --identity key.txt
             """)

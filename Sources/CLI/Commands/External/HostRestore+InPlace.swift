@@ -90,14 +90,14 @@ extension HostRestore {
         }
         self.output.print(["", "\(host.name) is restored, as a member of the new cluster \(report.clusterID)."] + warnings)
         guard let oldID else { return }
-        self.output.print([
-            "The old data is in \(host.dataDirectory)/\(kept). To go back, run this on every restored host:",
-            "  sudo quorate restore-host --undo --cluster-id \(oldID) --approve",
-        ])
+        self.output.print(["The old data is in \(host.dataDirectory)/\(kept)."])
+        let undo = "sudo quorate restore-host --undo --cluster-id \(oldID)"
+        guard let command = self.commandToReturn(to: oldID) else { return self.output.print(["To go back: \(undo)"]) }
+        self.output.print(["To go back, restore the end of its backups:", "  \(command)", "Without the store: \(undo)"])
     }
 
-    /// Whether the member belongs to a restored cluster already. A member that has voted must never start again from the restored
-    /// data, so this throws if it has left that cluster.
+    /// Whether the member belongs to a restored cluster already. A member that has voted must never start again from the
+    /// restored data, so this throws if it has left that cluster.
     private func isRestored(_ host: KubeadmHost, to id: String) throws(CommandError) -> Bool {
         if Self.clusterID(of: "\(host.dataDirectory)/member") == id {
             self.output.print(["This host has been restored to cluster \(id) already."])
@@ -108,8 +108,8 @@ extension HostRestore {
         }
         throw CommandError(
             .unsafe,
-            "this host was a member of cluster \(id) before, with the data in \(kept), and cannot join it again with less. Begin a "
-                + "new restore on the first host, with only a target")
+            "this host was a member of cluster \(id) before, with the data in \(kept), and cannot join it again with less. "
+                + "Begin a new restore on the first host, with only a target")
     }
 
     private static func clusterID(of member: String) -> String? {
@@ -121,7 +121,7 @@ extension HostRestore {
         let files = try? await offThread { try self.store.hostFiles(of: self.name, at: time, self.access.identities) }
         let changed = (files?.encryptionConfigurations ?? [:]).filter { (try? LocalHost().read($0.key)) != $0.value }
         return changed.keys.sorted().map {
-            "\($0) was different then. If a key was removed, add it again; quorate restore-files --host-files unpacks the old file"
+            "\($0) was different then. If a key was removed, add it again: restore-files --host-files unpacks the old file"
         }
     }
 
@@ -255,17 +255,23 @@ extension HostRestore {
             return Output.standard().print(["This host has the data of that cluster already."])
         }
         let pin = Self.clusterID(of: kept).map { " --cluster-id \($0)" } ?? ""
+        let watchers =
+            "The revision goes back, so clients see no changes until they restart: afterwards, restart the kubelet on every "
+            + "other node, and all pods that watch the API."
         let aside = "member.undone-\(SystemClock().now().namePart)"
         guard isApproved else {
             throw CommandError.preview(
-                "This would restart the control plane on this host with \(kept), and keep the present data as \(aside). Writes "
-                    + "since the restore are lost. To do it, run this once on every restored host:\n"
-                    + "  sudo quorate restore-host --undo\(pin) --approve")
+                """
+                This would restart the control plane on this host with \(kept), and keep the present data as \(aside).
+                Writes since the restore are lost. \(watchers)
+                A restore with --timeline does not need that. To go on, run this on every restored host:
+                  sudo quorate restore-host --undo\(pin) --approve
+                """)
         }
         try await offThread { try host.replaceData(with: kept, keepingAs: aside) { Output.standard().note("\($0)\n") } }
         Output.standard().print([
             "\(host.name) has the data from before the restore again. It serves once a majority of the hosts has.",
-            "The restored data is in \(host.dataDirectory)/\(aside).",
+            "The restored data is in \(host.dataDirectory)/\(aside).", watchers,
         ])
     }
 }

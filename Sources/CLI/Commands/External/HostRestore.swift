@@ -129,13 +129,23 @@ struct HostRestore: Sendable {
         }
     }
 
+    private var commandWithAccess: [String] {
+        let words =
+            ["sudo", "quorate", "restore-host"] + (self.command.from.map { ["--from", $0] } ?? []) + self.command.keyring.words
+        // Not every host has the identity in its spec.
+        return words + (self.command.keyring.identity.isEmpty ? self.access.identityFiles.flatMap { ["--identity", $0] } : [])
+    }
+
+    /// The preview of a restore of the last backup of a replaced cluster; nil if it has none. Unlike putting its files back,
+    /// that raises the revision, so that every client reads the data again.
+    func commandToReturn(to clusterID: String) -> String? {
+        let snapshot = self.source.snapshots.last { $0.labels.externalClusterID == clusterID }
+        return snapshot.map { shellCommand(self.commandWithAccess + ["--timeline", $0.labels.clusterID]) }
+    }
+
     /// The command that restores exactly the data of a report.
     func pinnedCommand(_ report: RestoreReport, extra: [String]) -> String {
-        var words = ["sudo", "quorate", "restore-host"] + (self.command.from.map { ["--from", $0] } ?? [])
-        words += self.command.keyring.words
-        // Only the host that created the identity has it in its spec.
-        if self.command.keyring.identity.isEmpty { words += self.access.identityFiles.flatMap { ["--identity", $0] } }
-        words += report.snapshot.map { ["--snapshot", $0.name] } ?? []
+        var words = self.commandWithAccess + (report.snapshot.map { ["--snapshot", $0.name] } ?? [])
         // A member's own data has no snapshot, and does not change while it has no quorum.
         words +=
             report.snapshot == nil ? self.timeline.map { ["--timeline", $0] } ?? [] : ["--to-revision", "\(report.revision)"]

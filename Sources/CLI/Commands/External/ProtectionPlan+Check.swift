@@ -24,6 +24,9 @@ extension ProtectionPlan {
                 if let cluster = try? await client.get(EtcdCluster.self, self.command.name) {
                     if Self.isProtected(cluster.status) { return cluster }
                     state = Self.progress(of: cluster.status) ?? "the backups are starting"
+                    if cluster.status.conditions.contains(where: { $0.reason == BackupWriter.unavailableReason }) {
+                        deadline = .zero
+                    }
                     if cluster.status.jobs.contains(where: { $0.type == .snapshot }) {
                         deadline = clock.uptime() + Self.timeout
                     }
@@ -87,7 +90,7 @@ extension ProtectionPlan {
         var restore = ["sudo", "quorate", "restore-host", "--from", self.store.path]
         if let recipients = backup?.encryption?.recipients, !recipients.isEmpty {
             kept.append("the age identity \(backup?.encryption?.identityFile ?? "of \(recipients.joined(separator: " or "))")")
-            restore += ["--identity", "\(self.command.name).agekey"]
+            restore += ["--identity", backup?.encryption?.identityFile.map { FileName($0).leaf } ?? "KEY_FILE"]
         }
         if case .s3(let bucket) = paths.backups {
             if !bucket.endpoint.isEmpty { restore += ["--s3-endpoint", bucket.endpoint] }

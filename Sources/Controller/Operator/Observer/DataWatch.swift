@@ -116,7 +116,11 @@ final class DataWatch: Sendable {
                 $0.status?.header.memberID == member.id && $0.status?.header.clusterID == membership.clusterID
             }
             guard let seen, let status = seen.status
-            else { return .failure(Obstacle(message: "\(name) does not respond, or is not managed by this controller")) }
+            else {
+                let cause =
+                    observed.external == nil ? "does not respond, or is not managed by this controller" : "cannot be reached"
+                return .failure(Obstacle(message: "\(name) \(cause)"))
+            }
             voters.append(Voter(name: seen.name, id: member.id, endpoint: seen.endpoint, revision: status.header.revision))
             versions.insert(status.version)
             if let engine = seen.process?.engine { engines.insert(engine) }

@@ -13,7 +13,7 @@ extension Conditions {
         case .backupReady:
             self.status.isStandby ? [self.standbyBackupReady()].compactMap(\.self) : self.withHostFiles().map { [$0] }
         case .backupVerified: self.status.isStandby ? [] : nil
-        case .quorate: self.withoutQuorum("Quorate").map { [$0] }
+        case .quorate: (self.withoutQuorum("Quorate") ?? self.withHiddenQuorum()).map { [$0] }
         case .authenticationRequired: self.refusedUser().map { [$0] }
         case .certificateExpiry: self.status.tls == nil ? [] : nil
         case .clusterIDMismatch:
@@ -48,6 +48,12 @@ extension Conditions {
             self.status.members.allSatisfy({ [.ready, .unknown].contains($0.state) })
         else { return nil }
         return self.make(type, .unknown, "MembersNotObserved", notice)
+    }
+
+    /// Counting the members that can be observed would read like a lost quorum.
+    private func withHiddenQuorum() -> Condition? {
+        guard self.status.hiddenMembersNotice(self.builder.input.observed) != nil else { return nil }
+        return self.make("Quorate", .true, "Quorate", "A linearizable read succeeded. Not every member can be observed.")
     }
 
     /// False only if the members say so. A cluster that the controller cannot reach may well serve its clients.

@@ -119,8 +119,8 @@ extension DecisionBuilder {
             member.dataDirectory = place.dataDirectory
             member.host = place.host ?? ""
             member.zone = self.location(of: place.host, in: .zone)
-        } else if let peerURL = view.entry?.peerURLs.first {
-            member.peerURL = peerURL
+        } else if let entry = view.entry {
+            member.peerURL = entry.peerURLs.first ?? member.peerURL
             if let endpoint = view.endpoint { member.endpoint = endpoint }
         }
         member.pid = view.process?.pid
@@ -164,7 +164,10 @@ extension DecisionBuilder {
         if view.isLost { return .unhealthy }
         if view.isAdopted { return view.isHealthy ? .removing : .unhealthy }
         if view.isHealthy { return view.isLearner ? .learner : .ready }
-        if let id = view.id, self.input.observed.external?.hiddenMembers.contains(id) == true, !view.isLearner {
+        // Without a quorum, most of the hidden members must be down.
+        if let id = view.id, self.input.observed.external?.hiddenMembers.contains(id) == true, !view.isLearner,
+            self.view.isQuorate
+        {
             return .unknown
         }
         if view.isLearner { return .learner }

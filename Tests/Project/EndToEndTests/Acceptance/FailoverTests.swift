@@ -49,7 +49,6 @@ private final class FailoverSite {
                 archive: {}
             """
         try Files.write(manifest, to: "\(self.workspace.home)/c.yaml")
-        try Files.write("first", to: self.keyFile)
     }
 
     func stop() async {
@@ -78,10 +77,27 @@ private final class FailoverSite {
         }
     }
 
+    private func refuseHostFilesFromAPI() async throws {
+        let manifest = Files.read("\(self.workspace.home)/c.yaml")
+        let other = try await self.workspace.run(["sh", "-c", "age-keygen 2>/dev/null | age-keygen -y"])[...].trimmed
+        for changed in [
+            manifest.replacing("name: c", with: "name: d"), manifest.replacing(self.workspace.recipient, with: other),
+        ] {
+            try Files.write(changed, to: "\(self.workspace.home)/changed.yaml")
+            let command = ["QUORATE_SERVER=\(self.socket("a"))", "quorate", "apply", "-f", "changed.yaml"]
+            let refusal = try await self.workspace.run(command, exitCode: 1)
+            #expect(refusal.contains("spec.external.hostFiles"), "\(refusal)")
+        }
+    }
+
     func run(stoppingWith signal: Int32) async throws {
         let client = self.connector.connect(to: [self.member.clientURL], timeout: hangTimeout)
         try self.start("a")
+        try await self.wait(on: "a", until: "the file is missed") { $0.condition("BackupReady")?.reason == "HostFilesFailed" }
+        try Files.write("first", to: self.keyFile)
+        try await self.refuseHostFilesFromAPI()
         let first = try await self.wait(on: "a", until: "a writes") { $0.condition("BackupReady")?.status == .true }
+        #expect(self.logs.split(separator: "\n").contains { $0.contains("warning") && $0.contains("sa.key does not exist") })
         try self.start("b")
         try await self.wait(on: "b", until: "b stands by") { $0.condition("Standby")?.reason == "WriterActive" }
         let refusal = try await self.workspace.run(

@@ -57,6 +57,7 @@ extension Story {
         try #require(lost.condition("BackupReady")?.status != .true)
         let report = try await self.workspace.run(owner.etcdctlVariables + ["quorate", "diagnose", "--seconds=0"], exitCode: 1)
         try #require(report.contains("No quorum"), "\(report)")
+        try await self.quorate("snapshot", Workspace.cluster, "--wait")
         try owner.startMembers()
         try #require(try await self.waitUntilReady().status.timelineID == timeline)
     }

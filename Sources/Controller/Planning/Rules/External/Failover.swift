@@ -110,7 +110,8 @@ extension Conditions {
         }
         let missing = self.builder.input.observed.snapshots?.conflict == .missing ? "the backup store is missing or empty" : nil
         if let failure = external?.electionFailure ?? missing {
-            return self.make("BackupReady", .unknown, "LeaseUnavailable", "This controller could not take over: \(failure)")
+            return self.make(
+                "BackupReady", .unknown, BackupWriter.unavailableReason, "This controller could not take over: \(failure)")
         }
         guard let lease = external?.election?.lease, lease.liveness == .expired else { return nil }
         return self.make(
