@@ -85,7 +85,7 @@ private final class FailoverSite {
         ] {
             try Files.write(changed, to: "\(self.workspace.home)/changed.yaml")
             let command = ["QUORATE_SERVER=\(self.socket("a"))", "quorate", "apply", "-f", "changed.yaml"]
-            let refusal = try await self.workspace.run(command, exitCode: 1)
+            let refusal = try await self.workspace.run(command, exitCode: 2)
             #expect(refusal.contains("spec.external.hostFiles"), "\(refusal)")
         }
     }
