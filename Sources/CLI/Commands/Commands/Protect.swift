@@ -25,8 +25,8 @@ struct Protect: AsyncParsableCommand {
 
             Examples:
               sudo quorate protect --store s3://backups --s3-credentials credentials
-              sudo quorate protect --store s3://backups/prod --recipient age1… \\
-                  --s3-endpoint https://s3.example.com --s3-credentials credentials --approve
+              sudo quorate protect --store s3://backups/prod --identity key.txt \\
+                --s3-endpoint https://s3.example.com --s3-credentials keys --approve
             """)
 
     @Option(
