@@ -24,10 +24,12 @@ import Testing
 
     @Test(
         "A checkpoint is taken once the WAL exceeds both the database and the minimum",
-        arguments: [(20_480, 256 << 20), (1 << 30, 1 << 30)] as [(Int64, Int64)])
-    func threshold(databaseBytes: Int64, limit: Int64) {
+        arguments: [(20_480, 20_480, 256 << 20), (1 << 30, 900 << 20, 900 << 20), (1 << 30, 1 << 20, 1 << 29)]
+            as [(Int64, Int64, Int64)])
+    func threshold(databaseBytes: Int64, bytesInUse: Int64, limit: Int64) {
         var play = Self.play()
         play.model.nodes[0].dbSize = databaseBytes
+        play.model.nodes[0].dbSizeInUse = bytesInUse
         play.model.walBytes = limit
         play.step(for: .seconds(120))
         #expect(play.checkpoints.isEmpty)

@@ -6,7 +6,7 @@ internal import Platform
 internal import Resources
 
 /// A checkpoint is a snapshot that is taken because the WAL since the newest snapshot has outgrown the database. Checkpoints
-/// bound the recovery time whatever the schedule is. Each reads no more from a member than was written since the last snapshot.
+/// bound the recovery time whatever the schedule is. Each reads at most twice as much as was written since the last snapshot.
 enum CheckpointPolicy {
     /// Less WAL than this, in bytes, is replayed in a few seconds.
     static let minWALBytes: Int64 = 256 << 20
@@ -84,10 +84,11 @@ extension BackupRules {
     private var walToReplay: (bytes: Int64, limit: Int64)? {
         guard self.spec.backup?.archive != nil, let archive = self.input.observed.archive,
             archive.clusterID == self.status.currentTimeline, let bytes = archive.bytesSinceSnapshot,
-            // A snapshot has the size of the file, including its free pages.
-            let databaseBytes = self.snapshotSource()?.response?.dbSize
+            let member = self.snapshotSource()?.response
         else { return nil }
-        return (bytes, max(databaseBytes, CheckpointPolicy.minWALBytes))
+        // A snapshot under load adds free pages to the file, which must not delay the next one. But it also copies them, so a
+        // file that is mostly free is not copied for little WAL.
+        return (bytes, max(member.dbSizeInUse, member.dbSize / 2, CheckpointPolicy.minWALBytes))
     }
 
     private var mayTakeCheckpoint: Bool {
