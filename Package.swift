@@ -41,7 +41,7 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("KineTable", "CSQLite Platform"),
         Module("Backups", "Codecs Digests Domain Platform YAML"),
         Module("S3", "Backups HelperPrograms Platform YAML Crypto"),
-        Module("WALArchive", "Backups Codecs Digests EtcdAPI EtcdWire Platform WriteAheadLog YAML"),
+        Module("WALArchive", "Backups Codecs Digests EtcdAPI EtcdWire KubernetesStorage Platform WriteAheadLog YAML"),
         Module(
             "BackupClients",
             "Backups Certificates HTTPClients HelperPrograms Platform S3 WALArchive AsyncHTTPClient NIOCore NIOHTTP1 NIOPosix",
@@ -263,7 +263,7 @@ let libraries: [(url: String, version: Version, products: String)] = [
 /// time to compile a module.
 let hotModules = names(
     "Platform YAML EtcdWire Digests Bolt WriteAheadLog Raft Linearizability Store HTTPServer EmbeddedStore WALArchive Recovery",
-    "Backups Codecs MemberCore Member Simulation KubernetesStorage FakeBackupStore",
+    "Backups Codecs MemberCore Member Simulation KubernetesStorage ObjectRecovery FakeBackupStore",
     "TidyTests EtcdWireTests BoltTests WriteAheadLogTests StoreTests EmbeddedStoreTests S3Tests")
 
 let products: [Product] = [

@@ -12,12 +12,13 @@ from pathlib import Path
 
 import deletion
 import external
+import history
 import scenarios
 import worst
 from environment import BenchmarkError, Environment
 from meter import MB
 
-PARTS = ["aged", "small", "large", "worst", "external", "deletion"]
+PARTS = ["aged", "small", "large", "worst", "history", "external", "deletion"]
 MODES = ["plain", "encrypted"]
 SCRATCH_ALLOWANCE = 256 * MB
 
@@ -66,6 +67,20 @@ def measure_worst(options: argparse.Namespace, mode: str) -> dict[str, float]:
     }
 
 
+def measure_history(options: argparse.Namespace, mode: str) -> dict[str, float]:
+    rows: dict[str, float] = {}
+    for kind in ("Managed", "External"):
+        costs = []
+        for writes in (100_000, 1_000_000):
+            with environment(options, f"history, {kind.lower()}, {writes:,} writes", mode) as created:
+                costs.append(history.measure(created, writes, is_external=kind == "External"))
+        for title, cost in costs[1].items():
+            rows[f"{kind}, a million writes, {title}, s"] = cost.seconds
+            rows[f"{kind}, {title}, a million / 100,000 writes"] = cost.seconds / costs[0][title].seconds
+        rows[f"{kind}, a million writes, heap of these, MB"] = max(cost.heap for cost in costs[1].values()) / MB
+    return rows
+
+
 def measure(options: argparse.Namespace, mode: str) -> dict[str, float]:
     """Returns the rows of the table for one kind of store."""
     parts = options.only or PARTS
@@ -102,6 +117,8 @@ def measure(options: argparse.Namespace, mode: str) -> dict[str, float]:
         rows["Restore CPU, large / small"] = large.from_bucket.cpu_seconds / small.from_bucket.cpu_seconds
     if "worst" in parts:
         rows |= measure_worst(options, mode)
+    if "history" in parts:
+        rows |= measure_history(options, mode)
     if "external" in parts:
         with environment(options, "external", mode) as created:
             watched = external.measure(created)

@@ -44,6 +44,15 @@ package struct LiveObjects: Sendable {
         try await self.client.range(RangeRequest(key: key.bytes, revision: revision)).kvs.first
     }
 
+    /// The current values of those keys that exist. They are all held in memory.
+    package func values(of keys: [StorageKey]) async throws(EtcdError) -> [StorageKey: KeyValue] {
+        var values: [StorageKey: KeyValue] = [:]
+        try await self.forEach(keys, keysOnly: false) { stored in
+            if let key = self.layout.parse(stored.key) { values[key] = stored }
+        }
+        return values
+    }
+
     /// Reads what the checks need to know about some objects. Only what changed since `previous` is transferred, and the
     /// formats in use are looked up once.
     /// - Parameter lookups: Gets the current versions of `keys`, and returns what else is needed.

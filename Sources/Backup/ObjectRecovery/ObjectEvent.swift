@@ -9,6 +9,9 @@ package enum ObjectEvent: Sendable, Hashable, Codable {
     case history(report: VersionReport)
     case object(json: String)
     case usage(report: UsageReport)
+    case list(report: ListReport)
+    /// The number of key lists that were rebuilt.
+    case reindexed(count: Int)
     case plan(report: ObjectPlan)
     case result(report: ObjectResult)
     case failure(message: String, isRefusal: Bool)
@@ -27,6 +30,33 @@ package struct ReportedObject: Sendable, Hashable, Codable {
         self.namespace = key.namespace
         self.name = key.name
     }
+
+    var sortKey: (String, String, String) { (self.resource, self.namespace, self.name) }
+}
+
+/// Consecutive revisions, and when the WAL archive saw the first and the last of them, where that is known.
+package struct ReportedPeriod: Sendable, Hashable, Codable {
+    package var firstRevision: Int64
+    package var lastRevision: Int64
+    package var firstTime: String?
+    package var lastTime: String?
+}
+
+/// The objects that existed at a revision.
+package struct ListReport: Sendable, Hashable, Codable {
+    /// One object.
+    package struct Item: Sendable, Hashable, Codable {
+        package var object: ReportedObject
+        /// Its last change.
+        package var revision: Int64
+        /// Of the stored value.
+        package var bytes: Int
+    }
+
+    package var revision: Int64
+    /// The first ones, by resource, namespace and name.
+    package var objects: [Item]
+    package var totalObjects: Int
 }
 
 /// What a revision did to an object.
@@ -58,12 +88,22 @@ package struct ChangeReport: Sendable, Hashable, Codable {
         package var time: String?
     }
 
+    /// Several deletions that followed each other closely. Pods and other objects that come and go are not counted.
+    package struct Burst: Sendable, Hashable, Codable {
+        package var period: ReportedPeriod
+        package var deleted: Int
+        package var resources: [String]
+        package var namespaces: [String]
+    }
+
     /// Those with the most deletions first.
     package var groups: [Group]
     package var totalGroups: Int
     /// The most recent ones, oldest first.
     package var objects: [Item]
     package var totalObjects: Int
+    /// The most recent ones, oldest first. Older controllers send none.
+    package var bursts: [Burst]?
 }
 
 /// The versions of one object.
@@ -105,7 +145,7 @@ package struct UsageReport: Sendable, Hashable, Codable {
     package var namespaces: [Row]
 }
 
-/// What an undelete or a revert would write.
+/// What an undelete, a revert or an undo would write.
 package struct ObjectPlan: Sendable, Hashable, Codable {
     /// What is done with an object.
     package enum Action: String, Sendable, Hashable, Codable {
@@ -117,6 +157,8 @@ package struct ObjectPlan: Sendable, Hashable, Codable {
         package var object: ReportedObject
         package var action: Action
         package var reason: String?
+        /// For an object that an undo reverts: a line each.
+        package var differences: [String]?
 
         package init(_ key: StorageKey, _ action: Action, reason: String? = nil) {
             self.object = ReportedObject(key)
@@ -127,7 +169,12 @@ package struct ObjectPlan: Sendable, Hashable, Codable {
 
     /// What an approval names.
     package var id: String
-    package var object: ReportedObject
+    /// The first object that was named; nil for an undo.
+    package var object: ReportedObject?
+    /// Any further ones.
+    package var moreObjects: [ReportedObject]?
+    /// For an undo.
+    package var period: ReportedPeriod?
     /// The revision whose versions are written.
     package var revision: Int64
     package var deletionTime: String?
@@ -136,9 +183,10 @@ package struct ObjectPlan: Sendable, Hashable, Codable {
     package var differences: [String] = []
     package var warnings: [String] = []
 
-    package init(id: String, object: StorageKey, revision: Int64) {
+    package init(id: String, roots: [StorageKey], revision: Int64) {
         self.id = id
-        self.object = ReportedObject(object)
+        self.object = roots.first.map(ReportedObject.init)
+        self.moreObjects = roots.count > 1 ? roots.dropFirst().map(ReportedObject.init) : nil
         self.revision = revision
     }
 
@@ -146,7 +194,9 @@ package struct ObjectPlan: Sendable, Hashable, Codable {
 
     /// Whether an approval has anything to write, or to check after an interrupted run.
     package var hasEffect: Bool {
-        self.writeCount > 0 || self.objects.contains { $0.object == self.object && $0.action == .unchanged }
+        let isBlocked = self.objects.contains { $0.action == .blocked }
+        return self.writeCount > 0
+            || self.objects.contains { $0.action == .unchanged && (!isBlocked || $0.object == self.object) }
     }
 }
 
@@ -158,6 +208,10 @@ package struct ObjectResult: Sendable, Hashable, Codable {
     package var repaired = 0
     /// Objects that a controller replaced with an equivalent one.
     package var replaced = 0
+    /// Objects whose earlier version was written over a later one. Older controllers do not send it.
+    package var reverted: Int?
+    /// Objects outside the plan that were deleted at about the same time, and are still missing.
+    package var stillMissing: Int?
     package var lost: [ObjectPlan.Item] = []
 
     package init() {}

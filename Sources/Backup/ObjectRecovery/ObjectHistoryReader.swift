@@ -1,5 +1,5 @@
 internal import Domain
-internal import EtcdWire
+package import EtcdWire
 package import KubernetesStorage
 internal import Platform
 package import Recovery
@@ -7,12 +7,17 @@ internal import YAML
 
 /// Answers an ``ObjectRequest`` from a history of keys. Every call blocks.
 package struct ObjectHistoryReader {
+    /// The most stored bytes that one export reads. The objects pass through the controller's memory.
+    private static let maxExportBytes = 64 << 20
+    /// With this many WAL segments that have no key list, rebuilding them is worth a note.
+    private static let unlistedThreshold = 10
+
     private let request: ObjectRequest
     private let history: HistoryReader
-    private let definitions: [ResourceDefinition]
+    private let definitions: [ResourceDefinition]?
 
-    /// - Parameter definitions: Those of the running cluster, if there is one. Others are looked for in the history.
-    package init(_ request: ObjectRequest, history: HistoryReader, definitions: [ResourceDefinition] = []) {
+    /// - Parameter definitions: Those of the running cluster; nil if there is none. Others are looked for in the history.
+    package init(_ request: ObjectRequest, history: HistoryReader, definitions: [ResourceDefinition]? = nil) {
         self.request = request
         self.history = history
         self.definitions = definitions
@@ -20,106 +25,251 @@ package struct ObjectHistoryReader {
 
     /// Where the results so far are incomplete. They also explain why something was not found.
     package var notes: [ObjectEvent] {
-        var seen: Set<String> = []
-        return self.history.notes.filter { seen.insert($0).inserted }.map { .note(text: $0) }
+        var (notes, seen) = (self.history.notes, Set<String>())
+        if self.definitions != nil, self.request.verb != .reindex, self.history.unlistedSegmentCount >= Self.unlistedThreshold {
+            notes.append(
+                "\(self.history.unlistedSegmentCount) WAL segments have no key list, which makes this slow. "
+                    + "`quorate objects reindex` rebuilds them")
+        }
+        return notes.filter { seen.insert($0).inserted }.map { .note(text: $0) }
     }
 
     /// The response to a request that only reads, without ``notes``.
-    package mutating func read() throws(RecoveryError) -> [ObjectEvent] {
-        let (since, until) = (self.request.since, self.request.until)
-        switch self.request.verb {
-        case .changes:
-            var collector = ChangeCollector(self.request, resource: self.request.resource == nil ? nil : try self.resource())
-            var isEmpty = true
-            try self.history.forEachChange(in: KeyRange(prefix: []), from: since, to: until) { change in
-                isEmpty = false
-                collector.add(change)
+    package func read() throws(RecoveryError) -> [ObjectEvent] {
+        try self.history.withReplayFallback { () throws(RecoveryError) in
+            switch self.request.verb {
+            case .changes: return [.changes(report: try self.changes())]
+            case .history:
+                let key = try self.keys()[0]
+                var collector = VersionCollector(key, self.request)
+                try collector.read(self.history)
+                guard collector.count > 0 else { throw self.notFound("no version of \(key.argument)") }
+                return collector.events
+            case .usage: return [.usage(report: try self.usage())]
+            case .list, .export: return try self.listOrExport()
+            case .get, .undelete, .revert:
+                let past = try self.pastObjects(of: try self.keys())
+                return try Self.events(showing: try past.values(of: past.roots)[0], as: past.roots[0], self.request)
+            case .undo, .reindex: throw RecoveryError(.refused, "", "this needs a controller")
             }
-            if isEmpty { throw RecoveryError(.notFound, "", "the history has no keys in this period") }
-            guard collector.hasSeenObjects else { throw self.noObjects }
-            return [.changes(report: collector.report)]
-        case .history:
-            let key = self.request.key(of: try self.resource())
-            var collector = VersionCollector(key, self.request)
-            try self.history.forEachChange(in: KeyRange(key: key.bytes), from: since, to: until) { collector.add($0) }
-            guard collector.count > 0 else { throw self.notFound("no version of \(key.argument)") }
-            return collector.events
-        case .usage: return [.usage(report: try self.usage())]
-        case .get, .undelete, .revert: return try self.object()
         }
     }
 
-    /// The object at the requested point in time, and the objects that may be related to it.
-    package mutating func pastObjects() throws(RecoveryError) -> PastObjects {
-        let key = self.request.key(of: try self.resource())
-        let past = try self.pastObjects(of: key)
-        guard self.request.verb == .undelete, self.request.target == nil, let claim = past.deletedClaim,
-            let volume = past.objects.first(where: { $0.key == past.root })
-        else { return past }
-        // A volume is normally deleted after its claim. To bring back both, go back to where the claim's deletion began.
-        if let state = try? self.history.state(beforeDeleting: claim.bytes, since: self.request.since),
-            let both = try? PastObjects(root: key, in: state, self.request.layout, includesRelated: true),
-            both.objects.contains(where: { $0.key == past.root && $0.isSameObject(as: volume) && !$0.isTerminating }),
-            both.objects.contains(where: volume.isBound)
-        {
-            return both
-        }
-        // The search has invalidated the first state.
-        return try self.pastObjects(of: key)
-    }
-
-    private mutating func pastObjects(of key: StorageKey) throws(RecoveryError) -> PastObjects {
-        let state =
-            if let target = self.request.target { try self.history.state(at: target) } else {
-                try self.history.state(beforeDeleting: key.bytes, since: self.request.since)
+    /// The objects that a request would write, and those that may be related to them.
+    package func pastObjects() throws(RecoveryError) -> PastObjects {
+        try self.history.withReplayFallback { () throws(RecoveryError) in
+            if self.request.verb == .undo {
+                return try IncidentReader.read(self.request, try self.filter(), from: self.history)
             }
-        guard let state else {
-            var error = self.notFound("no deletion of \(key.argument)")
-            error.what += ". If it was not archived, give a time or revision at which the object existed"
-            throw error
+            var past = try self.pastObjectsWithClaim(of: try self.keys())
+            if self.request.verb == .undelete { past.bursts = self.bursts(around: past.state) }
+            return past
         }
-        return try PastObjects(root: key, in: state, self.request.layout, includesRelated: self.request.verb == .undelete)
     }
 
-    private mutating func object() throws(RecoveryError) -> [ObjectEvent] {
-        let past = try self.pastObjects()
-        let stored = try past.values(of: [past.root])[0]
+    /// One object, after notes on what it lacks.
+    package static func events(
+        showing stored: KeyValue, as key: StorageKey, _ request: ObjectRequest
+    ) throws(RecoveryError) -> [ObjectEvent] {
         var object: DecodedObject
         do {
             object = try DecodedObject(stored.value, revision: stored.modRevision)
         } catch {
-            throw RecoveryError(.unreachable, "", "\(past.root.argument) cannot be shown, but can be recovered: \(error)")
+            throw RecoveryError(.unreachable, "", "\(key.argument) cannot be shown, but can be recovered: \(error)")
         }
         var notes = object.unknown
-        if self.request.isForApply { object = object.cleanedForApply() }
-        if !self.request.showsManagedFields { object = object.withoutManagedFields() }
-        if object.isSecret, !self.request.showsSecrets {
+        if request.isForApply { object = object.cleanedForApply() }
+        if !request.showsManagedFields { object = object.withoutManagedFields() }
+        if object.isSecret, !request.showsSecrets {
             object = object.hidingSecretData()
             notes.append("the Secret's data is hidden; add --show-secrets to print it")
         }
         return notes.map { .note(text: $0) } + [.object(json: String(decoding: object.node.json(), as: UTF8.self))]
     }
 
-    private mutating func usage() throws(RecoveryError) -> UsageReport {
+    // MARK: Objects at a point
+
+    private func pastObjectsWithClaim(of keys: [StorageKey]) throws(RecoveryError) -> PastObjects {
+        let past = try self.pastObjects(of: keys)
+        guard self.request.verb == .undelete, self.request.target == nil, let claim = past.deletedClaim,
+            let volume = past.objects.first(where: { $0.key == past.roots[0] })
+        else { return past }
+        // A volume is normally deleted after its claim. To bring back both, go back to where the claim's deletion began.
+        let selection = PastObjects.selection(of: keys, self.request.layout, includesRelated: true)
+        if let state = try? self.state(beforeDeleting: [claim], of: selection),
+            let both = try? PastObjects(roots: keys, in: state, self.request.layout, includesRelated: true),
+            both.objects.contains(where: { $0.key == volume.key && $0.isSameObject(as: volume) && !$0.isTerminating }),
+            both.objects.contains(where: volume.isBound)
+        {
+            return both
+        }
+        // The search has invalidated the first state.
+        return try self.pastObjects(of: keys)
+    }
+
+    private func pastObjects(of keys: [StorageKey]) throws(RecoveryError) -> PastObjects {
+        let (layout, includesRelated) = (self.request.layout, self.request.verb == .undelete)
+        let selection = PastObjects.selection(of: keys, layout, includesRelated: includesRelated)
+        let state =
+            if let target = self.request.target { try self.history.state(at: target, of: selection) } else {
+                try self.state(beforeDeleting: keys, of: selection)
+            }
+        return try PastObjects(roots: keys, in: state, layout, includesRelated: includesRelated)
+    }
+
+    /// The state before the earliest of the keys' last deletions.
+    private func state(beforeDeleting keys: [StorageKey], of selection: KeySelection) throws(RecoveryError) -> PastState {
+        var deletions: [Deletion] = []
+        for key in keys {
+            guard let deletion = try self.history.lastDeletion(of: key.bytes, since: self.request.since) else {
+                var error = self.notFound("no deletion of \(key.argument)")
+                error.what += ". If it was not archived, give a time or revision at which the object existed"
+                throw error
+            }
+            deletions.append(deletion)
+        }
+        let revisions = deletions.map(\.revision)
+        if let first = revisions.min(), let last = revisions.max(), first < last {
+            let ends = Dictionary(zip(keys.map(\.bytes), revisions)) { $1 }
+            var edited: [UInt8]?
+            try self.history.forEachChange(
+                in: KeyRange(prefix: []), during: HistoryPeriod(firstRevision: first, lastRevision: last)
+            ) {
+                if !$0.precedesPeriod, $0.revision < ends[$0.key] ?? 0 { edited = $0.key }
+            }
+            if let key = edited.flatMap(self.request.layout.parse) {
+                throw RecoveryError(
+                    .refused, "", "\(key.argument) was still written after the first of these deletions; undelete it separately"
+                )
+            }
+        }
+        return try self.history.state(beforeEarliestOf: deletions, of: selection)
+    }
+
+    /// They only add advice to a plan, so nothing is said if they cannot be read.
+    private func bursts(around state: PastState) -> [DeletionBurst] {
+        let notes = self.history.notes
+        defer { self.history.notes = notes }
+        var period = HistoryPeriod(firstRevision: max(1, state.revision - 1000), lastRevision: state.revision &+ 1000)
+        if let time = self.request.time ?? state.deletionTime {
+            period = HistoryPeriod(start: time - .seconds(30), end: time + .seconds(30))
+        }
+        let changes = try? PeriodChanges(self.history, during: period, self.request.layout)
+        return DeletionBurst.all(among: changes?.outcomes ?? [])
+    }
+
+    private func listOrExport() throws(RecoveryError) -> [ObjectEvent] {
+        let (filter, layout) = (try self.filter(), self.request.layout)
+        func isWanted(_ key: [UInt8]) -> Bool { layout.parse(key).map(filter.mayMatch) == true }
+        let namespace = layout.key(.namespaces, name: self.request.namespace ?? "")
+        let state =
+            if let target = self.request.target { try self.history.state(at: target, of: .matching(isWanted)) } else {
+                try self.state(beforeDeleting: [namespace], of: .matching(isWanted))
+            }
+        var found: [(summary: ObjectSummary, row: PastState.Row)] = []
+        let rows = try state.rows(where: isWanted)
+        var hidden = 0
+        try state.read(Array(rows.values)) { stored in
+            guard let summary = ObjectSummary(stored, layout), let row = rows[stored.key] else { return }
+            guard !filter.needsContent || filter.matches(summary.key, ObjectContent(stored.value)) else {
+                if summary.metadata == nil { hidden += 1 }
+                return
+            }
+            found.append((summary, row))
+        }
+        let notes: [ObjectEvent] = hidden == 0 ? [] : [.note(text: "the labels of \(hidden) encrypted objects cannot be read")]
+        found.sort { $0.summary.key < $1.summary.key }
+        guard self.request.verb == .list else { return notes + (try self.export(found, from: state)) }
+        let items = found.prefix(self.request.limit).map {
+            ListReport.Item(
+                object: ReportedObject($0.summary.key), revision: $0.summary.modRevision, bytes: $0.summary.size)
+        }
+        return notes + [.list(report: ListReport(revision: state.revision, objects: items, totalObjects: found.count))]
+    }
+
+    /// Namespaces and CRDs come first, so that the output can be applied.
+    private func export(
+        _ found: [(summary: ObjectSummary, row: PastState.Row)], from state: PastState
+    ) throws(RecoveryError) -> [ObjectEvent] {
+        var objects = found.filter { !self.request.isForApply || !$0.summary.isGenerated }
+        objects = objects.filter(\.summary.key.isContainer) + objects.filter { !$0.summary.key.isContainer }
+        guard !objects.isEmpty else { throw RecoveryError(.notFound, "", "no object matches at revision \(state.revision)") }
+        guard objects.reduce(0, { $0 + $1.summary.size }) <= Self.maxExportBytes else {
+            throw RecoveryError(
+                .refused, "",
+                "these objects have more than \(Self.maxExportBytes >> 20) MiB; export fewer types or namespaces at a time")
+        }
+        var (events, notes, failed) = ([ObjectEvent](), Set<ObjectEvent>(), [String]())
+        if found.count > objects.count {
+            events.append(.note(text: "\(found.count - objects.count) objects that controllers create are left out"))
+        }
+        var keys = objects.map(\.summary.key)[...]
+        try state.read(objects.map(\.row)) { stored in
+            let key = keys.removeFirst()
+            guard let shown = try? Self.events(showing: stored, as: key, self.request) else {
+                return failed.append(key.argument)
+            }
+            events += shown.dropLast().filter { notes.insert($0).inserted } + shown.suffix(1)
+        }
+        guard let first = failed.first else { return events }
+        let message = "\(failed.count) objects, such as \(first), are encrypted or malformed, and are missing from the output"
+        return events + [.failure(message: message, isRefusal: false)]
+    }
+
+    // MARK: Periods
+
+    private func changes() throws(RecoveryError) -> ChangeReport {
+        let (filter, layout) = (try self.filter(), self.request.layout)
+        var changes = try PeriodChanges(
+            self.history, during: self.request.period, layout, includesTransient: self.request.resource != nil)
+        try changes.lookForObjects(in: self.history, layout)
+        guard changes.hasSeenKeys else { throw RecoveryError(.notFound, "", "the history has no keys in this period") }
+        guard changes.hasSeenObjects else { throw self.noObjects }
+        return ChangeReport(changes, filter, self.request)
+    }
+
+    private func usage() throws(RecoveryError) -> UsageReport {
         var collector = UsageCollector(self.request)
         let state = try self.history.state(at: .latest)
         for (key, row) in try state.rows(where: { _ in true }) { collector.addObject(key, size: row.size) }
         guard collector.hasSeenObjects else { throw self.noObjects }
         if let since = self.request.since {
-            try self.history.forEachChange(in: KeyRange(prefix: []), from: since, to: nil) { change in
-                if !change.precedesPeriod { collector.addWrite(change.event) }
+            try self.history.forEachChange(in: KeyRange(prefix: []), during: HistoryPeriod(start: since)) { change in
+                if !change.precedesPeriod { collector.addWrite(of: change.key, at: change.revision, size: change.size) }
             }
         } else {
-            try state.forEachChangeSinceCompaction { collector.addWrite($0) }
+            try state.forEachChangeSinceCompaction {
+                collector.addWrite(of: $0.kv.key, at: $0.kv.modRevision, size: $0.kv.value.count)
+            }
         }
         return collector.report(at: state.revision)
     }
 
-    /// Resolves the requested type. The CRD of a custom resource may have been deleted along with it.
-    private mutating func resource() throws(RecoveryError) -> APIResource {
-        var found = self.request.resources(among: self.definitions)
-        if found.isEmpty { found = self.request.resources(among: try self.pastDefinitions()) }
-        let word = self.request.resource ?? ""
+    // MARK: Types
+
+    private func keys() throws(RecoveryError) -> [StorageKey] {
+        var definitions: [ResourceDefinition]?
+        var keys: [StorageKey] = []
+        for name in self.request.names {
+            let key = self.request.key(of: try self.resource(name.resource, &definitions), name: name.name)
+            if !keys.contains(key) { keys.append(key) }
+        }
+        return keys
+    }
+
+    private func filter() throws(RecoveryError) -> ObjectFilter {
+        var definitions: [ResourceDefinition]?
+        return try ObjectFilter(self.request) { word throws(RecoveryError) in try self.resource(word, &definitions) }
+    }
+
+    /// Resolves a type. The CRD of a custom resource may have been deleted along with it.
+    /// - Parameter past: The CRDs in the history, once they were needed.
+    private func resource(_ word: String, _ past: inout [ResourceDefinition]?) throws(RecoveryError) -> APIResource {
+        var found = ObjectRequest.resources(named: word, among: self.definitions ?? [])
+        if found.isEmpty {
+            if past == nil { past = try self.pastDefinitions() }
+            found = ObjectRequest.resources(named: word, among: past ?? [])
+        }
         guard let first = found.first else { throw self.notFound("no resource type \(quoted(word))") }
         guard found.count == 1 else {
             let names = found.map(\.description).sorted().joined(separator: ", ")
@@ -128,21 +278,39 @@ package struct ObjectHistoryReader {
         return first
     }
 
-    private mutating func pastDefinitions() throws(RecoveryError) -> [ResourceDefinition] {
+    private func pastDefinitions() throws(RecoveryError) -> [ResourceDefinition] {
         let prefix = self.request.layout.prefix(of: .definitions)
         var definitions: [[UInt8]: ResourceDefinition] = [:]
         func add(_ stored: KeyValue) {
             let name = String(decoding: stored.key.dropFirst(prefix.count), as: UTF8.self)
             definitions[stored.key] = ResourceDefinition(name: name, value: stored.value)
         }
-        if let target = self.request.target, ![.changes, .history].contains(self.request.verb) {
-            let state = try self.history.state(at: target)
+        if let target = self.request.target, ![.changes, .history, .undo].contains(self.request.verb) {
+            let state = try self.history.state(at: target, of: .matching { $0.starts(with: prefix) })
             try state.read(Array(state.rows { $0.starts(with: prefix) }.values), add)
-        } else {
-            try self.history.forEachChange(in: KeyRange(prefix: prefix), from: self.request.since, to: self.request.until) {
-                if $0.event.type == .put { add($0.event.kv) }
+            return Array(definitions.values)
+        }
+        // With a running cluster, the CRD was deleted since, and possibly after the period.
+        var period = self.request.period
+        if self.definitions != nil, period.end == nil { period.lastRevision = nil }
+        var listed: [[UInt8]: HistoryReader.Change] = [:]
+        var deleted: Set<[UInt8]> = []
+        try self.history.forEachChange(in: KeyRange(prefix: prefix), during: period) { change in
+            if change.kind == .deleted {
+                deleted.insert(change.key)
+            } else if change.hasValue {
+                listed[change.key] = nil
+                add(change.event.kv)
+            } else {
+                listed[change.key] = change
             }
         }
+        for change in try self.history.addingValues(to: Array(listed.values)) { add(change.event.kv) }
+        guard self.definitions == nil || period.end != nil || !deleted.isSubset(of: definitions.keys) else {
+            return Array(definitions.values)
+        }
+        let newer = Set(definitions.keys)
+        try self.history.forEachVersionAtStart { if $0.kind != .deleted, !newer.contains($0.key) { add($0.event.kv) } }
         return Array(definitions.values)
     }
 

@@ -2,35 +2,65 @@ package import EtcdWire
 package import KubernetesStorage
 package import Recovery
 
-/// An object at an earlier revision, with the objects around it. Their values stay on disk until they are asked for.
+/// Objects at an earlier revision, with the objects around them. Their values stay on disk until they are asked for.
 package struct PastObjects: Sendable {
-    package let root: StorageKey
+    /// The objects that were asked for by name. Empty for an undo.
+    package let roots: [StorageKey]
+    package private(set) var incident: Incident?
+    /// For an undelete: the deletions around that revision.
+    package internal(set) var bursts: [DeletionBurst] = []
     package let state: PastState
-    /// Sorted by key. The root is among them.
+    /// Sorted by key. The roots are among them.
     package private(set) var objects: [ObjectSummary] = []
     private let rows: [[UInt8]: PastState.Row]
+    /// Older versions that stand in for those of the state.
+    private var overrides: [StorageKey: KeyValue] = [:]
+
+    /// A test for the keys that ``init(roots:in:_:includesRelated:)`` reads.
+    static func selection(of roots: [StorageKey], _ layout: KeyLayout, includesRelated: Bool) -> KeySelection {
+        guard includesRelated else { return .keys(Set(roots.map(\.bytes))) }
+        return .matching { bytes in
+            layout.parse(bytes).map { key in roots.contains { UndeletePlanner.isRelated(key, to: $0) } } == true
+        }
+    }
 
     /// Blocks.
-    init(root: StorageKey, in state: PastState, _ layout: KeyLayout, includesRelated: Bool) throws(RecoveryError) {
-        let rootKey = root.bytes
-        var rows = try state.rows { key in
-            key == rootKey || includesRelated && layout.parse(key).map { UndeletePlanner.isRelated($0, to: root) } == true
+    init(roots: [StorageKey], in state: PastState, _ layout: KeyLayout, includesRelated: Bool) throws(RecoveryError) {
+        var rows = try state.rows(where: Self.selection(of: roots, layout, includesRelated: includesRelated).contains)
+        if let missing = roots.first(where: { rows[$0.bytes] == nil || layout.parse($0.bytes) == nil }) {
+            throw .missing(missing, at: state.revision)
         }
-        guard rows[rootKey] != nil, let parsed = layout.parse(rootKey) else {
-            throw RecoveryError(
-                .notFound, "",
-                "\(root.argument) does not exist at revision \(state.revision); `objects history` shows when it did")
+        self.roots = roots.compactMap { layout.parse($0.bytes) }
+        var namespaces = Set(roots.map(\.namespace) + [""])
+        for root in self.roots where root.namespace.isEmpty {
+            namespaces.formUnion(try Self.namespaces(reachedFrom: root, rows, state, layout))
         }
-        if root.namespace.isEmpty {
-            let namespaces = try Self.namespaces(reachedFrom: parsed, rows, state, layout)
-            rows = rows.filter { layout.parse($0.key).map { namespaces.contains($0.namespace) } == true }
-        }
-        self.root = parsed
+        rows = rows.filter { layout.parse($0.key).map { namespaces.contains($0.namespace) } == true }
         self.state = state
         self.rows = rows
-        try state.read(rows.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.value)) { stored in
-            if let object = ObjectSummary(stored, layout) { self.objects.append(object) }
+        try self.readSummaries(layout)
+    }
+
+    /// Blocks.
+    init(
+        _ incident: Incident, in state: PastState, rows: [[UInt8]: PastState.Row], overrides: [StorageKey: KeyValue],
+        _ layout: KeyLayout
+    ) throws(RecoveryError) {
+        self.roots = []
+        self.incident = incident
+        self.state = state
+        self.rows = rows
+        self.overrides = overrides
+        try self.readSummaries(layout)
+    }
+
+    private mutating func readSummaries(_ layout: KeyLayout) throws(RecoveryError) {
+        var objects: [ObjectSummary] = []
+        try self.state.read(self.rows.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.value)) { stored in
+            let version = layout.parse(stored.key).flatMap { self.overrides[$0] } ?? stored
+            if let object = ObjectSummary(version, layout) { objects.append(object) }
         }
+        self.objects = objects
     }
 
     /// Includes the empty name of cluster-scoped objects. Those are the only ones that it holds in memory.
@@ -50,9 +80,9 @@ package struct PastObjects: Sendable {
         return namespaces
     }
 
-    /// For a root that is a PersistentVolume: its claim, if that was already deleted or being deleted.
+    /// For a single root that is a PersistentVolume: its claim, if that was already deleted or being deleted.
     var deletedClaim: StorageKey? {
-        guard let volume = self.objects.first(where: { $0.key == self.root }) else { return nil }
+        guard let volume = self.objects.first(where: { [$0.key] == self.roots }) else { return nil }
         return self.objects.contains { volume.isBound(to: $0) && !$0.isTerminating } ? nil : volume.boundClaim
     }
 
@@ -61,7 +91,7 @@ package struct PastObjects: Sendable {
         var values: [KeyValue] = []
         try self.state.read(keys.compactMap { self.rows[$0.bytes] }) { values.append($0) }
         guard values.count == keys.count else { throw RecoveryError(.notFound, "", "an object is not in the earlier state") }
-        return values
+        return zip(keys, values).map { self.overrides[$0] ?? $1 }
     }
 }
 
@@ -72,5 +102,12 @@ extension ObjectSummary {
         self.init(
             key: key, value: stored.value, createRevision: stored.createRevision, modRevision: stored.modRevision,
             lease: stored.lease)
+    }
+}
+
+extension RecoveryError {
+    package static func missing(_ key: StorageKey, at revision: Int64) -> RecoveryError {
+        RecoveryError(
+            .notFound, "", "\(key.argument) does not exist at revision \(revision); `objects history` shows when it did")
     }
 }

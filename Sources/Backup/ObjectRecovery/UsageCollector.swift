@@ -1,4 +1,3 @@
-internal import EtcdWire
 internal import KubernetesStorage
 
 /// Adds up sizes and writes by resource and by namespace.
@@ -23,11 +22,12 @@ struct UsageCollector {
         }
     }
 
-    mutating func addWrite(_ event: WatchEvent) {
-        self.firstWrite = self.firstWrite ?? event.kv.modRevision
-        self.update(event.kv.key) { row in
+    /// - Parameter size: Bytes of the value.
+    mutating func addWrite(of key: [UInt8], at revision: Int64, size: Int) {
+        self.firstWrite = min(self.firstWrite ?? revision, revision)
+        self.update(key) { row in
             row.writes += 1
-            row.writtenBytes += Int64(event.kv.key.count + event.kv.value.count)
+            row.writtenBytes += Int64(key.count + size)
         }
     }
 

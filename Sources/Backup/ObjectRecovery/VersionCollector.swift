@@ -21,15 +21,44 @@ struct VersionCollector {
         self.request = request
     }
 
-    mutating func add(_ change: HistoryReader.Change) {
+    /// Reads the key's versions, and the values of only those that are kept. Blocks.
+    mutating func read(_ history: HistoryReader) throws(RecoveryError) {
+        var first: HistoryReader.Change?
+        try history.forEachChange(in: KeyRange(key: self.key.bytes), during: self.request.period) { change in
+            first = first ?? change
+            self.add(change)
+        }
+        if first?.precedesPeriod != true, first?.kind != .created {
+            var start: HistoryReader.Change?
+            try history.forEachVersionAtStart { start = $0 }
+            if let start, start.kind != .deleted { self.prepend(start) }
+        }
+        let complete = try history.addingValues(to: [self.dropped].compactMap(\.self) + self.versions)
+        self.dropped = self.dropped == nil ? nil : complete[0]
+        self.versions = Array(complete.suffix(self.versions.count))
+    }
+
+    private mutating func add(_ change: HistoryReader.Change) {
         if change.precedesPeriod { self = VersionCollector(self.key, self.request) }
-        if change.precedesPeriod, change.event.type == .delete { return }
+        if change.precedesPeriod, change.kind == .deleted { return }
         self.versions.append(change)
-        self.bytes += change.event.kv.value.count
+        self.bytes += change.size
         self.count += 1
+        self.trim()
+    }
+
+    private mutating func prepend(_ change: HistoryReader.Change) {
+        self.count += 1
+        guard self.dropped == nil else { return }
+        self.versions.insert(change, at: 0)
+        self.bytes += change.size
+        self.trim()
+    }
+
+    private mutating func trim() {
         while self.versions.count > self.request.limit || self.bytes > Self.maxBytes {
             let first = self.versions.removeFirst()
-            self.bytes -= first.event.kv.value.count
+            self.bytes -= first.size
             self.dropped = first
         }
     }
@@ -52,7 +81,7 @@ struct VersionCollector {
         var items: [VersionReport.Item] = []
         for change in self.versions {
             let object = decode(change)
-            let kind = ObjectChangeKind(change.event)
+            let kind = ObjectChangeKind(change.kind)
             var item = VersionReport.Item(
                 change: change.precedesPeriod && kind != .terminating ? .existed : kind,
                 revision: max(change.event.kv.modRevision, change.compactRevision),

@@ -7,6 +7,8 @@ package struct ObjectsView {
     private static let maxNames = 4
     /// How many objects are listed for each reason why they are not written.
     private static let maxListed = 20
+    /// How many bursts of deletions are shown.
+    private static let maxBursts = 5
 
     private let request: ObjectRequest
     private let style: Style
@@ -16,7 +18,8 @@ package struct ObjectsView {
         self.style = style
     }
 
-    package func lines(_ report: ChangeReport) -> [String] {
+    /// - Parameter undo: Returns the command that undoes the deletions of a period.
+    package func lines(_ report: ChangeReport, undo: (ReportedPeriod) -> String) -> [String] {
         guard report.totalObjects > 0 else {
             let period = (self.request.since.map { " since \($0)" } ?? "") + (self.request.until.map { " until \($0)" } ?? "")
             return ["No \(self.request.isDeletedOnly ? "deletions" : "changes") found\(period)."]
@@ -33,7 +36,28 @@ package struct ObjectsView {
         lines += Self.omission("first", groups.count, of: report.totalGroups, "row") + [""]
         lines += self.table(["TIME", "REVISION", "CHANGE", "NAMESPACE", "OBJECT"], objects)
         lines += Self.omission("last", objects.count, of: report.totalObjects, "object")
-        return lines + Self.undated(report.objects.map(\.time))
+        lines += Self.undated(report.objects.map(\.time))
+        let bursts = report.bursts ?? []
+        for burst in bursts.suffix(Self.maxBursts) {
+            let place = burst.namespaces.isEmpty ? "" : " in \(Self.some(burst.namespaces))"
+            let types = burst.resources.map { String($0.prefix { $0 != "." }) }
+            let time = burst.period.firstTime.map { " at \($0)" } ?? ""
+            lines += [
+                "", "\(burst.deleted) objects were deleted together\(time): \(Self.some(types))\(place).",
+                "To preview the undo:  \(undo(burst.period))",
+            ]
+        }
+        return lines + (bursts.count > Self.maxBursts ? ["", "-o json lists the earlier bursts of deletions too."] : [])
+    }
+
+    package func lines(_ report: ListReport) -> [String] {
+        guard report.totalObjects > 0 else { return ["No objects found at revision \(report.revision)."] }
+        let rows = report.objects.map {
+            [$0.object.namespace, "\($0.object.resource)/\($0.object.name)", "\($0.revision)", Human.bytes(Int64($0.bytes))]
+        }
+        return self.table(["NAMESPACE", "OBJECT", "REVISION", "SIZE"], rows)
+            + Self.omission("first", rows.count, of: report.totalObjects, "object")
+            + ["", "\(Human.count(report.totalObjects, "object")) at revision \(report.revision)."]
     }
 
     package func lines(_ report: VersionReport) -> [String] {
@@ -61,14 +85,15 @@ package struct ObjectsView {
     }
 
     package func lines(_ plan: ObjectPlan) -> [String] {
-        let deletion = ", just before its deletion" + (plan.deletionTime.map { " at \($0)" } ?? "")
-        var lines = ["\(Self.name(plan.object)) as of revision \(plan.revision)\(self.request.target == nil ? deletion : "")"]
-        let titles: [(ObjectPlan.Action, String)] = [(.restore, "TO RESTORE"), (.cancelDeletion, "TERMINATING, TO KEEP")]
+        var lines = [self.title(of: plan)]
+        let titles: [(ObjectPlan.Action, String)] =
+            [(.restore, "TO RESTORE"), (.cancelDeletion, "TERMINATING, TO KEEP")]
+            + (plan.period == nil ? [] : [(.revert, "TO REVERT")])
         for (action, title) in titles {
             let groups = Dictionary(grouping: plan.objects.filter { $0.action == action }.map(\.object), by: \.resource)
             let rows = groups.sorted { $0.key < $1.key }.map { resource, objects in
                 let names = objects.prefix(Self.maxNames).map { object in
-                    ["", plan.object.namespace, plan.object.name].contains(object.namespace)
+                    ["", plan.object?.namespace, plan.object?.name].contains(object.namespace)
                         ? object.name : "\(object.namespace)/\(object.name)"
                 }
                 return [
@@ -78,6 +103,13 @@ package struct ObjectsView {
             if !rows.isEmpty { lines += [""] + self.table([title, "COUNT", "NAMES"], rows) }
         }
         if !plan.differences.isEmpty { lines += [""] + plan.differences.map { "  \($0)" } }
+        let reverted = plan.objects.filter { $0.differences?.isEmpty == false }
+        for item in reverted.prefix(Self.maxListed) {
+            lines += ["", "\(Self.name(item.object)):"] + (item.differences ?? []).map { "  \($0)" }
+        }
+        if reverted.count > Self.maxListed {
+            lines += ["", "-o json has the differences of \(reverted.count - Self.maxListed) more."]
+        }
         lines += self.reasons("Not written", .yellow, plan.objects.filter { $0.action == .skip })
         lines += self.reasons("Cannot come back", .red, plan.objects.filter { $0.action == .blocked })
         let unchanged = plan.objects.count { $0.action == .unchanged }
@@ -88,14 +120,35 @@ package struct ObjectsView {
         return lines + plan.warnings + ["These writes go straight to etcd, and bypass validation, admission and audit."]
     }
 
+    private func title(of plan: ObjectPlan) -> String {
+        if let period = plan.period {
+            let time = period.firstTime.map { ", which began at \($0)" } ?? ""
+            return "Undo of revisions \(period.firstRevision) to \(period.lastRevision)\(time)"
+        }
+        let names = ([plan.object].compactMap(\.self) + (plan.moreObjects ?? [])).map(Self.name)
+        let deletion =
+            ", just before \(names.count == 1 ? "its" : "the first") deletion" + (plan.deletionTime.map { " at \($0)" } ?? "")
+        return "\(names.joined(separator: ", ")) as of revision \(plan.revision)\(self.request.target == nil ? deletion : "")"
+    }
+
     package func lines(_ result: ObjectResult) -> [String] {
+        if self.request.verb == .revert, result.reverted == 0, result.lost.isEmpty {
+            return [
+                "",
+                "\(self.style.paint("unchanged", .yellow)): nothing was written, because the object already has that version",
+            ]
+        }
         if self.request.verb == .revert {
             let success = "\(self.style.paint("reverted", .green)): it has lasted for \(self.request.settleSeconds) s"
             return result.lost.isEmpty ? ["", success] : self.reasons("Not reverted", .red, result.lost)
         }
         var summary = "\(Human.count(result.present, "object")) present \(self.request.settleSeconds) s after the last write"
+        if let count = result.reverted, count > 0 { summary += "; \(count) of them reverted" }
         if result.repaired > 0 { summary += "; \(result.repaired) had to be written again" }
         if result.replaced > 0 { summary += "; controllers replaced \(result.replaced) more" }
+        if let count = result.stillMissing {
+            summary += "; \(count) more, listed above, \(count == 1 ? "is" : "are") still missing"
+        }
         let verdict = result.lost.isEmpty ? self.style.paint("recovered", .green) : self.style.paint("incomplete", .red)
         return self.reasons("Not recovered", .red, result.lost) + ["", "\(verdict): \(summary)"]
     }
@@ -110,6 +163,11 @@ package struct ObjectsView {
 
     private func table(_ header: [String], _ rows: [[String]]) -> [String] {
         TextTable(header: header, rows: rows.map { $0.map { TextTable.Cell($0.isEmpty ? "-" : $0) } }).lines(style: self.style)
+    }
+
+    private static func some(_ names: [String]) -> String {
+        names.prefix(Self.maxNames).joined(separator: ", ")
+            + (names.count > Self.maxNames ? " and \(names.count - Self.maxNames) more" : "")
     }
 
     private static func name(_ object: ReportedObject) -> String {

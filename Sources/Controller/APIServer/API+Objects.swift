@@ -13,6 +13,7 @@ extension API {
             throw .badRequest("the body is not a request of `quorate objects`; use the same version as the controller")
         }
         if let problem = body.problem { throw .badRequest(problem) }
+        if isDryRun, body.verb == .reindex { throw .badRequest("reindex has no dry run") }
         if isDryRun { body.isApproved = false }
         do {
             let path = ObjectPath(namespace: target.namespace ?? "default", name: target.name ?? "")

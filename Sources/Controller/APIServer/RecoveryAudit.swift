@@ -4,7 +4,7 @@ internal import Operator
 internal import Platform
 internal import Resources
 
-/// Records approved undeletes and reverts, which Kubernetes' audit log misses. It records only names and counts.
+/// Records approved undeletes, reverts and undos, which Kubernetes' audit log misses. It records only names and counts.
 struct RecoveryAudit: Sendable {
     let events: EventRecorder
     let clock: any WallClock
@@ -20,9 +20,7 @@ struct RecoveryAudit: Sendable {
                 var result: ObjectResult?
                 for await event in source {
                     if case .plan(let plan) = event, plan.writeCount > 0 {
-                        let namespace = plan.object.namespace.isEmpty ? "" : " in \(plan.object.namespace)"
-                        let name =
-                            "The \(verb.rawValue) of \(plan.object.resource)/\(plan.object.name)\(namespace) to revision \(plan.revision)"
+                        let name = "The \(verb.rawValue) of \(plan.subject)"
                         subject = name
                         await self.record("ObjectRecoveryRequested", "\(name); objects to write: \(plan.writeCount).", cluster)
                     }
@@ -54,5 +52,15 @@ struct RecoveryAudit: Sendable {
             time: self.clock.now())
         event.uid = metadata.uid
         await self.events.record(event, namespace: metadata.namespace)
+    }
+}
+
+extension ObjectPlan {
+    fileprivate var subject: String {
+        if let period { return "revisions \(period.firstRevision) to \(period.lastRevision)" }
+        let names = ([self.object].compactMap(\.self) + (self.moreObjects ?? [])).map {
+            "\($0.resource)/\($0.name)" + ($0.namespace.isEmpty ? "" : " in \($0.namespace)")
+        }
+        return "\(names.joined(separator: ", ")) to revision \(self.revision)"
     }
 }

@@ -59,6 +59,23 @@ import Testing
         try kine.run("COMMIT")
     }
 
+    @Test("The history of a table is read without a restore")
+    func history() throws {
+        let path = "\(self.directory.path)/state.db"
+        let kine = try FakeKine(path)
+        try kine.put("/app/kept", "one")
+        for value in ["one", "two"] { try kine.put("/app/lost", value) }
+        try kine.delete("/app/lost")
+        kine.close()
+        let history = try HistoryReader(HistoryInput([path]), scratch: "\(self.directory.path)/scratch", disk: self.disk)
+        let key = Array("/app/lost".utf8)
+        var values: [[UInt8]?] = []
+        try history.forEachChange(in: KeyRange(key: key), during: HistoryPeriod()) { values.append($0.event.value) }
+        #expect(values == [Array("one".utf8), Array("two".utf8), nil])
+        let deletion = try #require(try history.lastDeletion(of: key, since: nil))
+        #expect(try history.state(beforeEarliestOf: [deletion], of: .keys([key])).rows { _ in true }.count == 2)
+    }
+
     @Test("All keys are there, with their revisions and leases", arguments: [1, 2, 3] as [UInt64])
     func allKeys(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)

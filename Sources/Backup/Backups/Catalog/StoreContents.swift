@@ -36,6 +36,8 @@ public struct SegmentSummary: Sendable, Hashable {
     }
     /// Whether time marks are lost, so that entries after `times` can be restored by revision but not by time.
     public var lacksTimes = false
+    /// Whether the store marks it as having an outage or a jump of the clock.
+    package var hasTimeJump = false
     /// When the last entry of each snapshot in this segment was first seen, by the entry's index.
     public var seenAt: [UInt64: Timestamp] = [:]
     /// Whether every record was read and checked. Otherwise the summary comes from file names and time marks.

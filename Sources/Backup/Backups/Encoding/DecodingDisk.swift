@@ -77,16 +77,10 @@ package struct DecodingDisk: DiskView {
     }
 
     private func decode(_ file: any DiskFile, _ key: DecodedContent.Key) throws(DiskError) -> DecodedContent {
-        let identities = { [cache = self.cache, read = self.keyring.read] () throws(CodecError) in
-            try cache.identities.withLock { known throws(CodecError) in
-                if known == nil { known = try read() }
-                return known ?? []
-            }
-        }
         var output = Output(self, key)
         if let parts = try FileParts(of: file) {
             for (range, isEncoded) in parts.ranges {
-                try output.add(range, of: file, isEncoded ? ContentDecoder(identities: identities) : IdentityDecoder())
+                try output.add(range, of: file, isEncoded ? ContentDecoder(identities: self.identities) : IdentityDecoder())
             }
         } else if ContentFormat(of: key.prefix) == .zip {
             let entry: ZipEntry
@@ -98,9 +92,16 @@ package struct DecodingDisk: DiskView {
             }
             try output.add(entry.range, of: file, entry.decoder())
         } else {
-            try output.add(0..<key.size, of: file, ContentDecoder(identities: identities))
+            try output.add(0..<key.size, of: file, ContentDecoder(identities: self.identities))
         }
         return try output.content()
+    }
+
+    fileprivate func identities() throws(CodecError) -> [AgeIdentity] {
+        try self.cache.identities.withLock { known throws(CodecError) in
+            if known == nil { known = try self.keyring.read() }
+            return known ?? []
+        }
     }
 
     private func error(_ error: CodecError, _ path: String) -> DiskError {
@@ -180,6 +181,25 @@ extension Disk {
         let file = try self.open(path, .read)
         defer { try? file.close() }
         return try file.size()
+    }
+
+    /// Reads and decodes a small file in memory. In a bucket that takes one request, and many threads can do it at once.
+    /// - Parameter limit: The most bytes that the file may have, both stored and decoded.
+    package func decodedBytes(of path: String, limit: Int) throws(DiskError) -> [UInt8] {
+        let decoder = ContentDecoder(identities: (self as? DecodingDisk)?.identities)
+        if SnapshotLocation.isInBucket(path), let buckets = self.stored as? BackupDisk {
+            decoder.append(try buckets.download(path, limit: limit))
+        } else {
+            decoder.append(try self.stored.bytes(of: path, limit: Int64(limit)))
+        }
+        var bytes: [UInt8] = []
+        do throws(CodecError) {
+            while bytes.count <= limit, let part = try decoder.next(isAtEnd: true) { bytes += part }
+        } catch {
+            throw DiskError(operation: "decode", path: path, code: EBADMSG, reason: error.message)
+        }
+        guard bytes.count < limit else { throw DiskError("decode", path, EFBIG) }
+        return bytes
     }
 
     /// Makes a file and removes its name, so that its space is freed when it is closed, or the process dies.

@@ -59,6 +59,12 @@ public struct BackupDisk: Disk {
         return (place.files, found.files.filter { !$0.name.utf8.dropFirst(folderLength).contains(UInt8(ascii: "/")) })
     }
 
+    /// The first bytes of a file in a bucket. They are not kept.
+    func download(_ path: String, limit: Int) throws(DiskError) -> [UInt8] {
+        let (files, name) = try self.place(path, "read")
+        return try DiskError.of("read", path) { () throws(BackupError) in try files.read(name, at: 0, count: limit) }
+    }
+
     /// Frees the scratch space of the downloads that nobody has open.
     package func discardDownloads() { self.fetched.removeClosed() }
 

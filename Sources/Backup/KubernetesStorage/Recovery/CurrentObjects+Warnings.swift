@@ -21,6 +21,11 @@ extension CurrentObjects {
             warnings.append(
                 "What finalizers destroyed outside the cluster does not come back: \(finalizers.joined(separator: ", ")).")
         }
+        for release in objects.filter({ $0.details == .uninstalledRelease }).compactMap({ $0.key.helmRecord?.release }) {
+            warnings.append(
+                "The Helm release \(release.name) comes back as uninstalling, and Helm cannot upgrade it. To avoid that, use "
+                    + "`quorate objects undo --release \(release.name) -n \(release.namespace)` instead.")
+        }
         let jobs = objects.filter(\.isUnfinishedJob).map(\.key.name)
         if !jobs.isEmpty { warnings.append("These Jobs had not finished, and run again: \(jobs.joined(separator: ", ")).") }
         if objects.contains(where: { $0.key.resource == .services }) {
@@ -30,10 +35,11 @@ extension CurrentObjects {
     }
 
     /// What an undelete leaves to the user among the objects that exist.
-    package func advice(onUndeleting scope: [ObjectSummary], root: StorageKey, at revision: Int64) -> [String] {
+    package func advice(onUndeleting scope: [ObjectSummary], roots: [StorageKey], at revision: Int64) -> [String] {
         var advice: [String] = []
-        if let object = scope.first(where: { $0.key == root }), self.objects[root] != nil, !self.contains(object) {
-            advice.append("To replace the new \(root.argument), delete it, and undelete with --to-revision \(revision).")
+        for object in scope where roots.contains(object.key) && self.objects[object.key] != nil && !self.contains(object) {
+            guard !object.key.isContainer, !self.equivalents.contains(object.key) else { continue }
+            advice.append("To replace the new \(object.key.argument), delete it, and undelete with --to-revision \(revision).")
         }
         let orphans = scope.filter { !$0.owners.isEmpty && self.contains($0) && self.objects[$0.key]?.owners.isEmpty == true }
         if let first = orphans.first {

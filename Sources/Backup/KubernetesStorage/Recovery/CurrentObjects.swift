@@ -4,6 +4,8 @@ package struct CurrentObjects: Sendable {
     package private(set) var objects: [StorageKey: ObjectSummary] = [:]
     /// The formats that were looked up for each resource.
     package var formats: [ObjectListing: [StoredFormat: StoredFormat.Usage]] = [:]
+    /// The objects whose names were re-created with the content that they had before.
+    package var equivalents: Set<StorageKey> = []
     /// The objects that are only planned to be written.
     private(set) var assumed: Set<StorageKey> = []
     private var keysByResource: [APIResource: Set<StorageKey>] = [:]
@@ -44,7 +46,7 @@ package struct CurrentObjects: Sendable {
     }
 
     /// Whether some version of an object exists, as opposed to nothing or another object of its name.
-    func contains(_ object: ObjectSummary) -> Bool {
+    package func contains(_ object: ObjectSummary) -> Bool {
         self.objects[object.key].map { $0.isSameObject(as: object) || $0.createRevision == self.recovered[object.key] } ?? false
     }
 

@@ -14,14 +14,11 @@ package struct DeletionTracker: Sendable {
         self.isLive = StorageKey(key) == nil
     }
 
-    /// - Parameters:
-    ///   - value: Nil if the revision removed the key.
-    ///   - followsGap: Whether the previous version may be compacted.
-    package mutating func add(_ value: [UInt8]?, at revision: Int64, followsGap: Bool = false) {
-        self.isTerminating = value.map(Self.isTerminating) ?? false
-        let isLive = value != nil && !self.isTerminating
-        if self.isLive, !isLive, !(followsGap && self.isTerminating) { self.revision = revision }
-        self.isLive = isLive
+    /// - Parameter followsGap: Whether the previous version may be compacted.
+    package mutating func add(_ change: KeyChangeKind, at revision: Int64, followsGap: Bool = false) {
+        self.isTerminating = change == .terminating
+        if self.isLive, change.isDeletion, !(followsGap && self.isTerminating) { self.revision = revision }
+        self.isLive = !change.isDeletion
     }
 
     package static func isTerminating(_ value: [UInt8]) -> Bool { ObjectMetadata(value)?.isTerminating == true }

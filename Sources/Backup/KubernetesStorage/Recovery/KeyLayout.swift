@@ -62,13 +62,34 @@ extension APIResource {
     static let endpointSlices = Self.known("endpointslices")
     static let serviceCIDRs = Self.known("servicecidrs")
     static let nodes = Self.known("nodes")
-    static let volumes = Self.known("persistentvolumes")
+    package static let volumes = Self.known("persistentvolumes")
     static let claims = Self.known("persistentvolumeclaims")
     static let resourceClaims = Self.known("resourceclaims")
     static let priorityClasses = Self.known("priorityclasses")
 
     /// Whether its objects are written all the time, and are of no use after a deletion.
     package var isTransient: Bool { self.kind == "Event" || self.kind == "Lease" }
+
+    /// Whether only Kubernetes writes its objects, so that an undo has no reason to.
+    package var isMaintained: Bool {
+        self.isTransient
+            || [
+                "IPAddress", "VolumeAttachment", "CSINode", "CSIStorageCapacity", "ResourceSlice", "StorageVersion",
+                "LeaseCandidate", "CertificateSigningRequest",
+            ].contains(self.kind)
+    }
+
+    /// Whether its objects commonly own others.
+    package var hasDependents: Bool {
+        [nil, "Deployment", "StatefulSet", "DaemonSet", "CronJob", "Service"].contains(self.kind)
+    }
+
+    /// Whether controllers create and delete its objects all the time.
+    package var hasTurnover: Bool {
+        self.isMaintained
+            || ["Pod", "ReplicaSet", "ControllerRevision", "Job", "Endpoints", "EndpointSlice"]
+                .contains(self.kind)
+    }
 
     private static func known(_ name: String) -> APIResource {
         guard let resource = Self.builtIn(named: name) else { preconditionFailure("\(name) is a built-in resource") }
@@ -81,13 +102,16 @@ extension StorageKey {
     package var argument: String { "\(self.resource)/\(self.name)" + (self.namespace.isEmpty ? "" : " -n \(self.namespace)") }
 
     /// The name of the CRD that defines the object; nil for a built-in resource.
-    var definitionName: String? {
+    package var definitionName: String? {
         self.resource.kind == nil && !self.resource.group.isEmpty ? "\(self.resource.plural).\(self.resource.group)" : nil
     }
 
     var definitionKey: StorageKey? {
         self.definitionName.map { StorageKey(root: self.root, resource: .definitions, namespace: "", name: $0) }
     }
+
+    /// Whether it is a namespace or a CRD, whose deletion takes all its objects along.
+    package var isContainer: Bool { self.resource == .namespaces || self.resource == .definitions }
 
     /// For the key of a CRD: the resource that it defines.
     var definedResource: APIResource? {

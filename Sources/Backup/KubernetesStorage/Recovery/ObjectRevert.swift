@@ -50,6 +50,12 @@ package struct ObjectRevert: Sendable {
         return before.differences(from: now, showsSecrets: showsSecrets)
     }
 
+    /// The same, without the status and what else the cluster sets.
+    package func contentDifferences(showsSecrets: Bool) -> [String] {
+        guard let before = Self.decode(self.earlier), let now = self.current.flatMap(Self.decode) else { return [] }
+        return before.cleanedForApply().differences(from: now.cleanedForApply(), showsSecrets: showsSecrets)
+    }
+
     package var warnings: [String] {
         guard let before = Self.decode(self.earlier), let now = self.current.flatMap(Self.decode) else {
             return ["The object is encrypted or malformed, so its versions and their UIDs were not compared."]

@@ -16,6 +16,10 @@ extension ObjectSummary {
         case job(isFinished: Bool, hasTTL: Bool)
         /// A webhook configuration that rejects requests if a URL does not respond.
         case webhookWithURL
+        /// An APIService that kube-apiserver registers for a built-in group or a CRD.
+        case automaticAPIService
+        /// A record of a Helm release that `helm uninstall` has marked.
+        case uninstalledRelease
     }
 
     /// A port of a Service that kube-apiserver calls.
@@ -50,6 +54,12 @@ extension ObjectSummary {
 
     /// Decodes the value only if its kind has such facts.
     mutating func readDetails(_ value: [UInt8]) {
+        if self.key.helmRecord != nil, ObjectContent(value).isUninstalled { self.details = .uninstalledRelease }
+        if ["Job", "Pod"].contains(self.key.resource.kind), self.owners.isEmpty {
+            let hooks = (try? DecodedObject(value, revision: nil))?.node[path: ["metadata", "annotations", "helm.sh/hook"]]?
+                .string
+            self.isUninstallHook = hooks?.contains("-delete") == true
+        }
         guard self.metadata != nil, let read = Self.readers[self.key.resource.kind ?? ""],
             let object = try? DecodedObject(value, revision: nil).node
         else { return }
@@ -74,7 +84,7 @@ extension ObjectSummary {
         "ResourceClaim": { $0.readResourceClaim($1) },
         "MutatingWebhookConfiguration": { $0.readWebhooks($1) },
         "ValidatingWebhookConfiguration": { $0.readWebhooks($1) },
-        "APIService": { $0.addBackend($1["spec"]?["service"]) },
+        "APIService": { $0.readAPIService($1) },
     ]
 
     private static func strings(_ list: Node?) -> [String] { (list?.sequence ?? []).compactMap(\.string) }
@@ -88,6 +98,13 @@ extension ObjectSummary {
     private mutating func addBackend(_ reference: Node?) {
         guard let service = self.target(of: reference, .services) else { return }
         self.backends.append(Backend(service: service, port: reference?["port"]?.int ?? 443))
+    }
+
+    private mutating func readAPIService(_ object: Node) {
+        self.addBackend(object["spec"]?["service"])
+        if object[path: ["metadata", "labels", "kube-aggregator.kubernetes.io/automanaged"]] != nil {
+            self.details = .automaticAPIService
+        }
     }
 
     private mutating func readService(_ object: Node) {

@@ -11,6 +11,8 @@ package struct ObjectSummary: Sendable, Hashable {
     package var encryptionKey: String?
     private var isLeased: Bool
     var details: Details?
+    /// Whether it is a Job or a Pod that `helm uninstall` runs.
+    var isUninstallHook = false
     /// What only one object of its kind may hold, such as `cluster IP 10.0.0.7` and `node port 30080`.
     var allocations: [String] = []
     /// A Service's cluster IPs, a Node's pod CIDRs, or the ranges of a ServiceCIDR.
@@ -52,7 +54,7 @@ package struct ObjectSummary: Sendable, Hashable {
     }
 
     /// For a PersistentVolumeClaim: the volume that it names.
-    var volumeKey: StorageKey? {
+    package var volumeKey: StorageKey? {
         guard case .claim(let volume, _)? = self.details, !volume.isEmpty else { return nil }
         return StorageKey(root: self.key.root, resource: .volumes, namespace: "", name: volume)
     }
@@ -97,10 +99,16 @@ package struct ObjectSummary: Sendable, Hashable {
 
     /// Whether a built-in controller creates a better replacement than the stored version, which claims to be running at
     /// addresses that other pods may have by now.
-    var isLeftToController: Bool {
+    package var isLeftToController: Bool {
         let workloads = ["ReplicaSet", "StatefulSet", "DaemonSet", "ReplicationController", "Job"]
         if case .endpoints(_, _, isManaged: true)? = self.details { return true }
+        if self.details == .automaticAPIService { return true }
         return self.key.resource.kind == "Pod" && self.owners.contains { workloads.contains($0.kind) }
+    }
+
+    /// Whether a controller or Kubernetes itself writes it, so that nobody needs to apply or revert it.
+    package var isGenerated: Bool {
+        !self.owners.isEmpty || self.isLeftToController || self.isReplaceable || self.key.resource.isMaintained
     }
 
     /// Whether Kubernetes creates it in each new namespace.

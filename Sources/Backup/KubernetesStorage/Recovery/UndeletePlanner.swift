@@ -1,4 +1,4 @@
-/// Decides which objects to write in order to undo the deletion of one of them, or to restore a list of missing keys.
+/// Decides which objects to write in order to undo the deletion of some of them, or to restore a list of missing keys.
 ///
 /// The scope depends only on the earlier state, so a preview, its approval and a repeated run agree on it. What is done with
 /// each object in it depends on the running cluster, and is decided again whenever that was read.
@@ -87,12 +87,12 @@ package struct UndeletePlanner: Sendable {
     }
 
     /// - Parameters:
-    ///   - objects: The earlier state. The result is nil if it lacks the root.
+    ///   - objects: The earlier state. It has the roots.
     ///   - includesEncrypted: Whether to treat all ``possibleDependents`` as dependents.
-    package init?(root: StorageKey, among objects: [ObjectSummary], includesEncrypted: Bool = false, checks: ObjectChecks) {
-        guard let root = objects.firstIndex(where: { $0.key == root }) else { return nil }
+    package init(roots keys: [StorageKey], among objects: [ObjectSummary], includesEncrypted: Bool, checks: ObjectChecks) {
+        let roots = objects.indices.filter { keys.contains(objects[$0].key) }
         let graph = ObjectGraph(objects)
-        let known = graph.cascade(from: [root])
+        let known = graph.cascade(from: roots)
         var namespaces = Set(known.map { objects[$0].key.namespace })
         // A cluster-scoped custom resource can own objects in any namespace.
         if known.contains(where: { objects[$0].key.namespace.isEmpty && objects[$0].key.resource.kind == nil }) {
@@ -106,14 +106,48 @@ package struct UndeletePlanner: Sendable {
             partners.formUnion([volume, claim])
             if known.contains(claim) { self.claims[volume] = claim }
         }
-        let dependents = includesEncrypted ? graph.cascade(from: [root] + possible) : known
+        let dependents = includesEncrypted ? graph.cascade(from: roots + possible) : known
         self.graph = graph
         self.checks = checks
-        self.requested = [root]
+        self.requested = Set(roots)
         self.known = known.union(partners)
         self.families = graph.families(of: dependents.union(partners))
         self.cancelsDeletions = true
         self.possibleDependents = includesEncrypted ? [] : possible.filter { !partners.contains($0) }.map { objects[$0] }
+    }
+
+    /// Plans to undo the deletions of a period. Leaves out what controllers delete and create, with its dependents.
+    /// - Parameters:
+    ///   - selected: The deleted objects that were asked for.
+    ///   - deleted: All that were deleted in the period.
+    ///   - objects: The earlier state of those, and of their parents and dependents.
+    package init(
+        undoing selected: Set<StorageKey>, deleted: Set<StorageKey>, isExcluded: (StorageKey) -> Bool,
+        among objects: [ObjectSummary], checks: ObjectChecks
+    ) {
+        let graph = ObjectGraph(objects)
+        var scope = graph.cascade(from: objects.indices.filter { selected.contains(objects[$0].key) })
+        let unwanted = scope.filter { index in
+            let (object, owners) = (objects[index], graph.owners[index].map { objects[$0].key })
+            let isPruned =
+                object.key.resource.hasTurnover && !owners.isEmpty && !owners.contains(where: deleted.contains)
+                && deleted.contains(object.key)
+                && !graph.owners[index].contains(where: scope.contains)
+            return isExcluded(object.key) || object.key.resource.isMaintained || object.isLeftToController || object.expires
+                || isPruned
+        }
+        scope.subtract(graph.cascade(from: Array(unwanted)))
+        for (volume, claim) in graph.bindings where scope.contains(volume) || scope.contains(claim) {
+            if scope.contains(claim) { self.claims[volume] = claim }
+            scope.formUnion([volume, claim].filter { !isExcluded(objects[$0].key) })
+        }
+        self.graph = graph
+        self.checks = checks
+        self.requested = []
+        self.known = scope
+        self.families = graph.families(of: scope)
+        self.cancelsDeletions = true
+        self.possibleDependents = []
     }
 
     /// Plans to write exactly these objects, each only if its key is missing.
@@ -149,6 +183,7 @@ package struct UndeletePlanner: Sendable {
         self.families.joined().flatMap { index -> [ObjectLookup] in
             guard case .write(let write) = self.need(of: index, current, pending: []) else { return [] }
             return self.checks.lookups(for: write)
+                + [write.object.key.firstHelmRecord].compactMap { $0.map(ObjectLookup.object) }
         }
     }
 
@@ -223,6 +258,14 @@ package struct UndeletePlanner: Sendable {
         if let decision = self.exclusion(of: index, state) ?? existing.flatMap({ self.decision(index, exists: $0, state) }) {
             return .nothing(decision)
         }
+        if existing == nil, self.cancelsDeletions, let first = object.key.firstHelmRecord, state.objects[first] != nil,
+            !objects.contains(where: { $0.key == first && state.contains($0) })
+        {
+            return .nothing(
+                .blocked(reason: "its release was installed again, and Helm would take this record for the current one"))
+        }
+        let recreated = self.graph.owners[index].count { state.equivalents.contains(objects[$0].key) }
+        if existing == nil, object.isReplaceable, recreated > 0 { return .nothing(.skip(reason: "its owner was re-created")) }
         var write = ProposedWrite(existing == nil ? .create : .cancelDeletion, existing ?? object)
         write.pending = pending
         // Only objects that own each other have a parent that is still pending.
@@ -250,6 +293,7 @@ package struct UndeletePlanner: Sendable {
         }
         if self.requested.contains(index) { return nil }
         if object.expires { return .skip(reason: "it was set to expire") }
+        if object.isUninstallHook { return .skip(reason: "it is a hook of `helm uninstall`, and would run again") }
         return object.isLeftToController ? .skip(reason: "its controller keeps or replaces it") : nil
     }
 
@@ -259,6 +303,10 @@ package struct UndeletePlanner: Sendable {
         guard self.cancelsDeletions else { return .exists }
         guard state.contains(object) else {
             if object.isReplaceable { return .skip(reason: "its controller has replaced it") }
+            if state.equivalents.contains(object.key) { return .skip(reason: "it was re-created with the same content") }
+            if object.key.isContainer, !existing.isTerminating {
+                return .skip(reason: "it was re-created. The new one stays as it is, and gets the earlier contents")
+            }
             let reason = "its name was re-created, and the new object is left as it is"
             return self.claims[index] == nil ? .blocked(reason: reason) : .skip(reason: reason)
         }

@@ -1,5 +1,5 @@
 /// The etcd key of a Kubernetes object: the root, the resource's path, the namespace if there is one, and the name.
-package struct StorageKey: Sendable, Hashable {
+package struct StorageKey: Sendable, Hashable, Comparable {
     /// The key prefixes of Kubernetes and OpenShift.
     package static let roots = ["/registry/", "/kubernetes.io/", "/openshift.io/"]
 
@@ -30,6 +30,13 @@ package struct StorageKey: Sendable, Hashable {
 
     package var bytes: [UInt8] {
         Array("\(self.root)\(self.resource.path)/\(self.namespace)\(self.namespace.isEmpty ? "" : "/")\(self.name)".utf8)
+    }
+
+    /// Orders by resource, namespace and name.
+    package static func < (left: Self, right: Self) -> Bool {
+        (left.resource.path, left.namespace, left.name, left.root) < (
+            right.resource.path, right.namespace, right.name, right.root
+        )
     }
 
     private static func takeResource(_ rest: inout ArraySlice<UInt8>) -> APIResource? {

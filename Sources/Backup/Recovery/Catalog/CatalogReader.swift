@@ -49,10 +49,12 @@ public struct CatalogReader {
     ///   - readsAll: Whether to read every segment. Otherwise the replay checks all but the last, so that the WAL is
     ///     downloaded once.
     ///   - readsTimes: Whether to read the time marks of every segment, any of which may show an outage or a wrong clock.
+    ///   - isListed: Whether the caller needs only the key lists of a path, whose files are then not read.
     ///   - choose: Must not return a path from a snapshot that the catalog has as damaged, if hashes are checked.
     /// - Returns: Also a path that cannot be decrypted; see ``missingIdentity(along:)``.
     mutating func verifiedPath(
-        checksHash: Bool = false, readsAll: Bool = false, readsTimes: Bool = false, _ choose: (BackupCatalog) -> RecoveryPath?
+        checksHash: Bool = false, readsAll: Bool = false, readsTimes: Bool = false,
+        isListed: (RecoveryPath) -> Bool = { _ in false }, _ choose: (BackupCatalog) -> RecoveryPath?
     ) throws(RecoveryError) -> RecoveryPath? {
         while true {
             let misdated = Set(self.catalog.timelines.filter { readsTimes && $0.hasMisdatedEntries }.map(\.clusterID))
@@ -61,6 +63,14 @@ public struct CatalogReader {
 
             if self.missingIdentity(along: path) != nil { return path }
             if try self.dateSnapshots(of: path, readsAll: readsTimes) { continue }
+            if isListed(path) {
+                // An open segment whose time marks are lost looks empty in a listing.
+                let unmarked = self.contents.segments.filter {
+                    $0.clusterID == path.clusterID && $0.end == nil && $0.runs.isEmpty
+                }
+                if try self.verify(unmarked) { continue }
+                return path
+            }
             // If the last segment is damaged, the recovery window ends in the one before it.
             let lastSound = path.segments.lastIndex { $0.damage == nil && !$0.lacksTimes }
             var unread = path

@@ -8,11 +8,6 @@ internal import WALArchive
 /// The files of a path are checked as they are read. Damage goes into the catalog, which then offers another path, such
 /// as an older snapshot and more of the archive. A path that ends short of its target is taken only if the input allows that.
 final class CatalogSearch {
-    /// Either end is nil if it is open.
-    struct Period {
-        var start: Timestamp?
-        var end: Timestamp?
-    }
 
     /// The sources besides the backups, such as the data of surviving members.
     let files: [String]
@@ -24,7 +19,11 @@ final class CatalogSearch {
     private var visited: [(path: RecoveryPath, error: RecoveryError?)] = []
 
     /// Opens the files of the paths.
-    var disk: any Disk { self.reader.inventory.disk }
+    let disk: any Disk
+    var archiveRoots: [String] { self.source.archiveRoots }
+
+    /// The usable segments of a timeline, in order.
+    func segments(of timeline: String) -> [SegmentSummary] { self.reader.catalog[timeline]?.ranges.flatMap(\.segments) ?? [] }
 
     /// Nil if the input has no backups, and none of its sources is a backup store.
     init?(_ input: HistoryInput, disk: any Disk, progress: ProgressReport?) throws(RecoveryError) {
@@ -75,6 +74,7 @@ final class CatalogSearch {
         }
         (self.files, self.source, self.input) = (others, source, input)
         self.reader = CatalogReader(source, disk: disk, progress: progress)
+        self.disk = self.reader.inventory.disk
         if let timeline = input.timeline { try TimelineChoice(self.reader.catalog).require(timeline) }
     }
 
@@ -93,7 +93,8 @@ final class CatalogSearch {
     /// Calls `work` with each path of a plan until it returns a value. The plan is made again whenever reading shows damage.
     /// - Parameter skipsShortPaths: Whether to try the next path if one does not reach the target, instead of throwing.
     private func walk<Value>(
-        to target: RestoreTarget, skipsShortPaths: Bool, _ plan: (BackupCatalog) -> [RecoveryPath],
+        to target: RestoreTarget, skipsShortPaths: Bool, isListed: (RecoveryPath) -> Bool,
+        _ plan: (BackupCatalog) -> [RecoveryPath],
         _ work: (RecoveryPath) throws(RecoveryError) -> Value?
     ) throws(RecoveryError) -> Value? {
         self.visited = []
@@ -102,7 +103,9 @@ final class CatalogSearch {
             return plan(catalog).first { !done.contains($0.extent) }
         }
         let isByTime = if case .time = target { true } else { false }
-        while let path = try self.reader.verifiedPath(checksHash: !self.input.skipsHashCheck, readsTimes: isByTime, next) {
+        while let path = try self.reader.verifiedPath(
+            checksHash: !self.input.skipsHashCheck, readsTimes: isByTime, isListed: isListed, next)
+        {
             if let error = self.reader.missingIdentity(along: path) {
                 // The data of surviving members may be enough without the backups.
                 guard !self.files.isEmpty else { throw error }
@@ -114,6 +117,7 @@ final class CatalogSearch {
                 if let value = try work(path) { return value }
                 self.visited.append((path, nil))
             } catch {
+                if error.needsReplay { throw error }
                 if error.needsVerification, try self.reader.verify(path.segments) { continue }
                 if let snapshot = path.snapshot, error.file == (try snapshot.path), [.damaged, .disk].contains(error.code) {
                     try self.reader.reject(snapshot, error)
@@ -130,16 +134,17 @@ final class CatalogSearch {
     /// - Parameters:
     ///   - asked: What the user asked for, if the target is the revision before a deletion. Otherwise the target again.
     ///   - timeline: The timeline that has the target, if that is known.
+    ///   - isListed: Whether the work needs only the key lists of a path.
     ///   - work: Gets the latest point instead of a revision beyond a gap, if the input allows that loss.
     func read<Value>(
-        to target: RestoreTarget, askedFor asked: RestoreTarget, preferring timeline: String?,
+        to target: RestoreTarget, askedFor asked: RestoreTarget, preferring timeline: String?, isListed: (RecoveryPath) -> Bool,
         _ work: (ChosenBackups, RestoreTarget) throws(RecoveryError) -> Value
     ) throws(RecoveryError) -> Value {
         var preferred = timeline
-        if self.input.timeline == nil, self.source.currentClusterID == nil {
-            preferred = try TimelineChoice(self.reader.catalog).preferred(for: asked) ?? timeline
+        if timeline == nil, self.input.timeline == nil, self.source.currentClusterID == nil {
+            preferred = try TimelineChoice(self.reader.catalog).preferred(for: asked)
         }
-        let value = try self.walk(to: target, skipsShortPaths: true) {
+        let value = try self.walk(to: target, skipsShortPaths: true, isListed: isListed) {
             self.paths(in: $0, to: target, preferring: preferred)
         } _: { path throws(RecoveryError) -> Value? in
             if !self.input.allowsDamagedLog { try self.distrusted.requireTrustedArchive(along: path, to: target) }
@@ -162,7 +167,8 @@ final class CatalogSearch {
     ///   - newestFirst: For the search of a deletion.
     /// - Returns: The gaps at the ends of those paths, and what could not be read: a sentence each.
     func forEachPath(
-        in period: Period?, newestFirst: Bool, shouldContinue: (ChosenBackups) throws(RecoveryError) -> Bool
+        in period: HistoryPeriod?, newestFirst: Bool, isListed: (RecoveryPath) -> Bool,
+        shouldContinue: (ChosenBackups) throws(RecoveryError) -> Bool
     ) throws(RecoveryError) -> [String] {
         if period != nil {
             guard self.files.isEmpty else {
@@ -175,11 +181,12 @@ final class CatalogSearch {
         let (timeline, limits) = period.map { self.timeline(from: $0.start, to: $0.end) } ?? (nil, [])
         let refusesDamage = period == nil && !self.input.toleratesHiddenDeletions && !self.input.allowsDamagedLog
         var notes: [String] = []
-        let isStopped = try self.walk(to: target, skipsShortPaths: false) { catalog in
+        let isStopped = try self.walk(to: target, skipsShortPaths: false, isListed: isListed) { catalog in
             let paths = self.paths(in: catalog, to: target, preferring: timeline).filter { path in
                 (timeline ?? path.clusterID) == path.clusterID && period?.end.map(path.starts(by:)) != false
             }
-            let first = period?.start.flatMap { start in paths.firstIndex { $0.starts(by: start) } } ?? paths.count
+            let first =
+                paths.firstIndex { period?.follows(snapshotAt: $0.startRevision, time: $0.snapshotTime) == true } ?? paths.count
             return newestFirst ? Array(paths.prefix(first + 1)) : paths.prefix(first + 1).reversed()
         } _: { path throws(RecoveryError) -> Bool? in
             // Members' files may bridge the gap. Otherwise the lost entries may hold a later deletion than any that is found.

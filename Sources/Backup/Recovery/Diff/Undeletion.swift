@@ -89,17 +89,16 @@ public struct Undeletion: Sendable {
             }
             revision = wanted
         case .beforeDelete(let text):
-            let key = KeyText.bytes(text)
-            let deletion = try history.lastDeletion(of: key, in: nil) { trace throws(RecoveryError) in
-                guard trace.tracker.isTerminating else { return }
+            let deletion = try history.lastDeletion(ofKeyOrPrefix: KeyText.bytes(text)) { trace throws(RecoveryError) in
+                guard let key = trace.terminatingKey else { return }
                 throw RecoveryError(
                     .refused, "",
                     "\(KeyText.printable(key)) is a Kubernetes object that is still being deleted, and --prefix does not "
                         + "overwrite keys. Use `quorate objects undelete`")
             }
-            guard let deleted = deletion?.revision else { return nil }
-            revision = deleted - 1
-            reasons = ["\(KeyText.printable(key)) was last deleted by revision \(deleted)"]
+            guard let deletion else { return nil }
+            revision = deletion.revision - 1
+            reasons = ["\(KeyText.printable(deletion.key)) was last deleted by revision \(deletion.revision)"]
         }
         guard let old = now.at(revision) else { return nil }
         return try Undeletion(question, from: old, to: now, reasons, progress: progress)

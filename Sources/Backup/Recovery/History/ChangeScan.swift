@@ -1,60 +1,138 @@
 internal import Backups
 internal import Domain
 internal import EtcdWire
+internal import KubernetesStorage
 internal import Platform
+internal import WALArchive
 
-/// A pass over the changes of some keys, through parts that may overlap. Each change is visited once, oldest first.
+/// A pass over the changes of some keys, through parts that may overlap. Each change is visited once, and those of each key
+/// oldest first.
 struct ChangeScan {
     typealias Change = HistoryReader.Change
 
     let keys: KeyRange
-    let period: CatalogSearch.Period
+    let period: HistoryPeriod
     /// The last revision that was visited, and its timeline.
-    var revision: Int64 = 0
-    var timeline: String?
+    private var revision: Int64 = 0
+    private(set) var timeline: String?
+    /// The keys at ``revision``, if no WAL continues from there. The next database is compared with them.
+    private var existing: Set<[UInt8]>?
     /// Whether the end of the period was reached.
-    var isFinished = false
-    var notes: [String] = []
+    private(set) var isFinished = false
+    /// Whether the cluster was rolled back, so that some revisions were visited twice.
+    private(set) var hasGoneBack = false
+    /// The path whose snapshot has the state before the period, if that was not needed and so not read.
+    private(set) var unreadStart: RecoveryPath?
+    private(set) var notes: [String] = []
 
-    mutating func read(_ database: PastState, precedesPeriod: Bool, _ visit: (Change) -> Void) throws(RecoveryError) {
-        let (last, compacted) = (self.revision, database.compactRevision)
-        if !precedesPeriod, max(last, 1) < compacted {
+    init(keys: KeyRange, period: HistoryPeriod) {
+        self.keys = keys
+        self.period = period
+    }
+
+    /// - Parameter time: When the snapshot was taken, if that is known.
+    mutating func read(_ database: PastState, time: Timestamp?, _ visit: (Change) -> Void) throws(RecoveryError) {
+        let (last, compacted, existing) = (self.revision, database.compactRevision, self.existing.take())
+        let precedesPeriod = self.period.follows(snapshotAt: database.revision, time: time)
+        if !precedesPeriod, max(last, 1) < compacted, compacted >= self.period.firstRevision ?? 0 {
+            let effect = existing == nil ? "changes in them may be missing" : "only their result is shown"
             self.notes.append(
                 last == 0
                     ? "the history starts at revision \(compacted), because earlier changes are compacted"
-                    : "revisions \(last + 1) to \(compacted) are compacted and not archived, so changes in them may be missing")
+                    : "revisions \(last + 1) to \(compacted) are compacted and not archived, so \(effect)")
         }
-        try database.forEachVersion(in: self.keys, after: last) { event in
-            let isEarlier = precedesPeriod || last == 0 && event.kv.modRevision <= compacted
-            visit(Change(event: event, precedesPeriod: isEarlier, compactRevision: compacted))
+        func add(_ event: WatchEvent) {
+            let revision = event.kv.modRevision
+            guard revision <= self.period.lastRevision ?? .max else { return }
+            var change = Change(event)
+            if change.kind == .changed, last > 0, revision <= compacted, event.kv.createRevision > last {
+                change.kind = .created
+            }
+            change.precedesPeriod =
+                precedesPeriod || last == 0 && revision <= compacted || self.period.follows(revision: revision, time: nil)
+            change.compactRevision = compacted
+            visit(change)
         }
-        self.revision = max(last, database.revision)
+        if var vanished = existing, last < compacted {
+            try database.scan { row, _ in
+                if !row.revision.isTombstone, row.createRevision <= last { vanished.remove(Array(row.key)) }
+            }
+            // Only the earliest revision that can have deleted them is known.
+            for key in vanished { add(WatchEvent(type: .delete, kv: KeyValue(key: key, modRevision: last + 1))) }
+        }
+        try database.forEachVersion(in: self.keys, after: last, add)
+        self.advance(to: database.revision)
     }
 
     mutating func read(_ part: HistoryPart, _ visit: (Change) -> Void) throws(RecoveryError) {
         try part.checkDamage()
-        let (base, path, start) = (try part.bases(for: .latest)[0], part.backups?.path, self.period.start)
+        let (base, path) = (try part.bases(for: .latest)[0], part.backups?.path)
         _ = try part.checkPath(to: .latest)
-        if let database = base.database.map({ part.evidence.databases[$0] }) {
-            if self.timeline != path?.clusterID, database.revision < self.revision {
-                self.notes.append("the cluster went back from revision \(self.revision) to \(database.revision)")
-                self.revision = 0
-            }
-            let isEarlier = path?.snapshotTime.map { time in start.map { time <= $0 } ?? false } ?? false
-            try self.read(PastState(database, disk: part.disk), precedesPeriod: isEarlier, visit)
+        var databases = base.database.map { [part.evidence.databases[$0]] } ?? []
+        if path == nil, part.entries == nil { databases = part.evidence.databases.sorted { $0.revision < $1.revision } }
+        for (position, summary) in databases.enumerated() {
+            let database = PastState(summary, disk: part.disk)
+            self.enter(path?.clusterID, at: database.revision)
+            try self.read(database, time: path?.snapshotTime, visit)
+            if !base.replays, path != nil || position + 1 < databases.count { try self.rememberKeys(of: database) }
         }
         self.timeline = path?.clusterID
-        guard base.replays else { return }
+        guard base.replays, !self.isFinished else { return }
         let times = EntryTimes(part.evidence.marks)
         let last = self.period.end.flatMap(times.lastEntry)
-        let reached = try part.replay(from: base, to: last.map { .index($0) } ?? .latest, watching: self.keys) { change in
-            guard change.revision > self.revision else { return }
-            let time = times.time(of: change.index)
-            let isEarlier = time.map { time in start.map { time < $0 } ?? false } ?? false
-            for event in change.events { visit(Change(event: event, time: time?.roundedUp, precedesPeriod: isEarlier)) }
-            self.revision = change.revision
+        let goal: Replay.Goal = last.map { .index($0) } ?? self.period.lastRevision.map { .revision($0) } ?? .latest
+        let reached = try part.replay(from: base, to: goal, watching: self.keys) { replayed in
+            guard replayed.revision > self.revision else { return }
+            for event in replayed.events { self.visit(Change(event), at: times.time(of: replayed.index), visit) }
+            self.revision = replayed.revision
         }
-        self.revision = max(self.revision, reached.revision)
-        self.isFinished = last != nil
+        self.advance(to: reached.revision)
+        self.isFinished = self.isFinished || last != nil
+        if path?.gap != nil { try self.rememberKeys(of: reached) }
+    }
+
+    mutating func read(_ listed: ListedPath, from reader: KeyListReader, _ visit: (Change) -> Void) throws(RecoveryError) {
+        let path = listed.path
+        if path.snapshot != nil { self.enter(path.clusterID, at: path.startRevision) }
+        self.timeline = path.clusterID
+        if self.revision == 0, self.period.follows(snapshotAt: path.startRevision, time: path.snapshotTime) {
+            self.unreadStart = path
+        } else if self.revision < path.startRevision, let snapshot = try reader.snapshot(of: path) {
+            try self.read(snapshot, time: path.snapshotTime, visit)
+        }
+        self.existing = nil
+        let last = self.period.end.flatMap(listed.times.lastEntry)
+        try listed.forEachChange(where: { self.keys.contains($0) }) { key, change in
+            guard change.revision > self.revision, change.entry <= last ?? .max else { return }
+            self.visit(Change(key, change, in: path), at: listed.times.time(of: change.entry), visit)
+        }
+        self.advance(to: listed.lastRevision)
+        self.isFinished = self.isFinished || last != nil
+    }
+
+    private func visit(_ change: Change, at time: Timestamp?, _ visit: (Change) -> Void) {
+        guard change.revision <= self.period.lastRevision ?? .max else { return }
+        var change = change
+        change.time = time?.roundedUp
+        change.precedesPeriod = self.period.follows(revision: change.revision, time: time)
+        visit(change)
+    }
+
+    private mutating func enter(_ timeline: String?, at revision: Int64) {
+        guard self.timeline != timeline, revision < self.revision else { return }
+        self.notes.append("the cluster went back from revision \(self.revision) to \(revision)")
+        self.hasGoneBack = true
+        self.revision = 0
+        self.existing = nil
+    }
+
+    private mutating func advance(to revision: Int64) {
+        self.revision = max(self.revision, revision)
+        if let last = self.period.lastRevision, self.revision >= last { self.isFinished = true }
+    }
+
+    private mutating func rememberKeys(of state: PastState) throws(RecoveryError) {
+        guard !self.isFinished, state.revision == self.revision else { return }
+        self.existing = Set(try state.rows { [keys] in keys.contains($0) }.keys)
     }
 }

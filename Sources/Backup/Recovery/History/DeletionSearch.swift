@@ -5,60 +5,102 @@ internal import KubernetesStorage
 internal import Platform
 internal import WALArchive
 
-/// The last deletion of a key.
-struct Deletion {
-    /// The revision at which it began.
-    var revision: Int64
-    /// The database in which it was found. It has the state before the deletion, unless that is compacted.
-    var database: PastState
-    /// When the WAL archive saw it.
-    var time: Timestamp?
-    /// The timeline of the backups in which it was found. Another may have a different revision of the same number.
-    var timeline: String?
-}
-
-/// Finds the last deletion of a key in one part of a history. If the databases have compacted it, the WAL is replayed.
+/// Finds the last deletion of some keys in the parts of a history, which it must be given newest first.
 struct DeletionSearch {
-    let part: HistoryPart
-    let key: [UInt8]
-    /// Whether the key is known never to have a lease, so that each entry can be judged without those before it.
+    let keys: KeyRange
+    /// Whether the keys are known never to have a lease, so that each entry can be judged without those before it.
     let isNeverLeased: Bool
+    /// See ``DeletionTrace/earliestDeletion``.
+    var earliest: Int64 = 0
+    /// The last path, if its key lists had no deletion. The history in its snapshot is read only if no older path leads there.
+    var unreadPath: RecoveryPath?
 
-    /// - Parameter earliest: See ``PastState/Trace/earliestDeletion``. Pass it from each search to that of the next older part.
-    func run(notBefore earliest: inout Int64) throws(RecoveryError) -> Deletion? {
-        guard var found = try self.find(&earliest) else { return nil }
-        found.timeline = self.part.backups?.path.clusterID
-        guard found.revision < earliest else { return found }
+    /// - Parameter part: Nil after the oldest one.
+    mutating func run(in part: HistoryReader.Part?, lists: KeyListReader?) throws(RecoveryError) -> Deletion? {
+        var found: Deletion?
+        if let newer = self.unreadPath,
+            part?.path.map({ $0.clusterID == newer.clusterID && $0.lastEntry >= newer.snapshot?.lastEntry ?? 0 }) != true
+        {
+            found = try self.trace(try lists?.snapshot(of: newer)).last
+            found?.timeline = newer.clusterID
+        }
+        self.unreadPath = nil
+        if found == nil, let part {
+            switch part {
+            case .listed(let listed): found = try self.find(in: listed, lists)
+            case .files(let files): found = try self.find(in: files)
+            }
+            found?.timeline = part.path?.clusterID
+        }
+        guard let found, found.revision < self.earliest else { return found }
         throw RecoveryError(
             .refused, "",
-            "\(KeyText.printable(self.key)) was created again by revision \(earliest), and the start of its deletion after "
-                + "that is compacted and not archived. Give a time or revision at which it existed")
+            "\(KeyText.printable(self.keys.start)) was created again by revision \(self.earliest), and the start of its "
+                + "deletion after that is compacted and not archived. Give a time or revision at which it existed")
     }
 
-    private func find(_ earliest: inout Int64) throws(RecoveryError) -> Deletion? {
+    private mutating func trace(_ database: PastState?) throws(RecoveryError) -> DeletionTrace {
+        guard let database else { return DeletionTrace() }
+        let trace = try DeletionTrace(of: self.keys, in: database)
+        self.earliest = max(self.earliest, trace.earliestDeletion)
+        return trace
+    }
+
+    private mutating func find(in listed: ListedPath, _ lists: KeyListReader?) throws(RecoveryError) -> Deletion? {
+        let keys = self.keys
+        var seen: Set<[UInt8]> = []
+        // The last deletion step that is its key's first listed change. Only the snapshot shows whether it is the first step.
+        var uncertain: Int64 = 0
+        func follow(_ initial: DeletionTrace) throws(RecoveryError) -> Deletion? {
+            var trace = initial
+            try listed.forEachChange(where: { keys.contains($0) }) { key, listedChange in
+                var change = HistoryReader.Change(key, listedChange, in: listed.path)
+                change.time = listed.times.time(of: listedChange.entry)?.roundedUp
+                if seen.insert(key).inserted, change.kind.isDeletion { uncertain = max(uncertain, change.revision) }
+                trace.add(change)
+            }
+            return trace.last
+        }
+        let found = try follow(DeletionTrace())
+        if let found, found.revision > uncertain { return found }
+        guard uncertain > 0 else {
+            self.unreadPath = listed.path
+            return nil
+        }
+        return try follow(try self.trace(try lists?.snapshot(of: listed.path)))
+    }
+
+    /// If the databases have compacted the deletion, the WAL is replayed.
+    private mutating func find(in part: HistoryPart) throws(RecoveryError) -> Deletion? {
         // Entries that are missing may hold a later deletion.
-        _ = try self.part.checkPath(to: .latest)
+        _ = try part.checkPath(to: .latest)
+        let log = LogSearch(part: part, keys: self.keys, isNeverLeased: self.isNeverLeased)
         // Newest first: each database, after the WAL that leads from it to the next newer one.
         var end: UInt64 = .max
-        for database in self.part.evidence.databases.sorted(by: { ($0.index, $0.revision) > ($1.index, $1.revision) }) {
-            let state = PastState(database, disk: self.part.disk)
-            let trace = try state.trace(self.key)
-            earliest = max(earliest, trace.earliestDeletion)
-            if let last = try self.lastCandidate(isLeased: trace.isLeased, after: database.index, before: end),
-                let found = try self.replay(through: last, trace.tracker)
+        for database in part.evidence.databases.sorted(by: { ($0.index, $0.revision) > ($1.index, $1.revision) }) {
+            let trace = try self.trace(PastState(database, disk: part.disk))
+            if let last = try log.lastCandidate(isLeased: trace.isLeased, after: database.index, before: end),
+                let found = try log.replay(through: last, trace)
             {
                 return found
             }
-            if let revision = trace.tracker.revision { return Deletion(revision: revision, database: state) }
+            if let found = trace.last { return found }
             end = database.index
         }
         // Before the oldest database, or without any: the WAL from its first entry.
-        guard let last = try self.lastCandidate(isLeased: false, after: 0, before: end) else { return nil }
-        return try self.replay(through: last, DeletionTracker(key: self.key))
+        guard let last = try log.lastCandidate(isLeased: false, after: 0, before: end) else { return nil }
+        return try log.replay(through: last, DeletionTrace())
     }
+}
+
+/// Looks for a deletion in the WAL of one part.
+private struct LogSearch {
+    let part: HistoryPart
+    let keys: KeyRange
+    let isNeverLeased: Bool
 
     /// The last entry of a part of the WAL that may begin to delete the key. Reading entries costs less than replaying them.
-    private func lastCandidate(isLeased: Bool, after index: UInt64, before end: UInt64) throws(RecoveryError) -> UInt64? {
+    func lastCandidate(isLeased: Bool, after index: UInt64, before end: UInt64) throws(RecoveryError) -> UInt64? {
         guard let entries = self.part.entries, entries.lowerBound <= index + 1, index < end else { return nil }
         var last = min(end - 1, entries.upperBound)
         guard index < last else { return nil }
@@ -66,7 +108,7 @@ struct DeletionSearch {
         var count = self.isNeverLeased ? (last - index) / 15 + 1 : last - index
         while index < last {
             count = min(count, last - index)
-            let filter = DeletionFilter(key: self.key, mayBeLeased: isLeased)
+            let filter = DeletionFilter(keys: self.keys, mayBeLeased: isLeased)
             if let found = try self.lastMatch(of: filter, after: last - count, through: last) { return found }
             last -= count
             count += min(count, last - index)
@@ -95,31 +137,33 @@ struct DeletionSearch {
 
     /// Replays entries onto a copy of the newest database before them. Compactions are applied, so the copy grows no larger
     /// than the cluster's database did.
-    /// - Parameter initial: Has seen the versions of the key in that database.
-    private func replay(through last: UInt64, _ initial: DeletionTracker) throws(RecoveryError) -> Deletion? {
-        var tracker = initial
-        var index: UInt64?
-        let base = try self.part.bases(for: .index(last))[0]
-        let state = try self.part.replay(from: base, to: .index(last), watching: KeyRange(key: self.key)) { change in
-            for event in change.events { tracker.add(event.value, at: change.revision) }
-            if tracker.revision == change.revision { index = change.index }
+    /// - Parameter initial: Has seen the versions of the keys in that database.
+    func replay(through last: UInt64, _ initial: DeletionTrace) throws(RecoveryError) -> Deletion? {
+        var trace = initial
+        let (base, times) = (try self.part.bases(for: .index(last))[0], EntryTimes(self.part.evidence.marks))
+        let state = try self.part.replay(from: base, to: .index(last), watching: self.keys) { replayed in
+            for event in replayed.events {
+                var change = HistoryReader.Change(event)
+                change.time = times.time(of: replayed.index)?.roundedUp
+                trace.add(change)
+            }
         }
-        guard let index, let revision = tracker.revision else { return nil }
-        return Deletion(
-            revision: revision, database: state, time: EntryTimes(self.part.evidence.marks).time(of: index)?.roundedUp)
+        guard var found = trace.last, found.revision != initial.last?.revision else { return nil }
+        found.database = state
+        return found
     }
 }
 
 /// Recognizes the entries that may delete a key or mark it as terminating. It must see the entries in their order.
 private struct DeletionFilter {
-    let key: [UInt8]
+    let keys: KeyRange
     /// Revoking a lease deletes keys that the entry does not name.
     var mayBeLeased: Bool
 
     mutating func matches(_ entry: RaftEntry, isRevisionRecord: Bool) -> Bool {
         if isRevisionRecord {
             let events = try? RevisionRecord(decoding: entry.data).events
-            return events?.contains { $0.kv.key == self.key && $0.value.map(DeletionTracker.isTerminating) != false } ?? true
+            return events?.contains { self.keys.contains($0.kv.key) && KeyChangeKind($0).isDeletion } ?? true
         }
         guard case .request(let request)? = try? EntryContent(entry) else { return false }
         switch request.operation {
@@ -134,10 +178,10 @@ private struct DeletionFilter {
     private mutating func matches(_ operation: RequestOp) -> Bool {
         switch operation {
         case .range: return false
-        case .deleteRange(let delete): return KeyRange(delete.key, delete.rangeEnd).contains(self.key)
+        case .deleteRange(let delete): return KeyRange(delete.key, delete.rangeEnd).overlaps(self.keys)
         case .txn(let txn): return (txn.success + txn.failure).count { self.matches($0) } > 0
         case .put(let put):
-            guard put.key == self.key else { return false }
+            guard self.keys.contains(put.key) else { return false }
             if put.lease != 0 { self.mayBeLeased = true }
             return DeletionTracker.isTerminating(put.value)
         }

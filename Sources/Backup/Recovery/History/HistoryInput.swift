@@ -1,3 +1,4 @@
+package import WALArchive
 package import Backups
 
 /// The backups and files that a ``HistoryReader`` reads, and what it accepts of them.
@@ -25,6 +26,10 @@ package struct HistoryInput: Sendable, Hashable {
     package var allowsDamagedLog = false
     /// Whether damage that may hide a later deletion is only reported. That suits work which overwrites nothing.
     package var toleratesHiddenDeletions = false
+    /// See ``LogArchives/recentKeyLists(of:through:)``.
+    package var recentKeyLists: [KeyList] = []
+    /// Whether to replay the WAL archive even where it has key lists.
+    package var ignoresKeyLists = false
     package var cancellation: Cancellation?
 
     package init(_ sources: [String] = [], backups: BackupSource? = nil) {

@@ -10,7 +10,7 @@ struct HistoryPart {
     /// The WAL that Raft would choose among them; nil if there is none.
     let log: LogChoice.Choice?
     /// Holds the database that entries are replayed onto.
-    let writer: DataDirectoryWriter
+    var writer: DataDirectoryWriter
     let disk: any Disk
     let progress: ProgressReport?
 

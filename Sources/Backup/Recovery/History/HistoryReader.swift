@@ -1,28 +1,53 @@
 internal import Backups
 package import Domain
 package import EtcdWire
-internal import KubernetesStorage
+package import KubernetesStorage
 package import Platform
 
 /// Reads the history of a cluster's keys: the state at a point, the changes in a period, and the last deletion of a key.
 /// Restores, verification, diffs and the recovery of keys and objects all read through it.
 ///
-/// Every call blocks. Nothing is written but one database in the scratch directory, so a ``PastState`` is valid only until
-/// the next call.
+/// Every call blocks. A replay overwrites the database of the one before it, so a ``PastState`` is valid only until another
+/// revision's state or a deletion is asked for.
 package final class HistoryReader {
     /// One change of a key.
     package struct Change {
+        /// Lacks its value and lease while it has a ``location``; see ``HistoryReader/addingValues(to:)``.
         package var event: WatchEvent
+        package var kind: KeyChangeKind
+        /// Bytes of the value.
+        package var size: Int
+        /// Where the WAL archive has the value, if that was not read.
+        var location: (timeline: String, entry: UInt64)?
         /// When the WAL archive saw it; nil if it was read from a database or from a member's WAL.
         package var time: Timestamp?
         /// Whether it only tells the state at the start of the period.
-        package var precedesPeriod: Bool
+        package var precedesPeriod = false
         /// Its database can be read from this revision on, which may be later than the change.
         package var compactRevision: Int64 = 0
+
+        package var hasValue: Bool { self.location == nil }
+        package var key: [UInt8] { self.event.kv.key }
+        package var revision: Int64 { self.event.kv.modRevision }
+    }
+
+    /// The history from one snapshot to the next, or all that a member's files have.
+    enum Part {
+        case listed(ListedPath)
+        case files(HistoryPart)
+
+        var path: RecoveryPath? {
+            switch self {
+            case .listed(let listed): listed.path
+            case .files(let part): part.backups?.path
+            }
+        }
     }
 
     /// A snapshot of the running cluster, which is newer than the input.
     let live: PastState?
+    /// Nil unless the input is a backup store alone.
+    var keyLists: KeyListReader?
     private let input: HistoryInput
     /// Nil if the input has no backups. It is then a single part, which is opened once.
     private let catalog: CatalogSearch?
@@ -30,8 +55,15 @@ package final class HistoryReader {
     private let scratch: String
     private let disk: any Disk
     private let progress: ProgressReport?
+    /// The result of the last replay, which may have earlier revisions too.
+    private var lastState: PastState?
+    private var partialStateCount = 0
+    /// The timeline that revisions refer to: that of the last period or deletion that was read.
+    private var timeline: String?
+    /// See ``ChangeScan/unreadStart``.
+    private var unreadStart: (path: RecoveryPath, keys: KeyRange)?
     /// Where the results are incomplete: a sentence each.
-    package private(set) var notes: [String] = []
+    package var notes: [String] = []
 
     /// - Parameters:
     ///   - input: May have no sources if there is a live snapshot.
@@ -45,6 +77,9 @@ package final class HistoryReader {
         self.scratch = scratch
         self.disk = disk
         self.progress = progress
+        if let catalog, catalog.files.isEmpty, !input.ignoresKeyLists {
+            self.keyLists = KeyListReader(catalog, input, disk: disk, progress: progress)
+        }
     }
 
     private var hasSources: Bool { self.catalog != nil || !self.input.sources.isEmpty }
@@ -52,9 +87,16 @@ package final class HistoryReader {
     private func open(_ backups: ChosenBackups?) throws(RecoveryError) -> HistoryPart {
         if let onlyPart { return onlyPart }
         guard self.hasSources else { throw RecoveryError(.notFound, "", "there is nothing to restore from") }
+        var input = self.input
+        if backups == nil,
+            let table = try KineSource(input.sources, beside: "\(self.scratch).table", disk: self.disk, progress: self.progress)
+        {
+            input.sources = [table.database]
+            self.notes += table.notes
+        }
         let part = try HistoryPart(
-            self.input, backups: backups, scratch: self.scratch, disk: self.catalog?.disk ?? self.disk, progress: self.progress)
-        try part.evidence.checkCluster(self.input, hasCatalogedSnapshot: backups?.path.snapshot != nil)
+            input, backups: backups, scratch: self.scratch, disk: self.catalog?.disk ?? self.disk, progress: self.progress)
+        try part.evidence.checkCluster(input, hasCatalogedSnapshot: backups?.path.snapshot != nil)
         try part.evidence.checkLogs()
         if backups == nil { self.onlyPart = part }
         return part
@@ -62,32 +104,64 @@ package final class HistoryReader {
 
     /// Visits the parts between snapshots until `shouldContinue` returns false. It is called again for a part if it throws,
     /// and the catalog has other files for that part.
-    /// - Parameter period: Nil for all that a restore can reach.
-    private func forEachPart(
-        in period: CatalogSearch.Period?, newestFirst: Bool, shouldContinue: (HistoryPart) throws(RecoveryError) -> Bool
+    /// - Parameters:
+    ///   - period: Nil for all that a restore can reach.
+    ///   - isEnough: Whether the key lists of a part can stand in for its files.
+    func forEachPart(
+        in period: HistoryPeriod?, newestFirst: Bool, isEnough: (ListedPath) -> Bool,
+        _ shouldContinue: (Part) throws(RecoveryError) -> Bool
     ) throws(RecoveryError) {
         guard let catalog else {
-            if self.hasSources { _ = try shouldContinue(try self.open(nil)) }
+            if self.hasSources { _ = try shouldContinue(.files(try self.open(nil))) }
             return
         }
-        self.notes += try catalog.forEachPath(in: period, newestFirst: newestFirst) { backups throws(RecoveryError) in
-            try shouldContinue(try self.open(backups))
+        func lists(along path: RecoveryPath) -> ListedPath? {
+            guard let listed = self.keyLists?.lists(along: path), isEnough(listed) else { return nil }
+            return listed
         }
+        let notes = try catalog.forEachPath(in: period, newestFirst: newestFirst, isListed: { lists(along: $0) != nil }) {
+            backups throws(RecoveryError) in
+            if let listed = lists(along: backups.path) { return try shouldContinue(.listed(listed)) }
+            return try shouldContinue(.files(try self.open(backups)))
+        }
+        self.notes += notes
     }
 
     // MARK: The state at a point
 
     /// From the live snapshot if its history has the point, and otherwise as a restore would make it.
-    package func state(at target: RestoreTarget) throws(RecoveryError) -> PastState {
+    /// - Parameter keys: Nil for all. Otherwise the state may lack other keys, and needs no replay where there are key lists.
+    package func state(at target: RestoreTarget, of keys: KeySelection? = nil) throws(RecoveryError) -> PastState {
+        var timeline: String?
+        if case .revision(let revision) = target {
+            if let state = self.live?.at(revision) ?? self.lastState?.at(revision) { return state }
+            timeline = self.timeline
+        }
         if let live {
             if target == .latest { return live }
-            if case .revision(let revision) = target, let state = live.at(revision) { return state }
             guard self.hasSources else {
                 let range = "revision \(max(1, live.compactRevision)) to \(live.revision)"
                 throw RecoveryError(.unreachable, "", "\(target) is not in the cluster's history, which goes from \(range)")
             }
         }
-        let built = try self.build(target)
+        guard let catalog, let keys else { return self.accept(try self.build(target), for: target) }
+        func isListed(_ path: RecoveryPath) -> Bool { self.keyLists?.lists(along: path)?.revision(at: target) != nil }
+        return try catalog.read(to: target, askedFor: target, preferring: timeline, isListed: isListed) {
+            backups, point throws(RecoveryError) in
+            guard let keyLists = self.keyLists, let listed = keyLists.lists(along: backups.path),
+                let revision = listed.revision(at: point)
+            else {
+                self.lastState = nil
+                return self.accept(try StateBuilder.build(point, from: try self.open(backups)), for: target)
+            }
+            self.notes += backups.losses
+            self.partialStateCount += 1
+            let file = "\(self.scratch).keys-\(self.partialStateCount)"
+            return try keyLists.state(of: keys, at: revision, along: listed, in: file, disk: self.disk)
+        }
+    }
+
+    private func accept(_ built: BuiltState, for target: RestoreTarget) -> PastState {
         self.notes += built.report.omitted
         if case .time(let time) = target,
             let known = built.report.time.map({ $0.quietUntil ?? $0.notAfter }) ?? built.report.writtenBy,
@@ -95,6 +169,8 @@ package final class HistoryReader {
         {
             self.notes.append("this is the state at \(known); the sources do not show what had changed by \(time)")
         }
+        // A time may have selected another timeline than revisions refer to.
+        if case .revision = target { self.lastState = built.state }
         return built.state
     }
 
@@ -116,6 +192,7 @@ package final class HistoryReader {
 
     /// Makes and checks a database that ends at the target.
     func build(_ target: RestoreTarget) throws(RecoveryError) -> BuiltState {
+        self.lastState = nil
         if let table = try KineSource(
             self.catalog?.files ?? self.input.sources, beside: self.scratch, disk: self.disk, progress: self.progress)
         {
@@ -123,7 +200,8 @@ package final class HistoryReader {
         }
         guard case .beforeDelete(let text) = target else { return try self.build(target, before: nil) }
         let (key, earlierNotes) = (KeyText.bytes(text), self.notes.count)
-        guard let deletion = try self.lastDeletion(of: key, in: nil) else {
+        let found = try self.withReplayFallback { () throws(RecoveryError) in try self.lastDeletion(ofKeyOrPrefix: key) }
+        guard let deletion = found else {
             let what =
                 "the sources' history has no deletion of \(KeyText.printable(key)); a very recent one may not be archived yet"
             let error = RecoveryError(.unreachable, "", what)
@@ -131,7 +209,7 @@ package final class HistoryReader {
         }
         var built = try self.build(target, before: deletion)
         built.report.target = .beforeDelete(KeyText.printable(key))
-        built.report.explain("\(KeyText.printable(key)) was last deleted by revision \(deletion.revision)")
+        built.report.explain("\(KeyText.printable(deletion.key)) was last deleted by revision \(deletion.revision)")
         for note in self.notes[earlierNotes...] where !built.report.omitted.contains(note) { built.report.omit(note) }
         return built
     }
@@ -139,7 +217,7 @@ package final class HistoryReader {
     private func build(_ target: RestoreTarget, before deletion: Deletion?) throws(RecoveryError) -> BuiltState {
         let point = deletion.map { RestoreTarget.revision($0.revision - 1) } ?? target
         guard let catalog else { return try StateBuilder.build(point, from: try self.open(nil)) }
-        return try catalog.read(to: point, askedFor: target, preferring: deletion?.timeline) {
+        return try catalog.read(to: point, askedFor: target, preferring: deletion?.timeline, isListed: { _ in false }) {
             backups, point throws(RecoveryError) in
             try StateBuilder.build(point, from: try self.open(backups))
         }
@@ -160,58 +238,125 @@ package final class HistoryReader {
 
     // MARK: The last deletion of a key
 
-    /// The state just before the last deletion of a key began; nil if none is found.
+    /// Nil if none is found.
     /// - Parameter start: Backups that end before this time are not searched.
-    package func state(beforeDeleting key: [UInt8], since start: Timestamp?) throws(RecoveryError) -> PastState? {
-        guard let deletion = try self.lastDeletion(of: key, in: .init(start: start)) else { return nil }
-        let before = deletion.revision - 1
-        if deletion.database.file == self.live?.file { return try self.state(at: .revision(before)) }
-        var found = deletion.database.at(before)
-        if found == nil {
-            let built = try self.build(.beforeDelete(KeyText.printable(key)), before: deletion)
-            self.notes += built.report.omitted
-            found = built.state
+    package func lastDeletion(of key: [UInt8], since start: Timestamp?) throws(RecoveryError) -> Deletion? {
+        let isNeverLeased = StorageKey(key)?.resource.isTransient == false
+        return try self.run(DeletionSearch(keys: KeyRange(key: key), isNeverLeased: isNeverLeased), in: .init(start: start)) {
+            _ in
         }
-        found?.deletionTime = deletion.time
-        return found
+    }
+
+    /// The state just before the first of some deletions began.
+    /// - Parameter deletions: At least one, in the order in which they were found.
+    package func state(beforeEarliestOf deletions: [Deletion], of keys: KeySelection) throws(RecoveryError) -> PastState {
+        var deletion = deletions.reduce(deletions[0]) { $1.revision <= $0.revision ? $1 : $0 }
+        // A later search may have overwritten its database.
+        if deletion.key != deletions.last?.key { deletion.database = nil }
+        self.timeline = deletion.timeline
+        let before = deletion.revision - 1
+        var state =
+            if let found = deletion.database?.at(before) { found } else { try self.state(at: .revision(before), of: keys) }
+        state.deletionTime = deletion.time
+        return state
+    }
+
+    /// Searches all that a restore can reach. If a key that ends with a slash was never deleted, it is taken for a prefix, and
+    /// the result is the first deletion of the last burst under it.
+    /// - Parameter check: Sees what the live snapshot has of the keys.
+    func lastDeletion(
+        ofKeyOrPrefix key: [UInt8], check: (DeletionTrace) throws(RecoveryError) -> Void = { _ in }
+    ) throws(RecoveryError) -> Deletion? {
+        // A restore replaces everything, so it does not rely on Kubernetes' use of leases.
+        if let found = try self.run(DeletionSearch(keys: KeyRange(key: key), isNeverLeased: false), in: nil, check) {
+            return found
+        }
+        guard key.last == UInt8(ascii: "/"),
+            let last = try self.run(DeletionSearch(keys: KeyRange(prefix: key), isNeverLeased: false), in: nil, check)
+        else { return nil }
+        for length: Int64 in [1000, 100_000] {
+            let period = HistoryPeriod(firstRevision: max(1, last.revision - length), lastRevision: last.revision)
+            var steps: [Deletion] = []
+            try self.forEachChange(in: KeyRange(prefix: key), during: period) { change in
+                guard !change.precedesPeriod, change.kind.isDeletion else { return }
+                steps.append(Deletion(key: change.key, revision: change.revision, time: change.time, timeline: last.timeline))
+            }
+            steps.sort { $0.revision > $1.revision }
+            var first = steps.first ?? last
+            for step in steps {
+                guard BurstLimit.joins((step.revision, step.time), (first.revision, first.time)) else { break }
+                first = step
+            }
+            if last.revision <= length || last.revision - first.revision < length / 2 { return first }
+        }
+        throw RecoveryError(
+            .refused, "", "keys under \(KeyText.printable(key)) are deleted all the time; give one key, a time or a revision")
     }
 
     /// Searches the live snapshot, and then the parts from the newest on.
-    /// - Parameters:
-    ///   - period: Nil for all that a restore can reach.
-    ///   - check: Sees what the live snapshot has of the key.
-    func lastDeletion(
-        of key: [UInt8], in period: CatalogSearch.Period?, check: (PastState.Trace) throws(RecoveryError) -> Void = { _ in }
+    private func run(
+        _ initial: DeletionSearch, in period: HistoryPeriod?, _ check: (DeletionTrace) throws(RecoveryError) -> Void
     ) throws(RecoveryError) -> Deletion? {
-        var earliest: Int64 = 0
+        var search = initial
         if let live {
-            let trace = try live.trace(key)
+            let trace = try DeletionTrace(of: search.keys, in: live)
             try check(trace)
-            if let revision = trace.tracker.revision { return Deletion(revision: revision, database: live) }
-            earliest = trace.earliestDeletion
+            if let found = trace.last { return found }
+            search.earliest = trace.earliestDeletion
         }
+        self.lastState = nil
         var found: Deletion?
-        // A restore replaces everything, so it does not rely on Kubernetes' use of leases.
-        let isNeverLeased = period != nil && StorageKey(key)?.resource.isTransient == false
-        try self.forEachPart(in: period, newestFirst: true) { part throws(RecoveryError) in
-            found = try DeletionSearch(part: part, key: key, isNeverLeased: isNeverLeased).run(notBefore: &earliest)
+        try self.forEachPart(in: period, newestFirst: true, isEnough: \.isComplete) { part throws(RecoveryError) in
+            found = try search.run(in: part, lists: self.keyLists)
             return found == nil
         }
-        return found
+        if let found { return found }
+        return try search.run(in: nil, lists: self.keyLists)
     }
 
     // MARK: The changes in a period
 
-    /// Visits the state at the start of a period, and then each change in it once, oldest first.
+    /// Visits each change in a period once, those of each key oldest first. Earlier versions may precede them; see
+    /// ``forEachVersionAtStart(_:)``.
+    /// - Returns: False if the cluster was rolled back in the period, so that its revisions are ambiguous.
+    @discardableResult
     package func forEachChange(
-        in keys: KeyRange, from start: Timestamp?, to end: Timestamp?, _ visit: (Change) -> Void
-    ) throws(RecoveryError) {
-        var scan = ChangeScan(keys: keys, period: .init(start: start, end: end))
-        try self.forEachPart(in: scan.period, newestFirst: false) { part throws(RecoveryError) in
-            try scan.read(part, visit)
+        in keys: KeyRange, during period: HistoryPeriod, _ visit: (Change) -> Void
+    ) throws(RecoveryError) -> Bool {
+        var scan = ChangeScan(keys: keys, period: period)
+        try self.forEachPart(in: period, newestFirst: false, isEnough: { $0.covers(period) }) { part throws(RecoveryError) in
+            switch part {
+            case .listed(let listed): if let lists = self.keyLists { try scan.read(listed, from: lists, visit) }
+            case .files(var files):
+                // A database of its own leaves the last state valid.
+                files.writer = try DataDirectoryWriter("\(self.scratch).changes", disk: files.disk)
+                defer { try? files.writer.abandon() }
+                try scan.read(files, visit)
+            }
             return !scan.isFinished
         }
-        if let live, !scan.isFinished { try scan.read(live, precedesPeriod: false, visit) }
+        if let live, !scan.isFinished { try scan.read(live, time: nil, visit) }
         self.notes += scan.notes
+        self.timeline = scan.timeline
+        self.unreadStart = scan.unreadStart.map { ($0, keys) }
+        return !scan.hasGoneBack
+    }
+
+    /// Visits the versions in the snapshot before the last period, unless ``forEachChange(in:during:_:)`` has. They are older
+    /// than all that it visited. This may download the snapshot.
+    package func forEachVersionAtStart(_ visit: (Change) -> Void) throws(RecoveryError) {
+        guard let (path, keys) = self.unreadStart, let snapshot = try self.keyLists?.snapshot(of: path) else { return }
+        try snapshot.forEachVersion(in: keys) { event in
+            var change = Change(event)
+            change.precedesPeriod = true
+            change.compactRevision = snapshot.compactRevision
+            visit(change)
+        }
+    }
+}
+
+extension HistoryReader.Change {
+    init(_ event: WatchEvent) {
+        self.init(event: event, kind: KeyChangeKind(event), size: event.kv.value.count)
     }
 }

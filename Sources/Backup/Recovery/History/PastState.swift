@@ -1,6 +1,5 @@
 internal import Bolt
 package import EtcdWire
-internal import KubernetesStorage
 package import Platform
 
 /// The keys of a cluster at one revision, read from a database that has it in its history. Every call blocks.
@@ -10,14 +9,6 @@ package struct PastState: Sendable {
         var id: [UInt8]
         /// Bytes of the key, the value and their revisions.
         package var size: Int
-    }
-
-    struct Trace {
-        var tracker: DeletionTracker
-        /// Whether the last version has a lease.
-        var isLeased = false
-        /// The create revision of the last object that was seen terminating. An earlier deletion is not the last one.
-        var earliestDeletion: Int64 = 0
     }
 
     let file: DatabaseFile
@@ -100,19 +91,6 @@ package struct PastState: Sendable {
             event.kv.modRevision = row.revision.main
             body(event)
         }
-    }
-
-    /// What the history shows of the deletions of a key.
-    func trace(_ key: [UInt8]) throws(RecoveryError) -> Trace {
-        var trace = Trace(tracker: DeletionTracker(key: key))
-        var isFirst = true
-        try self.forEachVersion(in: KeyRange(key: key)) { event in
-            trace.tracker.add(event.value, at: event.kv.modRevision, followsGap: isFirst)
-            if trace.tracker.isTerminating { trace.earliestDeletion = event.kv.createRevision }
-            trace.isLeased = event.kv.lease != 0
-            isFirst = false
-        }
-        return trace
     }
 
     /// Visits the rows up to the revision, oldest first.

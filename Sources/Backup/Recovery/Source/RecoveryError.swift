@@ -34,6 +34,8 @@ public struct RecoveryError: DiskFailure, Hashable, CustomStringConvertible {
     package var isOutOfSpace = false
     /// Whether a WAL segment may differ from what the listing said of it. The catalog must verify it, and choose again.
     var needsVerification = false
+    /// Whether it arose from following key lists, so that a replay may still succeed.
+    var needsReplay = false
 
     public init(_ code: Code, _ file: String, at offset: Int64? = nil, _ what: String) {
         self.code = code

@@ -60,6 +60,8 @@ public final class LogArchiver {
         /// When the archive was last up to date before this round. ``entries`` may have been committed at any time since.
         var caughtUpAt: Timestamp
         var runStart: TimeMark?
+        /// The segment that this round closed.
+        var closed: ArchivedSegment?
         /// Whether the round read to the end of the member's WAL. A round reads only a few megabytes of it.
         var isAtEndOfLog = false
     }
@@ -205,10 +207,11 @@ public final class LogArchiver {
         // A slow read returns entries that were written after the round began.
         let readAt = max(now, self.clock?.now() ?? now)
         let highestCommit = max(self.entries.commit, commit?.index ?? 0)
+        let closed: ArchivedSegment?
         do {
             try archive.append(committed, commit: highestCommit, readAt)
             if let commit, commit.index <= archive.position.index { try archive.complete(commit, readAt) }
-            try archive.closeIfDue(readAt, isForced: self.closesEverySegment)
+            closed = try archive.closeIfDue(readAt, isForced: self.closesEverySegment)
         } catch {
             // What was read may not be in the archive: the next round opens it again, and reads on from where it really ends.
             self.close()
@@ -219,7 +222,7 @@ public final class LogArchiver {
         return Progress(
             directory: archive.directory.path, clusterID: archive.clusterID, openedAt: archive.beganAt, base: archive.base,
             position: archive.position, commit: highestCommit, completeUntil: archive.completeUntil, entries: committed,
-            began: self.began, caughtUpAt: caughtUpAt, runStart: archive.run?.first)
+            began: self.began, caughtUpAt: caughtUpAt, runStart: archive.run?.first, closed: closed)
     }
 
     /// Whether the open log is still the one at the path. When a member's directory is moved aside, its files stay open while

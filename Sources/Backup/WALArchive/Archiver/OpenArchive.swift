@@ -174,19 +174,22 @@ final class OpenArchive {
 
     /// Closes the open segment when it is large or old enough, and begins the next.
     /// - Parameter isForced: Whether to close it as soon as it has an entry.
-    func closeIfDue(_ now: Timestamp, isForced: Bool = false) throws {
+    /// - Returns: The segment that was closed.
+    @discardableResult
+    func closeIfDue(_ now: Timestamp, isForced: Bool = false) throws -> ArchivedSegment? {
         let hasEntries = self.position.index > self.segmentBase.index
         let (age, fill) = (now - self.openedAt, Double(self.log.segmentSize) / Double(self.settings.segmentBytes))
         let isFillingFast = self.settings.uploadDelay.map { age >= $0 && fill >= age / $0 / 2 } ?? false
-        guard hasEntries, isForced || fill >= 1 || age >= self.settings.segmentAge || isFillingFast else { return }
+        guard hasEntries, isForced || fill >= 1 || age >= self.settings.segmentAge || isFillingFast else { return nil }
         let name = "\(self.log.segment)"
         try self.log.append(WALSnapshot(index: self.position.index, term: self.position.term))
         try self.log.cut()
         try self.log.release()
         self.marker = nil
-        try self.close(name, now)
+        let closed = try self.close(name, now)
         self.segmentBase = self.position
         self.openedAt = now
+        return closed
     }
 
     /// How far it is durable.
@@ -201,10 +204,12 @@ final class OpenArchive {
         try self.log.close()
     }
 
-    private func close(_ name: String, _ now: Timestamp) throws {
+    @discardableResult
+    private func close(_ name: String, _ now: Timestamp) throws -> ArchivedSegment {
         let segment = try self.directory.close(
             name, cluster: self.cluster, clusterID: String(self.clusterID, radix: 16), after: self.segmentBase,
             last: self.position, openedAt: self.openedAt, closedAt: now, previous: self.head)
         self.head = ArchiveDirectory.link(to: segment.encoded())
+        return segment
     }
 }

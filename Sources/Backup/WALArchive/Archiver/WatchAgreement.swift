@@ -34,7 +34,7 @@ public struct WatchAgreement: Sendable {
 
     /// The last revision found in both.
     public private(set) var revision: Int64 = 0
-    private var entries: [EntryContent] = []
+    private var entries: [(index: UInt64, content: EntryContent)] = []
     private var told: [Told] = []
 
     public init() {}
@@ -55,16 +55,24 @@ public struct WatchAgreement: Sendable {
     ///   - entries: What the archive got since the last call.
     ///   - completeUntil: The archive is known to hold all that was committed until then.
     public mutating func add(_ entries: [RaftEntry], completeUntil: Timestamp?) throws(Disagreement) {
+        try self.add(entries, completeUntil: completeUntil) { _, _ in }
+    }
+
+    /// - Parameter onMatch: Receives the events of each revision that both have, and the entry that made it.
+    mutating func add(
+        _ entries: [RaftEntry], completeUntil: Timestamp?, onMatch: (_ events: [WatchEvent], _ entry: UInt64) -> Void
+    ) throws(Disagreement) {
         for entry in entries {
-            if let content = try? EntryContent(entry), content.mayWrite { self.entries.append(content) }
+            if let content = try? EntryContent(entry), content.mayWrite { self.entries.append((entry.index, content)) }
         }
         var (place, matched) = (0, 0)
         for told in self.told {
-            guard let found = self.entries[place...].firstIndex(where: { $0.couldHaveMade(told.events) }) else {
+            guard let found = self.entries[place...].firstIndex(where: { $0.content.couldHaveMade(told.events) }) else {
                 guard let completeUntil, told.arrival < completeUntil else { break }
                 self.told.removeFirst(matched + 1)
                 throw Disagreement(revision: told.revision, key: told.events.first?.kv.key ?? [])
             }
+            onMatch(told.events, self.likeliestEntry(from: found, for: told))
             place = found + 1
             matched += 1
             self.revision = told.revision
@@ -72,5 +80,17 @@ public struct WatchAgreement: Sendable {
         self.told.removeFirst(matched)
         self.entries.removeFirst(place)
         if self.entries.count > Self.limit { self.entries.removeFirst(self.entries.count - Self.limit) }
+    }
+
+    /// Any lease revocation fits any deletion, but many leases expire without keys. A request that follows the revocations, and
+    /// names the deleted key, is the likelier cause. For the newest revision, so is the last revocation.
+    private func likeliestEntry(from first: Int, for told: Told) -> UInt64 {
+        let isNewest = told.revision == self.told.last?.revision
+        let revocations = self.entries[first...].prefix(isNewest ? .max : 16).prefix {
+            if case .leaseRevoke? = $0.content.operation { true } else { false }
+        }
+        guard let last = revocations.last else { return self.entries[first].index }
+        if let next = self.entries[revocations.endIndex...].first, next.content.couldHaveMade(told.events) { return next.index }
+        return isNewest ? last.index : self.entries[first].index
     }
 }

@@ -16,7 +16,7 @@ actor HousekeepingWorker {
     private let holds: BackupStoreHolds
     private let disk: any Disk
     private let thread: WorkerThread
-    private var housekeeper: ArchiveHousekeeper?
+    private var store: (housekeeper: ArchiveHousekeeper, files: PiecedFiles)?
     /// How many turns in a row have failed.
     private var failures = 0
 
@@ -41,19 +41,36 @@ actor HousekeepingWorker {
     /// Does what is due, and reports the result to the follower.
     func turn(with follower: LogArchiveFollower, _ clock: any WallClock) async -> Report {
         guard let (end, kept) = await follower.housekeepingTask, !Task.isCancelled else { return Report() }
-        if let entry = await follower.takeLostSegment() { self.housekeeper?.suspectLoss(at: entry) }
-        let report = self.run(end, kept, now: clock.now()) {
+        if let entry = await follower.takeLostSegment() { self.store?.housekeeper.suspectLoss(at: entry) }
+        let news = await self.storeKeyLists(of: follower, through: end)
+        var report = self.run(end, kept, now: clock.now()) {
             // A turn may take minutes. The archiver may have stopped by now, or begun another archive.
             !Task.isCancelled && follower.isWriting(end.location) && !self.holds.isHeld(self.route.store.path)
         }
+        report.news += news
         self.failures = report.failure == nil ? 0 : self.failures + 1
         await follower.receive(report, at: clock.now())
         return report
     }
 
+    /// A list that cannot be stored is dropped, because a replay can rebuild it.
+    /// - Returns: Messages for the log.
+    private func storeKeyLists(of follower: LogArchiveFollower, through end: ArchiveEnd) async -> [String] {
+        for (segment, list) in await follower.unstoredKeyLists(through: end) {
+            guard !Task.isCancelled, follower.isWriting(end.location) else { break }
+            let result = Result { () throws(ArchiveError) in
+                try KeyListWriter(files: try self.opened().files, encoding: self.route.encoding)
+                    .write(list, beside: segment, of: end.location)
+            }
+            await follower.forgetKeyLists(through: segment, of: end.location)
+            if case .failure(let error) = result { return ["the key list of \(segment) was not stored: \(error)"] }
+        }
+        return []
+    }
+
     private func run(_ end: ArchiveEnd, _ kept: KeptSnapshots?, now: Timestamp, mayRemove: () -> Bool) -> Report {
         let housekeeper: ArchiveHousekeeper
-        do throws(ArchiveError) { housekeeper = try self.opened() } catch { return Report(failure: error) }
+        do throws(ArchiveError) { housekeeper = try self.opened().housekeeper } catch { return Report(failure: error) }
         var report = Report()
         // Neither step depends on the success of the other.
         do throws(ArchiveError) {
@@ -71,13 +88,13 @@ actor HousekeepingWorker {
         return report
     }
 
-    private func opened() throws(ArchiveError) -> ArchiveHousekeeper {
-        if let housekeeper { return housekeeper }
+    private func opened() throws(ArchiveError) -> (housekeeper: ArchiveHousekeeper, files: PiecedFiles) {
+        if let store { return store }
         let mirror = ArchiveHousekeeper.Mirror(
             spool: ArchiveRoot(self.route.root, disk: self.disk), files: try self.route.files(in: self.buckets, on: self.disk),
             settings: self.route.mirrorSettings)
-        let opened = ArchiveHousekeeper(mirror, cluster: self.route.cluster, disk: self.disk)
-        self.housekeeper = opened
+        let opened = (ArchiveHousekeeper(mirror, cluster: self.route.cluster, disk: self.disk), mirror.files)
+        self.store = opened
         return opened
     }
 }

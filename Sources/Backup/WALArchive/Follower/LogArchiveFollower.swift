@@ -10,6 +10,8 @@ actor LogArchiveFollower {
     private let archiver: LogArchiver
     private var source: LogArchives.Source
     private var agreement = WatchAgreement()
+    /// Of the archive that is being written.
+    private var keyLists: KeyListRecorder?
     /// The revision that the next watch starts from; 0 until ``beginComparison(after:)``.
     private var nextRevision: Int64 = 0
     /// The revision at which the running stream is complete; and its events of a revision whose last fragment is still to come.
@@ -128,7 +130,8 @@ actor LogArchiveFollower {
                 return self.pause
             }
             if let usage { batch.records = usage.fitting(batch.records, limit: self.source.spoolLimit, self.reserve) }
-            return try self.archiver.append(batch, now: self.now).map(self.finishRound) ?? self.pause
+            guard let progress = try self.archiver.append(batch, now: self.now) else { return self.pause }
+            return self.finishRound(progress, records: batch.records)
         } catch let end as TimelineEnd {
             self.timelineEnd = end
             return self.failRound(nil)
@@ -186,6 +189,7 @@ actor LogArchiveFollower {
         self.stored = nil
         self.awaitsBucket = true
         self.spooled = nil
+        self.keyLists = nil
     }
 
     /// Whether verification found a segment damaged in the store.
@@ -193,7 +197,9 @@ actor LogArchiveFollower {
         self.source.damagedSegments.contains("\(self.source.store.path)/\(SentArchive.folder(of: location))\(segment)")
     }
 
-    private func finishRound(_ progress: LogArchiver.Progress) -> Duration {
+    /// - Parameter records: The revisions of an external cluster that the round added.
+    private func finishRound(_ progress: LogArchiver.Progress, records: [RevisionRecord] = []) -> Duration {
+        self.recordKeys(records, of: progress)
         self.observe(progress)
         self.mayHaveMoreRecords = !progress.isAtEndOfLog
         self.spooled = self.archiver.spooled
@@ -267,7 +273,11 @@ actor LogArchiveFollower {
         }
         if progress.position.index >= progress.commit, self.source.watched == nil { self.isReady = true }
         do throws(WatchAgreement.Disagreement) {
-            if self.isReady { try self.agreement.add(progress.entries, completeUntil: progress.completeUntil) }
+            if self.isReady {
+                var matches: [([WatchEvent], UInt64)] = []
+                try self.agreement.add(progress.entries, completeUntil: progress.completeUntil) { matches.append(($0, $1)) }
+                for (events, entry) in matches { self.keyLists?.add(events, entry: entry) }
+            }
         } catch {
             observation.disagreement = error.description
             observation.disagreementRevision = error.revision
@@ -328,6 +338,37 @@ actor LogArchiveFollower {
         if let last = self.events.last { self.nextRevision = last.kv.modRevision + 1 }
         self.events = []
         return self.nextRevision > self.goal
+    }
+
+    // MARK: Key lists
+
+    private func recordKeys(_ records: [RevisionRecord], of progress: LogArchiver.Progress) {
+        let location = self.archiver.spooled?.location
+        if self.keyLists?.location != location { self.keyLists = location.map(KeyListRecorder.init) }
+        for record in records { self.keyLists?.add(record.events, entry: UInt64(clamping: record.revision)) }
+        if let closed = progress.closed, let marks = self.marks(of: closed.name) { self.keyLists?.close(closed, marks: marks) }
+    }
+
+    private func marks(of segment: String) -> [TimeMark]? {
+        self.keyLists.flatMap { try? ArchiveRoot(self.source.root, disk: self.disk).directory($0.location).times(of: segment) }
+    }
+
+    /// The lists that the store lacks, of the segments that it has.
+    func unstoredKeyLists(through end: ArchiveEnd) -> [(segment: String, list: KeyList)] {
+        guard let keyLists, keyLists.location == end.location, let closed = end.closed else { return [] }
+        return keyLists.finished.filter { $0.segment <= closed.name }
+    }
+
+    func forgetKeyLists(through segment: String, of location: ArchiveLocation) {
+        if self.keyLists?.location == location { self.keyLists?.forget(through: segment) }
+    }
+
+    /// See ``LogArchives/recentKeyLists(of:through:)``. Nil while that revision is still to arrive.
+    func recentKeyLists(through revision: Int64) -> [KeyList]? {
+        guard let keyLists, keyLists.revision != nil || (1...max(1, revision)).contains(self.nextRevision), let spooled,
+            let marks = self.marks(of: spooled.segment)
+        else { return [] }
+        return keyLists.revision ?? 0 >= revision ? keyLists.recentLists(marks: marks) : nil
     }
 
     // MARK: Spool space

@@ -25,6 +25,8 @@ public final class LogArchives: Sendable {
 
     /// How long a turn waits for a follower, whose thread may be blocked on the backup store.
     private static let timeout: Duration = .milliseconds(250)
+    /// How long a reader waits for the watch stream, which is read once a second.
+    private static let keyListTimeout: Duration = .seconds(5)
 
     private struct State {
         var leads = false
@@ -187,6 +189,27 @@ public final class LogArchives: Sendable {
             [follower = following.follower] in
             await follower.observation
         }
+    }
+
+    /// The key lists of a cluster that its backup store does not have yet. The last one ends at this revision or a later one.
+    /// - Returns: None if the revisions are not being recorded, or do not arrive within a few seconds.
+    package func recentKeyLists(of key: String, through revision: Int64) async -> [KeyList] {
+        guard let follower = self.state.withLock({ $0.followed[key]?.follower }) else { return [] }
+        let lists = Mutex<[KeyList]>([])
+        await within(Self.keyListTimeout, self.clock) { [clock] in
+            let deadline = clock.uptime() + Self.keyListTimeout
+            while clock.uptime() < deadline {
+                if let found = await follower.recentKeyLists(through: revision) { return lists.withLock { $0 = found } }
+                guard (try? await clock.sleep(for: .milliseconds(50))) != nil else { return }
+            }
+        }
+        return lists.withLock { $0 }
+    }
+
+    /// Nil unless the cluster's WAL is being archived.
+    package func keyListWriter(of key: String) throws(ArchiveError) -> KeyListWriter? {
+        guard let route = self.state.withLock({ $0.followed[key]?.route }) else { return nil }
+        return KeyListWriter(files: try route.files(in: self.buckets, on: self.disk), encoding: route.encoding)
     }
 
     /// Archives a cluster's log from now on, and returns the state of the archive.

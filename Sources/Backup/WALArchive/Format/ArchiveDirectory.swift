@@ -17,6 +17,8 @@ public struct ArchiveDirectory: Sendable {
     static let timesSuffix = ".times"
     /// Of the file with the ``StoredForm`` of a closed segment that is compressed or encrypted.
     static let storedSuffix = ".stored.json"
+    /// Marks a closed segment whose time marks show an outage or a jump of the clock.
+    static let jumpSuffix = ".jump"
     static let startName = "start.json"
     /// Of a folder with the pieces of a segment, in a bucket.
     static let piecesSuffix = ArchivePiece.folderSuffix

@@ -257,6 +257,7 @@ public struct ArchiveInventory {
             var segment = SegmentSummary(
                 directory: directory, name: file.name, clusterID: clusterID, after: file.after, last: max(file.after, end ?? 0))
             segment.end = end
+            segment.hasTimeJump = names.contains(file.name + ArchiveDirectory.jumpSuffix)
             return segment
 
         }

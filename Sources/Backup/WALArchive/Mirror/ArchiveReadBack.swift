@@ -35,7 +35,7 @@ struct ArchiveReadBack {
     static let interval: Duration = .seconds(60)
     private static let chainPages = 3
     /// About how many segments a page of a listing covers.
-    private static let segmentsPerPage: UInt64 = 250
+    private static let segmentsPerPage: UInt64 = 200
 
     private let storePath: String
     /// The file in the spool that remembers ``resized``. A listing alone cannot tell that a file was once longer.
@@ -146,10 +146,11 @@ struct ArchiveReadBack {
             .put(FileName(self.recordPath).leaf, Array(lines.joined().utf8), if: .always)
     }
 
-    /// Whether a file belongs to a segment. Others, such as `start.json` and files that are being written, may change.
+    /// Whether a file belongs to a segment. Others, such as `start.json`, key lists and unfinished files, may change.
     private static func isImmutable(_ name: String) -> Bool {
         let parts = name.split(separator: "/")
         return parts.count > 2 && SegmentName(String(parts[2].prefix(37))) != nil && !parts.contains { $0.hasPrefix(".") }
+            && ![KeyList.suffix, ArchiveDirectory.jumpSuffix].contains(where: name.hasSuffix)
     }
 
     private static func segmentName(of file: String, in folder: String) -> SegmentName? {

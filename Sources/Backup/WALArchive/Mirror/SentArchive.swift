@@ -29,6 +29,8 @@ final class SentArchive {
     private(set) var first: ArchivedSegment?
     private(set) var closed: ArchivedSegment?
     private(set) var head = ""
+    /// The last time mark of that segment, if this writer closed it.
+    private var lastMarkTime: Timestamp?
     /// The segment that the next piece is of; empty before the first of all.
     private(set) var segment = ""
     private var next: UInt64 = 0
@@ -332,9 +334,15 @@ final class SentArchive {
         let closed = try ArchivedSegment(manifest: manifest, of: self.uri(manifestName))
         try self.place(segment: self.segment, log)
         if !times.isEmpty { try self.place(ArchivedSegment.timesName(of: self.segment), times) }
+        let marks = (try? TimeMarkText.read(times, of: self.segment).marks) ?? []
+        if closed.hasTimeJump(in: marks, after: self.lastMarkTime ?? self.closed?.closedAt) {
+            let name = self.folder + self.segment + ArchiveDirectory.jumpSuffix
+            try self.files.put(name, Array("The time marks of this segment are not continuous.\n".utf8), if: .always)
+        }
         if self.closed == nil, !closed.previous.isEmpty { try self.place(ArchivedSegment.startName, closed.start) }
         try self.place(manifestName, manifest)
         if self.first == nil { self.first = closed }
+        self.lastMarkTime = marks.last?.time
         self.follow(closed, manifest)
         self.usedAt = now
     }

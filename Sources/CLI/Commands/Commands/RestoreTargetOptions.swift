@@ -31,7 +31,7 @@ struct RestoreTargetOptions: ParsableArguments {
         name: .long,
         help: ArgumentHelp(
             "Restore everything before the last deletion of this key. That of a Kubernetes object begins with its "
-                + "deletionTimestamp.", valueName: "key"))
+                + "deletionTimestamp. A key that ends with a slash, and was never deleted, is a prefix.", valueName: "key"))
     var beforeDelete: String?
 
     @Option(

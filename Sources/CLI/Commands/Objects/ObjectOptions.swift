@@ -39,16 +39,17 @@ struct ObjectOptions: ParsableArguments {
         }
     }
 
-    /// - Parameter words: `TYPE/NAME`, or `TYPE` and `NAME`.
+    /// - Parameter words: One or more `TYPE/NAME`, or `TYPE` and one or more names.
     func request(_ verb: ObjectRequest.Verb, object words: [String] = []) -> ObjectRequest {
         var request = ObjectRequest(verb)
         request.etcdPrefix = self.etcdPrefix
         request.namespace = self.namespace
-        let parts = words.flatMap { $0.split(separator: "/", omittingEmptySubsequences: false) }.map(String.init)
-        if parts.count == 2 {
-            request.resource = parts[0]
-            request.name = parts[1]
-        }
+        var pairs = words.map { $0.split(separator: "/", omittingEmptySubsequences: false).map(String.init) }
+        if pairs.allSatisfy({ $0.count == 1 }) { pairs = words.dropFirst().map { [words[0], $0] } }
+        guard let first = pairs.first, pairs.allSatisfy({ $0.count == 2 }) else { return request }
+        request.resource = first[0]
+        request.name = first[1]
+        if pairs.count > 1 { request.moreObjects = pairs.dropFirst().map { .init(resource: $0[0], name: $0[1]) } }
         return request
     }
 }
@@ -93,8 +94,8 @@ struct ObjectPeriodOptions: ParsableArguments {
     }
 }
 
-/// The options of the subcommands that write.
-struct ObjectWriteOptions: ParsableArguments {
+/// The earlier state that is written.
+struct ObjectTargetOptions: ParsableArguments {
     @Option(name: .long, help: ArgumentHelp("Recover the state at this revision.", valueName: "n"))
     var toRevision: Int64?
 
@@ -104,6 +105,14 @@ struct ObjectWriteOptions: ParsableArguments {
         transform: ObjectsCommand.time)
     var toTime: Timestamp?
 
+    func apply(to request: inout ObjectRequest) {
+        request.revision = self.toRevision
+        request.time = self.toTime
+    }
+}
+
+/// The options of the subcommands that write.
+struct ObjectWriteOptions: ParsableArguments {
     @Flag(name: .long, help: "Write. Without it, the command only shows a preview, and exits with 3.")
     var approve = false
 
@@ -117,11 +126,68 @@ struct ObjectWriteOptions: ParsableArguments {
     var allowUnusedKey = false
 
     func apply(to request: inout ObjectRequest) {
-        request.revision = self.toRevision
-        request.time = self.toTime
         request.isApproved = self.approve
         request.plan = self.plan
         request.settleSeconds = Int(self.settle.duration.components.seconds)
         request.allowsUnusedKey = self.allowUnusedKey
+    }
+}
+
+/// The state that is read.
+struct ObjectPointOptions: ParsableArguments {
+    @Option(name: .long, help: ArgumentHelp("The state at this revision.", valueName: "n")) var atRevision: Int64?
+    @Option(
+        name: .long,
+        help: ArgumentHelp("The state at this time: 2026-11-22T14:03:22Z, or 2h for two hours ago.", valueName: "time"),
+        transform: ObjectsCommand.time)
+    var atTime: Timestamp?
+    @Flag(name: .long, help: "The state before the last deletion of the object, or of the namespace that is listed.")
+    var beforeDelete = false
+    @Option(name: .long, help: ObjectsCommand.searchHelp, transform: ObjectsCommand.time) var since: Timestamp?
+
+    func apply(to request: inout ObjectRequest) {
+        request.revision = self.atRevision
+        request.time = self.atTime
+        request.isBeforeDelete = self.beforeDelete
+        if self.beforeDelete { request.since = self.since ?? ObjectsCommand.time(ObjectsCommand.day, before: nil) }
+    }
+}
+
+/// How objects are printed.
+struct ObjectPrintOptions: ParsableArguments {
+    @Flag(name: .long, help: "Leave out the status and other fields that Kubernetes sets.") var forApply = false
+    @Flag(name: .long, help: "Keep metadata.managedFields.") var showManagedFields = false
+    @Flag(name: .long, help: "Show the data of a Secret.") var showSecrets = false
+
+    func apply(to request: inout ObjectRequest) {
+        request.isForApply = self.forApply
+        request.showsManagedFields = self.showManagedFields
+        request.showsSecrets = self.showSecrets
+    }
+}
+
+/// Narrows the objects that a subcommand works on.
+struct ObjectFilterOptions: ParsableArguments {
+    @Argument(help: "Only objects of these types, such as deployments,services.") var type: String?
+    @Option(
+        name: [.customShort("l"), .long],
+        help: ArgumentHelp("Only objects with these labels, such as app=web,tier!=test.", valueName: "labels"))
+    var selector: String?
+    @Option(
+        name: .long,
+        help: ArgumentHelp("Only the objects of this Helm release. -n is then the release's namespace.", valueName: "name"))
+    var release: String?
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "Leave out TYPE, TYPE/NAME or NAMESPACE/TYPE/NAME. ns/NAME leaves out a whole namespace. Can be repeated.",
+            valueName: "objects"))
+    var exclude: [String] = []
+
+    func apply(to request: inout ObjectRequest) {
+        request.resource = self.type
+        request.selector = self.selector
+        request.release = self.release
+        request.excluded = self.exclude
     }
 }

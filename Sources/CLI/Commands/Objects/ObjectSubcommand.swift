@@ -35,11 +35,12 @@ extension ObjectSubcommand {
         defer { for note in notes { try? self.print(note, to: output) } }
         let events = try output.run { progress throws(RecoveryError) in
             let history = try HistoryReader(sources, scratch: "\(scratch)/state", disk: disk, progress: progress)
-            var reader = ObjectHistoryReader(self.request, history: history)
+            let reader = ObjectHistoryReader(self.request, history: history)
             defer { notes = reader.notes }
             return try reader.read()
         }
         for event in events { try self.print(event, to: output) }
+        try self.finish(events.last, nil, cluster: "")
     }
 
     func run(in context: Context) async throws {
@@ -95,9 +96,11 @@ extension ObjectSubcommand {
         case .progress, .failure: break
         case .note(let text): output.note("note: \(text)\n")
         case .object(let json): try print(json: Array(json.utf8))
-        case .changes(let report): try print(report, view.lines(report))
+        case .changes(let report): try print(report, view.lines(report) { self.undoCommand(for: $0) })
         case .history(let report): try print(report, view.lines(report))
         case .usage(let report): try print(report, view.lines(report))
+        case .list(let report): try print(report, view.lines(report))
+        case .reindexed(let count): try print(["rebuilt": count], ["Rebuilt \(Human.count(count, "key list"))."])
         case .plan(let report): try print(report, view.lines(report))
         case .result(let report): try print(report, view.lines(report))
         }
@@ -108,14 +111,19 @@ extension ObjectSubcommand {
         let approval = plan.map { self.approval(of: $0, cluster: cluster) } ?? ""
         let retry = plan != nil && self.request.isApproved ? "\nTo try the plan above again:  \(approval)" : ""
         switch last {
-        case .changes?, .history?, .object?, .usage?: return
+        case .changes?, .history?, .object?, .usage?, .list?, .reindexed?: return
         case .failure(let message, let isRefusal)?: throw CommandError(isRefusal ? .unsafe : .failed, message + retry)
         case .result(let result)?:
             guard result.lost.isEmpty else {
                 throw CommandError(.failed, "\(Human.count(result.lost.count, "object")) not recovered" + retry)
             }
         case .plan(let plan)? where !plan.hasEffect:
-            throw CommandError(.failed, "nothing can be recovered, for the reasons above")
+            let isEmpty = plan.objects.isEmpty
+            throw CommandError(
+                .failed,
+                isEmpty
+                    ? "nothing that matches was deleted or edited in this period"
+                    : "nothing can be recovered, for the reasons above")
         case .plan(let plan)? where !self.request.isApproved:
             if plan.writeCount > 0 { throw CommandError.preview("Nothing was written. To approve:  \(approval)") }
         default:
@@ -124,21 +132,54 @@ extension ObjectSubcommand {
         }
     }
 
+    /// The command that previews the undo of a burst of deletions.
+    private func undoCommand(for period: ReportedPeriod) -> String {
+        var request = self.request
+        // Revisions mean those of the current timeline, and a period that has an end may be in an earlier one.
+        let times = [period.firstTime, period.lastTime].compactMap { $0.flatMap { Timestamp(rfc3339: $0) } }
+        request.since = times.first.map { $0 - .seconds(1) }
+        request.until = request.until == nil ? nil : times.dropFirst().first
+        request.isDeletedOnly = true
+        var words = ["objects", "undo"] + Self.words(selecting: request, period)
+        if let cluster = self.options.cluster { words += ["--cluster", cluster] }
+        if request.etcdPrefix != KeyLayout.defaultPrefix { words += ["--etcd-prefix", request.etcdPrefix] }
+        return self.command(words + self.server.words)
+    }
+
+    private static func words(selecting request: ObjectRequest, _ period: ReportedPeriod) -> [String] {
+        var words = [request.resource].compactMap(\.self) + (request.isDeletedOnly ? ["--deleted"] : [])
+        for (flag, value) in [("-n", request.namespace), ("-l", request.selector), ("--release", request.release)] {
+            if let value { words += [flag, value] }
+        }
+        words += (request.excluded ?? []).flatMap { ["--exclude", $0] }
+        if let since = request.since, let until = request.until, until < SystemClock().now() {
+            return words + ["--since", since.rfc3339, "--until", until.rfc3339]
+        }
+        return words + ["--since-revision", "\(period.firstRevision)", "--until-revision", "\(period.lastRevision)"]
+    }
+
+    private func command(_ words: [String]) -> String {
+        let program = self.options.connection.serverOptions(namespace: nil).caller().start
+        return ([program] + words.map(UndeleteCommand.quoted)).joined(separator: " ")
+    }
+
     /// The command that carries out a plan.
     private func approval(of plan: ObjectPlan, cluster: String) -> String {
         let (request, defaults) = (self.request, ObjectRequest(self.request.verb))
-        var words = ["objects", request.verb.rawValue, "\(plan.object.resource)/\(plan.object.name)"]
-        if !plan.object.namespace.isEmpty { words += ["-n", plan.object.namespace] }
+        let objects = [plan.object].compactMap(\.self) + (plan.moreObjects ?? [])
+        var words = ["objects", request.verb.rawValue] + objects.map { "\($0.resource)/\($0.name)" }
+        if let namespace = objects.map(\.namespace).first(where: { !$0.isEmpty }) { words += ["-n", namespace] }
+        words += plan.period.map { Self.words(selecting: request, $0) } ?? []
         words += ["--cluster", cluster]
         // A time can be in an earlier timeline, whose revisions mean something else.
-        words += request.time.map { ["--to-time", $0.rfc3339] } ?? ["--to-revision", "\(plan.revision)"]
+        if plan.period == nil {
+            words += request.time.map { ["--to-time", $0.rfc3339] } ?? ["--to-revision", "\(plan.revision)"]
+        }
         if request.etcdPrefix != defaults.etcdPrefix { words += ["--etcd-prefix", request.etcdPrefix] }
         if request.settleSeconds != defaults.settleSeconds { words += ["--settle", "\(request.settleSeconds)s"] }
         if request.includesEncrypted { words.append("--with-encrypted") }
         if request.allowsUnusedKey { words.append("--allow-unused-key") }
         words += (request.skippedChecks ?? []).flatMap { ["--skip-check", $0] }
-        words += self.server.words + ["--approve", "--plan", plan.id]
-        let program = self.options.connection.serverOptions(namespace: nil).caller().start
-        return ([program] + words.map(UndeleteCommand.quoted)).joined(separator: " ")
+        return self.command(words + self.server.words + ["--approve", "--plan", plan.id])
     }
 }

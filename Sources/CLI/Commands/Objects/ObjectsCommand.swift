@@ -14,14 +14,18 @@ struct ObjectsCommand: ParsableCommand {
               quorate objects changes --deleted --since 2h
               quorate objects history deployment/web -n shop
               quorate objects undelete namespace/shop
+              quorate objects undo --release shop -n shop --since 30m
             """,
-        subcommands: [Changes.self, History.self, Get.self, Usage.self, Undelete.self, Revert.self])
+        subcommands: [
+            Changes.self, History.self, Get.self, List.self, Export.self, Usage.self, Undo.self, Undelete.self, Revert.self,
+            Reindex.self,
+        ])
 
     private static var objectHelp: ArgumentHelp { ArgumentHelp("The object, such as deployment/web.", valueName: "type/name") }
-    private static var searchHelp: ArgumentHelp {
+    static var searchHelp: ArgumentHelp {
         ArgumentHelp("How far back to look for the deletion. The default is 1d.", valueName: "time")
     }
-    private static let day = Duration.seconds(86_400)
+    static let day = Duration.seconds(86_400)
 
     static func time(_ word: String) throws -> Timestamp { try TimeSpan.moment(word, now: SystemClock().now()) }
 
@@ -34,7 +38,8 @@ struct ObjectsCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "List what was created, changed and deleted in a period.",
             discussion: """
-                The default is the last hour, in all namespaces. Events and Leases are left out unless you name them.
+                The default is the last hour, in all namespaces. Events and Leases are left out unless you name them. Each \
+                burst of deletions is shown with the command that undoes it.
 
                 Examples:
                   quorate objects changes --deleted --since 6h
@@ -94,30 +99,16 @@ struct ObjectsCommand: ParsableCommand {
                 """)
 
         @Argument(help: ObjectsCommand.objectHelp) var object: [String]
-        @Option(name: .long, help: ArgumentHelp("The version at this revision.", valueName: "n")) var atRevision: Int64?
-        @Option(
-            name: .long,
-            help: ArgumentHelp("The version at this time: 2026-11-22T14:03:22Z, or 2h for two hours ago.", valueName: "time"),
-            transform: ObjectsCommand.time)
-        var atTime: Timestamp?
-        @Flag(name: .long, help: "The version before its last deletion.") var beforeDelete = false
-        @Option(name: .long, help: ObjectsCommand.searchHelp, transform: ObjectsCommand.time) var since: Timestamp?
-        @Flag(name: .long, help: "Leave out the status and other fields that Kubernetes sets.") var forApply = false
-        @Flag(name: .long, help: "Keep metadata.managedFields.") var showManagedFields = false
-        @Flag(name: .long, help: "Show the data of a Secret.") var showSecrets = false
+        @OptionGroup var point: ObjectPointOptions
+        @OptionGroup var format: ObjectPrintOptions
         @OptionGroup var source: ObjectFileOptions
         @OptionGroup var options: ObjectOptions
 
         var files: ObjectFileOptions? { self.source }
         var request: ObjectRequest {
             var request = self.options.request(.get, object: self.object)
-            request.revision = self.atRevision
-            request.time = self.atTime
-            request.isBeforeDelete = self.beforeDelete
-            if self.beforeDelete { request.since = self.since ?? ObjectsCommand.time(ObjectsCommand.day, before: nil) }
-            request.isForApply = self.forApply
-            request.showsManagedFields = self.showManagedFields
-            request.showsSecrets = self.showSecrets
+            self.point.apply(to: &request)
+            self.format.apply(to: &request)
             return request
         }
     }
@@ -163,14 +154,17 @@ struct ObjectsCommand: ParsableCommand {
 
                 Examples:
                   quorate objects undelete namespace/shop
+                  quorate objects undelete deploy/web svc/web -n shop
                   quorate objects undelete crd/zones.example.com --since 7d
                   quorate objects undelete apiservice/v1.example.com --skip-check backend
                   quorate objects undelete sts/db -n shop --cluster control-plane --approve
                 """)
 
-        @Argument(help: ObjectsCommand.objectHelp) var object: [String]
+        @Argument(help: ArgumentHelp("One or more objects, such as deployment/web.", valueName: "type/name")) var object:
+            [String]
         @Option(name: .long, help: ObjectsCommand.searchHelp, transform: ObjectsCommand.time) var since: Timestamp?
         @Flag(name: .long, help: "Also restore the missing encrypted objects that may be dependents.") var withEncrypted = false
+        @OptionGroup var target: ObjectTargetOptions
         @OptionGroup var write: ObjectWriteOptions
         @OptionGroup var checks: ObjectCheckOptions
         @OptionGroup var options: ObjectOptions
@@ -178,6 +172,7 @@ struct ObjectsCommand: ParsableCommand {
         var files: ObjectFileOptions? { nil }
         var request: ObjectRequest {
             var request = self.options.request(.undelete, object: self.object)
+            self.target.apply(to: &request)
             self.write.apply(to: &request)
             request.skippedChecks = self.checks.skipCheck
             if request.target == nil { request.since = self.since ?? ObjectsCommand.time(ObjectsCommand.day, before: nil) }
@@ -199,6 +194,7 @@ struct ObjectsCommand: ParsableCommand {
 
         @Argument(help: ObjectsCommand.objectHelp) var object: [String]
         @Flag(name: .long, help: "Show the data of a Secret in the preview.") var showSecrets = false
+        @OptionGroup var target: ObjectTargetOptions
         @OptionGroup var write: ObjectWriteOptions
         @OptionGroup var checks: ObjectCheckOptions
         @OptionGroup var options: ObjectOptions
@@ -206,6 +202,7 @@ struct ObjectsCommand: ParsableCommand {
         var files: ObjectFileOptions? { nil }
         var request: ObjectRequest {
             var request = self.options.request(.revert, object: self.object)
+            self.target.apply(to: &request)
             self.write.apply(to: &request)
             request.skippedChecks = self.checks.skipCheck
             request.showsSecrets = self.showSecrets

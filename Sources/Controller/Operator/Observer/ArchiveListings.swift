@@ -14,8 +14,10 @@ final class ArchiveListings: Sendable {
     private static let lifetime: Duration = .seconds(3600)
     private static let backoff = Backoff(base: .seconds(60), cap: .seconds(900))
 
-    /// How many segments' time marks one listing adds: those of a week, at one segment in ten minutes.
+    /// How many segments' time marks one listing adds at most.
     private static let maxTimeReads = 1024
+    /// For how long after the start only the likely ones are read. Whoever restarts a controller may be about to restore.
+    private static let startupPeriod: Duration = .seconds(600)
 
     /// What a listing depends on.
     private struct Key: Hashable {
@@ -55,12 +57,14 @@ final class ArchiveListings: Sendable {
     let times = SegmentTimesCache()
     private let disk: any Disk
     private let clock: any WallClock
+    private let startedAt: Duration
     /// By the cluster's uid.
     private let entries = Mutex<[String: Entry]>([:])
 
     init(disk: any Disk, clock: any WallClock) {
         self.disk = disk
         self.clock = clock
+        self.startedAt = clock.uptime()
     }
 
     /// - Parameter damaged: The paths of the segments that verification found damaged.
@@ -95,7 +99,8 @@ final class ArchiveListings: Sendable {
                         disk, keyring: Keyring(remedy: "it is not read"), scratch: places.cluster.dataDirectory)
                     let reader = CatalogReader(source, disk: decoding, comparesManifests: true)
                     let segments = self.times.adding(
-                        to: reader.contents.segments, of: places, source.inventory(on: disk), maxReads: Self.maxTimeReads)
+                        to: reader.contents.segments, of: places, source.inventory(on: disk), maxReads: Self.maxTimeReads,
+                        includesUnmarked: now - self.startedAt >= Self.startupPeriod)
                     return (segments: segments, failure: reader.unreadableRoots.first?.message)
                 }
                 self.entries.withLock { entries in

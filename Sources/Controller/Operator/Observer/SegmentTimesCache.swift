@@ -7,15 +7,21 @@ internal import WALArchive
 /// Remembers the time marks of closed WAL segments, which never change.
 ///
 /// A listing reads the marks of only a few segments, but an outage or a jump of the clock can be in any of them. The others are
-/// read here, each once in the life of the controller, the newest first.
+/// read here, each once in the life of the controller. The newest, and those around a marked jump, come first.
 final class SegmentTimesCache: Sendable {
+    /// How many segments count as the newest.
+    private static let recentCount = 32
+
     /// By the cluster's uid, and then by the segment's path.
     private let runs = Mutex<[String: [String: [TimeRun]]]>([:])
 
     /// Blocks. Marks that cannot be read now are left for the next call.
-    /// - Parameter segments: A whole listing. Segments that are not in it are forgotten.
+    /// - Parameters:
+    ///   - segments: A whole listing. Segments that are not in it are forgotten.
+    ///   - includesUnmarked: Whether to read the rest too. Earlier versions marked no jumps.
     func adding(
-        to segments: [SegmentSummary], of places: ClusterPaths, _ inventory: ArchiveInventory, maxReads: Int
+        to segments: [SegmentSummary], of places: ClusterPaths, _ inventory: ArchiveInventory, maxReads: Int,
+        includesUnmarked: Bool = false
     ) -> [SegmentSummary] {
         var segments = segments
         let known = self.runs.withLock { $0[places.cluster.uid] } ?? [:]
@@ -25,7 +31,11 @@ final class SegmentTimesCache: Sendable {
                 && segment.directory.hasPrefix(places.archives)
         }
         for place in unread { segments[place].runs = known[segments[place].path] ?? [] }
-        let wanted = unread.filter { segments[$0].runs.isEmpty }.suffix(maxReads)
+        let recent = unread.suffix(Self.recentCount).first ?? 0
+        let wanted = unread.filter { place in
+            let isNearJump = segments[max(0, place - 1)..<min(segments.count, place + 2)].contains(where: \.hasTimeJump)
+            return segments[place].runs.isEmpty && (place >= recent || isNearJump || includesUnmarked)
+        }.suffix(maxReads)
         let read = (try? inventory.addingTimes(to: wanted.map { segments[$0] })) ?? []
         for (place, segment) in zip(wanted, read) { segments[place] = segment }
         let whole = unread.map { segments[$0] }.filter { !$0.runs.isEmpty && !$0.lacksTimes }

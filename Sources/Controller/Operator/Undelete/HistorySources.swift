@@ -122,6 +122,11 @@ struct HistorySources: Sendable {
         return false
     }
 
+    /// The key lists of the revisions that the members had, and that the backup store has no list of yet.
+    func recentKeyLists(_ members: Members) async -> [KeyList] {
+        await self.executor.archives.recentKeyLists(of: self.cluster.storeKey, through: members.status.header.revision)
+    }
+
     /// The cluster's own snapshots and WAL archives.
     func backups(_ members: Members, includesEarlierTimelines: Bool) async throws -> BackupSource {
         let timeline = self.cluster.status.timelineID ?? String(members.status.header.clusterID, radix: 16)

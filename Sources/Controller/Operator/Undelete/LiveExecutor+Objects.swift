@@ -1,3 +1,4 @@
+internal import WALArchive
 internal import ClusterState
 internal import Domain
 internal import EtcdAPI
@@ -54,26 +55,30 @@ private struct ObjectWork: Sendable {
         let members = try await self.sources.members()
         let client = self.sources.executor.connect(members.endpoints)
         let live = LiveObjects(client, self.request.layout)
-        let isCustom = self.request.resource != nil && self.request.resources(among: []).isEmpty
-        let definitions = isCustom ? try await live.definitions() : []
+        let definitions = self.request.namesCustomResource ? try await live.definitions() : []
 
         var files = HistoryInput()
         files.cancellation = self.cancellation
         var isArchived = false
         if try await !self.isInClusterHistory(live, definitions) {
-            if let revision = self.request.revision, let restore = self.sources.cluster.status.lastRestore,
+            if let revision = self.request.revision ?? self.request.firstRevision,
+                let restore = self.sources.cluster.status.lastRestore,
                 revision < restore.startRevision
             {
                 self.emit(.note(text: "revision \(revision) is from before the cluster's last restore: give a time instead"))
             }
             isArchived =
                 try await self.sources.awaitArchive(members) && self.sources.cluster.status.backup.recoveryWindow != nil
+            if isArchived { files.recentKeyLists = await self.sources.recentKeyLists(members) }
             // A revision does not say which timeline it means.
-            files.backups = try await self.sources.backups(members, includesEarlierTimelines: self.request.revision == nil)
+            let isByTime = self.request.revision == nil && self.request.firstRevision == nil
+            files.backups = try await self.sources.backups(members, includesEarlierTimelines: isByTime)
+        } else if let events = try await self.getFromCluster(live, definitions, members) {
+            return events.forEach(self.emit)
         }
+        if self.request.verb == .reindex { return try await self.reindex(files, scratch.path) }
         let snapshot = isArchived && self.request.verb != .usage ? nil : try await self.sources.snapshot(members, in: scratch)
-
-        guard [.undelete, .revert].contains(self.request.verb) else {
+        guard self.request.verb.writes else {
             return try await self.read(files, snapshot, scratch.path, definitions) { try $0.read() }.forEach(self.emit)
         }
         let past = try await self.read(files, snapshot, scratch.path, definitions) { try $0.pastObjects() }
@@ -84,15 +89,21 @@ private struct ObjectWork: Sendable {
         try await recovery.run()
     }
 
-    /// Whether a snapshot of the running cluster is known to be enough, so that the backup store is not needed.
+    /// The key of the only object that is named; nil if its type is not that of exactly one current resource.
+    private func onlyKey(_ definitions: [ResourceDefinition]) -> StorageKey? {
+        guard self.request.names.count == 1, let name = self.request.names.first else { return nil }
+        let resources = ObjectRequest.resources(named: name.resource, among: definitions)
+        return resources.count == 1 ? self.request.key(of: resources[0], name: name.name) : nil
+    }
+
+    /// Whether the running cluster is known to be enough, so that the backup store is not needed.
     private func isInClusterHistory(_ live: LiveObjects, _ definitions: [ResourceDefinition]) async throws -> Bool {
+        if [.undo, .reindex].contains(self.request.verb) { return false }
         if [.changes, .history, .usage].contains(self.request.verb) { return self.request.since == nil }
         if let revision = self.request.revision { return try await live.oldestRevision() <= revision }
         if let target = self.request.target { return target == .latest }
         let oldest = try await live.oldestRevision()
-        guard oldest > 1, let key = self.request.resources(among: definitions).first.map(self.request.key) else {
-            return oldest == 1
-        }
+        guard oldest > 1, let key = self.onlyKey(definitions) else { return oldest == 1 }
         guard let before = try await live.value(of: key, at: oldest), !DeletionTracker.isTerminating(before.value) else {
             return false
         }
@@ -100,17 +111,50 @@ private struct ObjectWork: Sendable {
         return now.createRevision != before.createRevision || DeletionTracker.isTerminating(now.value)
     }
 
+    /// Reads one object with one request instead of a snapshot; nil if the request is for anything else.
+    private func getFromCluster(
+        _ live: LiveObjects, _ definitions: [ResourceDefinition], _ members: HistorySources.Members
+    ) async throws -> [ObjectEvent]? {
+        let latest = members.status.header.revision
+        guard self.request.verb == .get, self.request.target != nil, self.request.revision ?? 0 <= latest else { return nil }
+        guard let key = self.onlyKey(definitions) else {
+            let word = self.request.resource ?? ""
+            guard self.request.revision == nil, ObjectRequest.resources(named: word, among: definitions).isEmpty else {
+                return nil
+            }
+            throw RecoveryError(
+                .notFound, "", "the cluster has no resource type \"\(word)\". If its CRD was deleted, add --before-delete")
+        }
+        guard let stored = try await live.value(of: key, at: self.request.revision ?? 0) else {
+            throw RecoveryError.missing(key, at: self.request.revision ?? latest)
+        }
+        return try ObjectHistoryReader.events(showing: stored, as: key, self.request)
+    }
+
+    private func reindex(_ files: HistoryInput, _ scratch: String) async throws {
+        guard let writer = try self.sources.executor.archives.keyListWriter(of: self.sources.cluster.storeKey) else {
+            throw RecoveryError(.refused, "", "this controller does not archive the cluster's WAL; see spec.backup.archive")
+        }
+        let (disk, progress) = (self.sources.backupDisk, self.sources.makeProgressReport())
+        let count = try await blocking {
+            let history = try HistoryReader(files, scratch: "\(scratch)/then", disk: disk, progress: progress)
+            defer { for note in history.notes { self.emit(.note(text: note)) } }
+            return try history.rebuildKeyLists(since: self.request.since, store: writer.write)
+        }
+        self.emit(.reindexed(count: count))
+    }
+
     private func read<Value: Sendable>(
         _ files: HistoryInput, _ snapshot: String?, _ scratch: String, _ definitions: [ResourceDefinition],
-        _ body: @escaping @Sendable (inout ObjectHistoryReader) throws -> Value
+        _ body: @escaping @Sendable (ObjectHistoryReader) throws -> Value
     ) async throws -> Value {
         let (disk, progress) = (self.sources.backupDisk, self.sources.makeProgressReport())
         return try await blocking {
             let history = try HistoryReader(
                 files, liveSnapshot: snapshot, scratch: "\(scratch)/then", disk: disk, progress: progress)
-            var reader = ObjectHistoryReader(self.request, history: history, definitions: definitions)
+            let reader = ObjectHistoryReader(self.request, history: history, definitions: definitions)
             defer { reader.notes.forEach(self.emit) }
-            return try body(&reader)
+            return try body(reader)
         }
     }
 }

@@ -6,7 +6,7 @@ internal import ObjectRecovery
 internal import Platform
 internal import Recovery
 
-/// Plans an undelete or a revert against the running cluster. After approval it writes, and checks that the result lasts.
+/// Plans an undelete, a revert or an undo against the running cluster. After approval it writes, and checks that this lasts.
 struct ObjectWriteBack: Sendable {
     /// How often an object is written before a controller that keeps deleting it has its way.
     static let maxAttempts = 4
@@ -35,35 +35,80 @@ struct ObjectWriteBack: Sendable {
 
     func run() async throws {
         if self.request.verb == .revert { return try await self.revert(self.past.objects[0]) }
-        guard
-            let planner = UndeletePlanner(
-                root: self.past.root, among: self.past.objects, includesEncrypted: self.request.includesEncrypted,
-                checks: self.request.checks)
-        else { preconditionFailure("PastObjects has its root") }
+        let (incident, checks) = (self.past.incident, self.request.checks)
+        let planner =
+            incident?.planner(among: self.past.objects, checks: checks)
+            ?? UndeletePlanner(
+                roots: self.past.roots, among: self.past.objects, includesEncrypted: self.request.includesEncrypted,
+                checks: checks)
         var current = CurrentObjects()
         try await self.refresh(&current, planner)
-        let steps = planner.steps(given: current)
+        current.equivalents = try await self.equivalents(of: planner.scope, in: current)
+        var reverts = UndoReverts(self.request, self.past, live: self.live, writer: self.writer)
+        try await reverts.plan()
+        // A record of a Helm release is both restored if it is missing, and reverted if it is marked.
+        let steps = planner.steps(given: current).filter { !reverts.plans($0.object.key) }
         // A plan promises which objects exist afterwards. That holds while a deletion proceeds, and after an interrupted run.
-        let promised = steps.filter { !$0.isBlocked }.map(\.object)
+        let promised = (steps.filter { !$0.isBlocked }.map(\.object) + reverts.promised).sorted { $0.key < $1.key }
         var plan = self.makePlan(identifiedBy: promised.map { $0.key.bytes + " \($0.modRevision)".utf8 })
-        plan.objects = steps.map(ObjectPlan.Item.init)
-        let writes = steps.filter { $0.expectedRevision != nil }.map(\.object)
-        plan.warnings = current.warnings(onUndeleting: steps)
-        plan.warnings += current.advice(onUndeleting: planner.scope, root: self.past.root, at: plan.revision)
-        let candidates = planner.possibleDependents.map(\.key)
-        let existing = try await self.live.read(candidates, known: [:])
-        plan.objects += candidates.filter { existing[$0] == nil }.map {
+        plan.objects = steps.map(ObjectPlan.Item.init) + reverts.items + (incident?.leftAlone ?? [])
+        plan.warnings = current.warnings(onUndeleting: steps) + reverts.warnings + (incident?.warnings ?? [])
+        plan.warnings += current.advice(onUndeleting: planner.scope, roots: self.past.roots, at: plan.revision)
+        let encrypted = try await self.missing(planner.possibleDependents.map(\.key))
+        plan.objects += encrypted.map {
             .init($0, .skip, reason: "it is missing too, but encryption hides its owner. Add --with-encrypted to restore it")
         }
+        let others = try await self.deletedTogether(with: Set(planner.scope.map(\.key)), except: Set(encrypted))
+        plan.objects += others
+        let writes = steps.filter { $0.expectedRevision != nil }.map(\.object) + reverts.writes
         guard try self.isApproved(plan, writes) else { return }
-        self.emit(.result(report: try await self.undelete(planner, steps, current)))
+        var result = try await self.undelete(planner, steps, current, &reverts)
+        try await reverts.check(into: &result)
+        result.stillMissing = others.isEmpty ? nil : others.count
+        self.emit(.result(report: result))
     }
 
     // MARK: Planning
 
+    private func missing(_ keys: [StorageKey]) async throws -> [StorageKey] {
+        let existing = try await self.live.read(keys, known: [:])
+        return keys.filter { existing[$0]?.isTerminating != false }
+    }
+
+    /// The objects that something such as a GitOps sync has created again, with the content that they had.
+    private func equivalents(of scope: [ObjectSummary], in current: CurrentObjects) async throws -> Set<StorageKey> {
+        let recreated = scope.filter { current.objects[$0.key]?.isTerminating == false && !current.contains($0) }.map(\.key)
+        var found: Set<StorageKey> = []
+        for start in stride(from: 0, to: recreated.count, by: UndoReverts.batchSize) {
+            let keys = Array(recreated[start...].prefix(UndoReverts.batchSize))
+            let (earlier, now) = (try await blocking { try self.past.values(of: keys) }, try await self.live.values(of: keys))
+            for (key, stored) in zip(keys, earlier)
+            where now[key].map({ ObjectContent($0.value).isSame(as: ObjectContent(stored.value)) }) == true {
+                found.insert(key)
+            }
+        }
+        return found
+    }
+
+    /// The missing objects that were deleted in one burst with some of the scope, and do not come back with them.
+    private func deletedTogether(with scope: Set<StorageKey>, except listed: Set<StorageKey>) async throws -> [ObjectPlan.Item]
+    {
+        var items: [ObjectPlan.Item] = []
+        for burst in self.past.bursts where burst.keys.contains(where: scope.contains) {
+            let period = "--since-revision \(burst.period.firstRevision) --until-revision \(burst.period.lastRevision)"
+            let reason =
+                "it does not depend on these, but was deleted at about the same time. To restore it too: "
+                + "quorate objects undo --deleted \(period)"
+            let others = burst.keys.filter { !scope.contains($0) && !listed.contains($0) }
+            items += try await self.missing(others).map { .init($0, .skip, reason: reason) }
+        }
+        return items
+    }
+
     private func makePlan(identifiedBy parts: [[UInt8]]) -> ObjectPlan {
         let digest = SHA256.hash(Array(parts.joined(separator: [0]))).prefix(6).reduce(0) { $0 << 8 | UInt64($1) }
-        var plan = ObjectPlan(id: String(digest, radix: 16), object: self.past.root, revision: self.past.state.revision)
+        var plan = ObjectPlan(id: String(digest, radix: 16), roots: self.past.roots, revision: self.past.state.revision)
+        plan.period = self.past.incident?.period
         plan.deletionTime = self.past.state.deletionTime?.rfc3339
         return plan
     }
@@ -107,7 +152,7 @@ struct ObjectWriteBack: Sendable {
     /// Writes what is missing until everything has stayed for the requested time. A deletion that is still under way, or a
     /// garbage collector that has not seen the owner yet, can remove objects again.
     private func undelete(
-        _ planner: UndeletePlanner, _ approved: [UndeletePlanner.Step], _ initial: CurrentObjects
+        _ planner: UndeletePlanner, _ approved: [UndeletePlanner.Step], _ initial: CurrentObjects, _ reverts: inout UndoReverts
     ) async throws -> ObjectResult {
         let expected = Set(approved.filter { $0.expectedRevision != nil || $0.decision == .exists }.map(\.object.key))
         var (steps, current) = (approved.filter { expected.contains($0.object.key) }, initial)
@@ -136,9 +181,11 @@ struct ObjectWriteBack: Sendable {
                     steps = planner.steps(given: current).filter { expected.contains($0.object.key) }
                     continue
                 }
-            } else if quietSeconds >= self.request.settleSeconds {
+            } else if reverts.isWritten, quietSeconds >= self.request.settleSeconds {
                 break
             }
+            // After the restored objects, which the earlier versions may refer to.
+            if !reverts.isWritten { try await reverts.write() }
             try await self.pause(after: quietSeconds)
             quietSeconds += 1
             try await self.refresh(&current, planner)
@@ -226,6 +273,12 @@ struct ObjectWriteBack: Sendable {
             plan.differences = revert.differences(showsSecrets: self.request.showsSecrets)
             plan.warnings = checks.skippedConflicts(write, in: current) + current.uncheckedRisks(of: [object]) + revert.warnings
         }
+        if object.key.isContainer {
+            let narrowing = object.key.resource == .namespaces ? "-n \(object.key.name)" : object.key.name
+            plan.warnings.append(
+                "A revert changes only this object, and not its contents. For those, use `quorate objects undo \(narrowing) "
+                    + "--since-revision \(plan.revision + 1)`.")
+        }
         guard try self.isApproved(plan, plan.writeCount > 0 ? [object] : []), let now else { return }
         if plan.writeCount > 0 {
             let item = UndeleteWriter.Item(key: old.key, value: old.value, lease: now.lease, expectedRevision: now.modRevision)
@@ -240,6 +293,7 @@ struct ObjectWriteBack: Sendable {
         var result = ObjectResult()
         if let reason = revert.loss(in: final?.value) { result.lost = [.init(object.key, .blocked, reason: reason)] }
         result.present = 1 - result.lost.count
+        result.reverted = min(result.present, plan.writeCount)
         self.emit(.result(report: result))
     }
 }

@@ -72,9 +72,11 @@ extension BackupFaultWorld {
 
     // MARK: Files
 
-    /// Each kind of file is as likely as any other, although most files are pieces.
+    /// Each kind of file is as likely as any other, although most files are pieces. Those that no restore reads are spared.
     private func chooseFile() throws -> String? {
-        let kinds = Dictionary(grouping: try self.store.names(), by: Self.kind)
+        let kinds = Dictionary(grouping: try self.store.names(), by: Self.kind).filter {
+            ![".wal.keys", ".wal.jump"].contains($0.key)
+        }
         guard let kind = kinds.keys.sorted().randomElement(using: &self.random) else { return nil }
         return self.random.chance(0.4) ? kinds[kind]?.last : kinds[kind]?.randomElement(using: &self.random)
     }

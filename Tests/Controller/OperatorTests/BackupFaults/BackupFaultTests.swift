@@ -1,3 +1,7 @@
+@testable import Planning
+@testable import ClusterState
+import Domain
+import Backups
 import Platform
 import Resources
 import TestSupport
@@ -33,6 +37,45 @@ struct BackupFaultTests {
         ] as [UInt64])
     func regressions(seed: UInt64) async {
         #expect(await Self.run(seed) == true)
+    }
+
+    @Test("Without the read-back, some seed breaks a promise")
+    func withoutReadBack() async throws {
+        await #expect(throws: BrokenPromise.self) {
+            for seed in 1...40 as ClosedRange<UInt64> {
+                let world = try BackupFaultWorld(seed: seed)
+                defer { world.killController() }
+                world.readsBack = false
+                _ = try await Self.play(world, seed: seed)
+            }
+        }
+    }
+
+    @Test("A restarted controller still reports an outage that many segments have followed")
+    func oldOutage() async throws {
+        let world = try BackupFaultWorld(seed: 3)
+        defer { world.killController() }
+        world.stored.cluster.spec.backup?.retention = Retention(keepLast: 100)
+        world.stored.cluster.spec.backup?.schedule = "0 0 1 6 *"
+        world.startController()
+        try await world.run(for: .seconds(30))
+        var outage = world.clock.now()
+        for number in 0..<45 {
+            try await world.idle(for: .seconds(600))
+            try await world.run(for: .seconds(10))
+            guard number == 6 else { continue }
+            world.killController()
+            outage = world.clock.now() + .seconds(60)
+            try await world.run(for: .seconds(120))
+            world.startController()
+            try await world.run(for: .seconds(30))
+        }
+        world.killController()
+        world.startController()
+        try await world.run(for: .seconds(30))
+        let periods = try #require(world.controller?.lastInput.map(BackupAccount.report)).stretches
+        #expect(periods.contains { $0.latest < outage } && periods.contains { $0.earliest > outage })
+        #expect(!periods.contains { $0.earliest <= outage && outage <= $0.latest })
     }
 
     /// - Returns: Whether new writes are protected at the end; nil after a failure.

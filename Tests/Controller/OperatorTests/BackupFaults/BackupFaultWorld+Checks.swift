@@ -90,9 +90,8 @@ extension BackupFaultWorld {
         }
     }
 
-    /// Restores on another host, which has only the store and the identity, and compares the keys with the ledger.
-    /// - Returns: The restored revision.
-    private func restore(_ target: RestoreTarget) throws -> Int64 {
+    /// Another host, which has only the store and the identity.
+    func openStore() throws -> (host: ControllerHost, paths: ClusterPaths, disk: any Disk) {
         let host = ControllerHost(volume: self.host.volume)
         try self.installIdentity(on: host.local)
         var cluster = self.stored.cluster
@@ -102,8 +101,15 @@ extension BackupFaultWorld {
         let executor = LiveExecutor(
             runtime: LifecycleMembers(), connector: FakeConnector(), archives: LogArchives(disk: disk, clock: self.clock),
             clock: self.clock, disk: disk)
+        return (host, paths, executor.backupDisk(for: paths, reserve: .disabled))
+    }
+
+    /// Restores on another host, and compares the keys with the ledger.
+    /// - Returns: The restored revision.
+    private func restore(_ target: RestoreTarget) throws -> Int64 {
+        let (host, paths, disk) = try self.openStore()
         let request = RestoreRequest(from: [paths.backups.path], to: "/restored", target: target, bump: .by(0))
-        let revision = try Restore.run(request, disk: executor.backupDisk(for: paths, reserve: .disabled)).revision
+        let revision = try Restore.run(request, disk: disk).revision
 
         let backend = try BoltBackend(BoltDatabase.open("/restored/member/snap/db", disk: host.local))
         defer { try? backend.close() }

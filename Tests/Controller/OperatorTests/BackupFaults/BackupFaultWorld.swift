@@ -48,6 +48,10 @@ final class BackupFaultWorld {
     /// The error with which the bucket refuses the controller's requests: `.full` for writes, any other for all.
     var bucketError: BackupError.Code?
 
+    /// Makes the next write instead of the default writer, without the ledger. The archiver then also reads the watch stream.
+    var customWriter: ((SourceCluster) throws -> Void)?
+    /// False only to show that the test notices.
+    var readsBack = true
     private(set) var ledger: WriteLedger
     /// Nil while none runs.
     private(set) var controller: SteppedController?
@@ -141,6 +145,7 @@ final class BackupFaultWorld {
     }
 
     private func write() throws {
+        if let customWriter { return try customWriter(self.source) }
         var keys = self.ledger.latestKeys
         let key = Array("key-\(Int.random(in: 0..<8, using: &self.random))".utf8)
         keys[key] = keys[key] != nil && self.random.chance(0.2) ? nil : Array("value-\(self.source.revision + 1)".utf8)
@@ -170,7 +175,8 @@ final class BackupFaultWorld {
             return .refusal(error)
         }
         defer { self.bucket.fail(nil) }
-        for message in await controller.stepArchive() { self.note(message) }
+        if self.customWriter != nil { await controller.stepWatch() }
+        for message in await controller.stepArchive(readsBack: self.readsBack) { self.note(message) }
         for _ in 0..<8 where self.clock.uptime() >= self.nextReconcile {
             let before = self.backupReady
             guard let (decision, failure) = try await controller.reconcile(&self.stored) else { break }

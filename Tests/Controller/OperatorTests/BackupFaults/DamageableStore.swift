@@ -24,7 +24,7 @@ enum DamageableStore {
         return spec
     }
 
-    private var files: any BackupFiles {
+    var files: any BackupFiles {
         switch self {
         case .directory(let disk): DirectoryFiles(path: Self.directoryPath, disk: disk)
         case .bucket(let files): files

@@ -68,6 +68,14 @@ final class SourceCluster: EtcdConnector, @unchecked Sendable {
             WatchEvent(type: stored == nil ? .delete : .put, kv: stored ?? KeyValue(key: key, modRevision: self.revision)))
     }
 
+    /// Commits a request that makes no revision, such as a transaction whose comparison fails.
+    func commitWithoutRevision(_ operation: InternalRaftRequest.Operation) throws {
+        let (revision, header) = (self.revision, RequestHeader(id: self.initialStatus.header.memberID << 48 | 1))
+        try self.commit(.normal, InternalRaftRequest(operation: operation, header: header).encoded())
+        while self.store.isCompacting { try self.store.compactionStep(limit: 100) }
+        try #require(self.revision == revision)
+    }
+
     /// Records a Raft snapshot in the WAL, as etcd does after each `--snapshot-count` entries.
     func recordRaftSnapshot() throws {
         try self.log.append(WALSnapshot(index: self.index, term: self.initialStatus.raftTerm))
@@ -98,13 +106,16 @@ final class SourceCluster: EtcdConnector, @unchecked Sendable {
         answers.hashKV = { request throws(EtcdError) in
             do { return try self.store.hashKV(request) } catch { throw EtcdError(.outOfRange, "\(error)") }
         }
-        answers.tell = { request in
-            let events = self.events.filter { $0.kv.modRevision >= request.startRevision }
-            let header = self.store.header
-            return [WatchResponse(header: header, created: true), WatchResponse(header: header, events: events)]
-        }
+        answers.tell = { self.watchResponses(from: $0.startRevision) }
         answers.makeImage = { try self.image() }
         return FakeConnection(answers: answers)
+    }
+
+    func watchResponses(from revision: Int64) -> [WatchResponse] {
+        let events = self.events.filter { $0.kv.modRevision >= revision }
+        return [
+            WatchResponse(header: self.store.header, created: true), WatchResponse(header: self.store.header, events: events),
+        ]
     }
 
     func close() async {}

@@ -1,3 +1,4 @@
+import EtcdWire
 import Backups
 import FakeBackupStore
 import Platform
@@ -42,7 +43,14 @@ final class SteppedController {
 
     /// Lets the archiver, the sender and housekeeping each do what is due.
     /// - Returns: Their messages for the log.
-    func stepArchive() async -> [String] { await self.archive.step() }
+    func stepArchive(readsBack: Bool) async -> [String] { await self.archive.step(readsBack: readsBack) }
+
+    /// Reads one stride of the watch stream of a managed cluster.
+    func stepWatch() async { await self.archive.watch() }
+
+    func recentKeyLists(through revision: Int64) async -> [KeyList] {
+        await self.archive.follower?.recentKeyLists(through: revision) ?? []
+    }
 
     /// One turn of the reconciler, with its action.
     /// - Returns: Nil if the controller was killed before it could store its decision.
@@ -125,14 +133,24 @@ private final class SteppedArchive: ArchiveReader, @unchecked Sendable {
                 source.route, in: self.buckets, holds: BackupStoreHolds(), disk: self.disk, on: Self.thread))
     }
 
-    func step() async -> [String] {
+    var follower: LogArchiveFollower? { self.workers?.follower }
+
+    func watch() async {
+        guard let follower, let revision = await follower.nextWatch()?.revision else { return }
+        let responses = self.cluster.watchResponses(from: revision)
+        guard revision > 0 else { return await follower.beginComparison(after: responses[0].header) }
+        for response in responses where await follower.receive(response, at: self.clock.now()) { return }
+    }
+
+    func step(readsBack: Bool) async -> [String] {
         guard var workers = self.workers else { return [] }
         defer { self.workers = workers }
         let (follower, uptime) = (workers.follower, self.clock.uptime())
         var messages: [String] = []
         if uptime >= workers.nextRound { workers.nextRound = uptime + (await follower.round(self.clock)) }
         if uptime >= workers.nextUpload {
-            if let message = await workers.sender.turn(with: follower, self.clock) { messages.append(message) }
+            let clock: any WallClock = readsBack ? self.clock : ClockWithoutUptime(base: self.clock)
+            if let message = await workers.sender.turn(with: follower, clock) { messages.append(message) }
             workers.nextUpload = uptime + (await follower.sendingPause)
         }
         if uptime >= workers.nextHousekeeping {
@@ -141,4 +159,13 @@ private final class SteppedArchive: ArchiveReader, @unchecked Sendable {
         }
         return messages
     }
+}
+
+/// A sender with this clock reads the store back once, and then never finds that due again.
+private struct ClockWithoutUptime: WallClock {
+    let base: TestClock
+
+    func now() -> Timestamp { self.base.now() }
+    func uptime() -> Duration { .zero }
+    func sleep(for duration: Duration) async throws { try await self.base.sleep(for: duration) }
 }

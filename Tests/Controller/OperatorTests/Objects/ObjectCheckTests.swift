@@ -269,7 +269,8 @@ struct ObjectCheckTests {
             try await cluster.put(claim, uid: "new")
             for name in ["svc/web", "pvc/data"] {
                 let plan = try await cluster.recover(ObjectRequest(.undelete, name)).plan
-                #expect(plan.objects.count == 2 && plan.writeCount == 0)
+                let own = plan.objects.filter { $0.reason?.contains("objects undo") != true }
+                #expect(own.count == 2 && plan.writeCount == 0)
             }
         }
     }

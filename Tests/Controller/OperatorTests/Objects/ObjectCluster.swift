@@ -113,7 +113,7 @@ final class ObjectCluster {
     }
 
     func read(_ request: ObjectRequest) throws -> [ObjectEvent] {
-        var reader = try self.reader(request)
+        let reader = try self.reader(request)
         return try reader.read()
     }
 
@@ -123,7 +123,7 @@ final class ObjectCluster {
     func recover(
         _ request: ObjectRequest, react: @escaping @Sendable (EmbeddedStore, Int) async throws -> Void = { _, _ in }
     ) async throws -> (plan: ObjectPlan, result: ObjectResult?) {
-        var reader = try self.reader(request)
+        let reader = try self.reader(request)
         let reports = Mutex<(plan: ObjectPlan?, result: ObjectResult?)>((nil, nil))
         let client = ReactingClient(store: self.store, react: react)
         try await ObjectWriteBack(request, try reader.pastObjects(), client: client, clock: TestClock.skippingSleeps()) {

@@ -41,7 +41,7 @@ struct ObjectHistoryTests {
                 let request = RestoreRequest(from: sources, to: "/restored", target: target)
                 #expect(try Restore.resolve(request, disk: cluster.disk).revision == lastLive)
                 for _ in 0..<Int.random(in: 0...20, using: &random) { try await cluster.put("leases/shop/noise") }
-                var reader = try cluster.reader(ObjectRequest(.undelete, "ns/shop"))
+                let reader = try cluster.reader(ObjectRequest(.undelete, "ns/shop"))
                 #expect(try reader.pastObjects().state.revision == lastLive)
             }
         }
@@ -76,10 +76,10 @@ struct ObjectHistoryTests {
             let file = try Restore.materialize(RestoreRequest(from: [ObjectCluster.source], to: "/now"), disk: cluster.disk)
                 .file
             let history = try HistoryReader(HistoryInput([file.path]), scratch: "/scratch", disk: cluster.disk)
-            var reader = ObjectHistoryReader(ObjectRequest(.history, "cm/a"), history: history)
+            let reader = ObjectHistoryReader(ObjectRequest(.history, "cm/a"), history: history)
             guard case .history(let report)? = try reader.read().last else { throw UnexpectedEvent() }
             let found = try report.versions.map { version in
-                var reader = ObjectHistoryReader(
+                let reader = ObjectHistoryReader(
                     ObjectRequest(.get, "cm/a") { $0.revision = version.revision }, history: history)
                 return try reader.pastObjects().objects[0].modRevision
             }
@@ -130,6 +130,55 @@ struct ObjectHistoryTests {
             var other = ObjectRequest(.changes)
             other.etcdPrefix = "/tenant"
             #expect(throws: RecoveryError.self) { try cluster.read(other) }
+        }
+    }
+
+    @Test("Snapshots without a WAL are compared, and their objects are listed and exported")
+    func snapshots() async throws {
+        try await ObjectCluster.run { cluster in
+            func database(_ path: String) throws -> String {
+                try cluster.compact()
+                return try Restore.materialize(RestoreRequest(from: [ObjectCluster.source], to: path), disk: cluster.disk).file
+                    .path
+            }
+            for name in ["kept", "gone", "edited", "again"] { try await cluster.put("configmaps/shop/\(name)") }
+            try await cluster.put("configmaps/shop/owned", owners: ["configmaps/shop/kept"])
+            try await cluster.putEncrypted("secrets/other/hidden")
+            let older = try database("/older")
+            try await cluster.delete("configmaps/shop/gone", "configmaps/shop/again")
+            for name in ["edited", "again", "new", "new"] { try await cluster.put("configmaps/shop/\(name)") }
+            let history = try HistoryReader(
+                HistoryInput([try database("/newer"), older]), scratch: "/scratch", disk: cluster.disk)
+            func read(_ verb: ObjectRequest.Verb, namespace: String? = "shop") throws -> [ObjectEvent] {
+                var request = ObjectRequest(verb)
+                (request.namespace, request.isForApply) = (namespace, true)
+                return try ObjectHistoryReader(request, history: history).read()
+            }
+            guard case .changes(let changes)? = try read(.changes).last, case .list(let list)? = try read(.list).last,
+                case .failure? = try read(.export, namespace: nil).last
+            else { throw UnexpectedEvent() }
+            #expect(
+                changes.objects.map { "\($0.object.name) \($0.change)" } == [
+                    "again recreated", "gone deleted", "edited changed", "new created",
+                ])
+            #expect(list.objects.map(\.object.name) == ["again", "edited", "kept", "new", "owned"])
+            #expect(try read(.export).count { if case .object = $0 { true } else { false } } == 4)
+        }
+    }
+
+    @Test("A key that ends with a slash is a prefix for a restore, unless that very key was deleted")
+    func deletionUnderPrefix() async throws {
+        try await ObjectCluster.run { cluster in
+            func revision(before path: String) throws -> Int64 {
+                let request = RestoreRequest(
+                    from: [ObjectCluster.source], to: "/restored", target: .beforeDelete("/registry/\(path)"))
+                return try Restore.resolve(request, disk: cluster.disk).revision
+            }
+            let paths = ["app/", "app/b/a", "app/b/c", "apple"]
+            for path in paths { try await cluster.put(path, value: [1]) }
+            for path in paths { try await cluster.delete(path) }
+            #expect(try revision(before: "app/") == 5 && revision(before: "app/b/") == 6)
+            #expect(throws: RecoveryError.self) { try revision(before: "app/b") }
         }
     }
 

@@ -89,7 +89,7 @@ struct ObjectWriteBackTests {
             try await cluster.put("namespaces/shop", terminating: true)
             for path in try await cluster.contents().keys { try await cluster.delete(path) }
             try await cluster.put("namespaces/shop", uid: "new")
-            try await cluster.put("configmaps/shop/again", uid: "new too")
+            try await cluster.put("configmaps/shop/again", uid: "new too", "data: {a: b}")
             try await cluster.put("services/specs/other/a", "spec: {clusterIPs: [10.0.0.7], healthCheckNodePort: 30080}")
             try await cluster.put("services/specs/other/b", "spec: {clusterIPs: [None]}")
             try await cluster.put("persistentvolumes/kept", "spec: {claimRef: {uid: persistentvolumeclaims/shop/kept}}")
@@ -98,11 +98,11 @@ struct ObjectWriteBackTests {
             let before = try await cluster.contents()
 
             let (plan, result) = try await cluster.recover(ObjectRequest(.undelete, "namespace/shop"))
-            #expect(plan.names(.restore) == ["kept", "headless", "db", "secret"] && plan.names(.skip) == ["db-0"])
-            #expect(plan.names(.blocked).sorted() == ["again", "gone", "ip", "orphan", "port", "rebound", "retired", "shop"])
+            #expect(plan.names(.restore) == ["kept", "headless", "db", "secret"] && plan.names(.skip) == ["shop", "db-0"])
+            #expect(plan.names(.blocked).sorted() == ["again", "gone", "ip", "orphan", "port", "rebound", "retired"])
             let after = try await cluster.contents()
             #expect(result?.present == 4 && after.count == before.count + 4 && before.allSatisfy { after[$0] == $1 })
-            #expect(result?.lost.count == 8)
+            #expect(result?.lost.count == 7)
 
             try await cluster.delete("configmaps/shop/again")
             let outdated = ObjectRequest(.undelete, "namespace/shop") { $0.plan = plan.id }
@@ -128,7 +128,8 @@ struct ObjectWriteBackTests {
             let alone = try await cluster.recover(ObjectRequest(.undelete, "zo/main"))
             #expect(alone.plan.names(.blocked) == ["main", "owned"] && alone.result == nil)
             let plan = try await cluster.recover(ObjectRequest(.undelete, "crd/zones.example.com")).plan
-            #expect(plan.names(.restore) == ["zones.example.com", "main", "owned"] && plan.names(.skip) == ["hidden"])
+            #expect(
+                plan.names(.restore) == ["zones.example.com", "main", "owned"] && plan.names(.skip) == ["hidden", "unrelated"])
             var wider = ObjectRequest(.undelete, "crd/zones.example.com") { $0.includesEncrypted = true }
             wider.plan = plan.id
             await #expect(throws: RecoveryError.self) { try await cluster.recover(wider) }

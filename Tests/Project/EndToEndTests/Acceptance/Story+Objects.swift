@@ -43,17 +43,29 @@ extension Story {
         }
 
         let preview = try await self.objects(["objects", "undelete", "ns/store", "--settle", "0"], exitCode: 3)
-        let line = try #require(
-            preview.split(separator: "\n").last { $0.contains("--to-revision \(began - 1) ") }, "\(preview)")
-        let approval = String(line[try #require(line.firstRange(of: "quorate ")).lowerBound...])
-        try await self.workspace.run(self.deployment.cli.prefix { $0 != "quorate" } + ["sh", "-c", approval])
+        try #require(preview.contains("--to-revision \(began - 1) "), "\(preview)")
+        try await self.approve(preview)
         let values = try await self.clients.list().values.mapValues { String(decoding: $0, as: UTF8.self) }
         try #require(values[settings]?.contains("second") == true && values[namespace]?.contains("deletionTimestamp") == false)
         let events = try await self.quorate("get", "events")
         try #require(events.contains("ObjectsRecovered"), "\(events)")
+
+        let bad = try await put(settings, "ConfigMap", body: #","data":{"mode":"third"}"#)
+        _ = try await connection.deleteRange(DeleteRangeRequest(key: Array(settings.utf8)))
+        try await self.approve(
+            try await self.objects(["objects", "undo", "--since-revision", "\(bad)", "--settle", "0"], exitCode: 3))
+        let exported = try await self.objects(["objects", "export", "cm", "-n", "store"])
+        try #require(exported.contains("second"), "\(exported)")
         if self.external == nil { try await self.readBeforeRestore() }
         // The ledger does not know these keys.
         for key in [namespace, settings] { _ = try await connection.deleteRange(DeleteRangeRequest(key: Array(key.utf8))) }
+    }
+
+    /// Runs the command that a preview prints.
+    private func approve(_ preview: String) async throws {
+        let line = try #require(preview.split(separator: "\n").last { $0.contains(" --approve ") }, "\(preview)")
+        let approval = String(line[try #require(line.firstRange(of: "quorate ")).lowerBound...])
+        try await self.workspace.run(self.deployment.cli.prefix { $0 != "quorate" } + ["sh", "-c", approval])
     }
 
     /// An earlier step restored the cluster. Its previous timeline has the writer's keys, but no objects.

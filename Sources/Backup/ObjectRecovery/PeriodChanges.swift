@@ -1,0 +1,106 @@
+internal import KubernetesStorage
+internal import Platform
+internal import Recovery
+
+/// The changes of a period, reduced to one outcome for each Kubernetes object.
+struct PeriodChanges {
+    /// A revision, and when the WAL archive saw it.
+    struct Point: Sendable, Hashable {
+        var revision: Int64
+        var time: Timestamp?
+    }
+
+    struct Outcome {
+        var change: ObjectChangeKind
+        /// The last change. For an object that was deleted, the last step of the deletion.
+        var last: Point
+        /// Whether the object did not exist before the period.
+        var isNew: Bool
+        /// Where its last deletion began.
+        var deletion: Point?
+    }
+
+    private(set) var outcomes: [(key: StorageKey, outcome: Outcome)] = []
+    /// The first change and the last revision of any key; nil if the period has none.
+    private(set) var first: Point?
+    private(set) var lastRevision: Int64?
+    /// The last revision that has no time, and so may be outside a period that is given by time.
+    private(set) var lastUndated: Int64?
+    /// When each record of a Helm release was last written before the period.
+    private(set) var helmWrites: [StorageKey: Timestamp] = [:]
+    private(set) var hasSeenKeys = false
+    private(set) var hasSeenObjects = false
+    /// False if the cluster was rolled back in the period.
+    private(set) var isOrdered = true
+
+    /// Blocks.
+    /// - Parameter includesTransient: Whether to keep Events and Leases, which are most of the writes.
+    init(
+        _ history: HistoryReader, during period: HistoryPeriod, _ layout: KeyLayout, includesTransient: Bool = false
+    ) throws(RecoveryError) {
+        let transient = includesTransient ? [] : ["events/", "leases/"].map { Array((layout.root + $0).utf8) }
+        let records = ["secrets/", "configmaps/"].map { Array((layout.root + $0).utf8) }
+        let recordName = Array("sh.helm.".utf8)
+        // Keys are parsed once, at the end.
+        var byKey: [[UInt8]: Outcome] = [:]
+        var summary = self
+        summary.isOrdered = try history.forEachChange(in: KeyRange(prefix: []), during: period) { change in
+            summary.note(change, layout)
+            let key = change.key
+            if !change.precedesPeriod {
+                if !transient.contains(where: { key.starts(with: $0) }) { Self.add(change, to: &byKey[key]) }
+            } else if let time = change.time, records.contains(where: { key.starts(with: $0) }),
+                key[((key.lastIndex(of: UInt8(ascii: "/")) ?? 0) + 1)...].starts(with: recordName),
+                let parsed = layout.parse(key)
+            {
+                summary.helmWrites[parsed] = time
+            }
+        }
+        self = summary
+        self.outcomes = byKey.compactMap { key, outcome in layout.parse(key).map { ($0, outcome) } }
+    }
+
+    /// Reads the state before the period if nothing else has shown an object.
+    mutating func lookForObjects(in history: HistoryReader, _ layout: KeyLayout) throws(RecoveryError) {
+        if !self.hasSeenObjects { try history.forEachVersionAtStart { self.note($0, layout) } }
+    }
+
+    private mutating func note(_ change: HistoryReader.Change, _ layout: KeyLayout) {
+        self.hasSeenKeys = true
+        self.hasSeenObjects = self.hasSeenObjects || layout.parse(change.key) != nil
+        guard !change.precedesPeriod else { return }
+        if change.revision < self.first?.revision ?? .max { self.first = Point(revision: change.revision, time: change.time) }
+        self.lastRevision = max(self.lastRevision ?? 0, change.revision)
+        if change.time == nil { self.lastUndated = max(self.lastUndated ?? 0, change.revision) }
+    }
+
+    private static func add(_ change: HistoryReader.Change, to outcome: inout Outcome?) {
+        let (kind, point) = (ObjectChangeKind(change.kind), Point(revision: change.revision, time: change.time))
+        guard let earlier = outcome else {
+            outcome = Outcome(
+                change: kind, last: point, isNew: kind == .created, deletion: change.kind.isDeletion ? point : nil)
+            return
+        }
+        if change.kind.isDeletion {
+            if earlier.change != .terminating { outcome?.deletion = point }
+            outcome?.change = kind
+            outcome?.last = point
+        } else if earlier.deletion != nil {
+            outcome?.change = .recreated
+        } else {
+            outcome?.last = point
+        }
+    }
+}
+
+extension ObjectChangeKind {
+    init(_ kind: KeyChangeKind) {
+        self =
+            switch kind {
+            case .created: .created
+            case .changed: .changed
+            case .terminating: .terminating
+            case .deleted: .deleted
+            }
+    }
+}

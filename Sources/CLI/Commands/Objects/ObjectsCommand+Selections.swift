@@ -1,0 +1,145 @@
+internal import ArgumentParser
+internal import ObjectRecovery
+internal import Platform
+
+/// The subcommands that work on many objects.
+extension ObjectsCommand {
+    struct List: ObjectSubcommand {
+        static let configuration = CommandConfiguration(
+            abstract: "List the objects that existed at a time or revision.",
+            discussion: """
+                The default is now, in all namespaces. Events and Leases are left out unless you name them.
+
+                Examples:
+                  quorate objects list -n shop --before-delete
+                  quorate objects list deployments,services -l app=web --at-time 2h
+                  quorate objects list -n shop --from snapshot.db
+                """)
+
+        @OptionGroup var filter: ObjectFilterOptions
+        @OptionGroup var point: ObjectPointOptions
+        @Option(name: .long, help: ArgumentHelp("How many rows to show.", valueName: "n")) var limit = 500
+        @OptionGroup var source: ObjectFileOptions
+        @OptionGroup var options: ObjectOptions
+
+        var files: ObjectFileOptions? { self.source }
+
+        var request: ObjectRequest {
+            var request = self.options.request(.list)
+            self.filter.apply(to: &request)
+            self.point.apply(to: &request)
+            request.limit = self.limit
+            return request
+        }
+    }
+
+    struct Export: ObjectSubcommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Print many objects as they were at a time or revision.",
+            discussion: """
+                Selects objects as `list` does. With --for-apply, the objects that controllers create are left out. It exits \
+                with 1 if an object is encrypted at rest, after printing the others.
+
+                Examples:
+                  quorate objects export -n shop --from snapshot.db --for-apply
+                  quorate objects export configmaps -n shop --at-time 2h
+                """)
+
+        @OptionGroup var filter: ObjectFilterOptions
+        @OptionGroup var point: ObjectPointOptions
+        @OptionGroup var format: ObjectPrintOptions
+        @OptionGroup var source: ObjectFileOptions
+        @OptionGroup var options: ObjectOptions
+
+        var files: ObjectFileOptions? { self.source }
+
+        var request: ObjectRequest {
+            var request = self.options.request(.export)
+            self.filter.apply(to: &request)
+            self.point.apply(to: &request)
+            self.format.apply(to: &request)
+            return request
+        }
+    }
+
+    struct Undo: ObjectSubcommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Put back what was deleted or changed in a period, in all namespaces.",
+            discussion: """
+                Restores deleted objects and reverts edited ones to their state before the period. What controllers maintain \
+                is left out. Objects that were created in the period are listed and left alone, and one that was edited again \
+                afterwards is a conflict. `objects changes` prints this command for each burst of deletions.
+
+                The writes go straight to etcd, so they bypass admission and audit. An interrupted run can be repeated.
+
+                Examples:
+                  quorate objects undo --release shop -n shop --since 30m
+                  quorate objects undo --deleted -l team=payments --since 1h
+                  quorate objects undo deployments -n shop --since 20m --until 10m
+                  quorate objects undo --since-revision 41950 --exclude ns/test
+                """)
+
+        @OptionGroup var filter: ObjectFilterOptions
+        @Option(
+            name: .long, help: ArgumentHelp("The start: 2026-11-22T14:03:22Z, or 2h for two hours ago.", valueName: "time"),
+            transform: ObjectsCommand.time)
+        var since: Timestamp?
+        @Option(
+            name: .long, help: ArgumentHelp("The end. The default is now.", valueName: "time"), transform: ObjectsCommand.time)
+        var until: Timestamp?
+        @Option(name: .long, help: ArgumentHelp("The first revision to undo.", valueName: "n")) var sinceRevision: Int64?
+        @Option(name: .long, help: ArgumentHelp("The last revision to undo.", valueName: "n")) var untilRevision: Int64?
+        @Flag(name: .long, help: "Undo only deletions.") var deleted = false
+        @Flag(name: .long, help: "Include the encrypted objects whose edits, labels or release cannot be read.")
+        var withEncrypted =
+            false
+        @Flag(name: .long, help: "Show the data of a Secret in the preview.") var showSecrets = false
+        @OptionGroup var write: ObjectWriteOptions
+        @OptionGroup var checks: ObjectCheckOptions
+        @OptionGroup var options: ObjectOptions
+
+        var files: ObjectFileOptions? { nil }
+
+        var request: ObjectRequest {
+            var request = self.options.request(.undo)
+            self.filter.apply(to: &request)
+            self.write.apply(to: &request)
+            request.since = self.since
+            request.until = self.until
+            request.firstRevision = self.sinceRevision
+            request.lastRevision = self.untilRevision
+            request.isDeletedOnly = self.deleted
+            request.includesEncrypted = self.withEncrypted
+            request.showsSecrets = self.showSecrets
+            request.skippedChecks = self.checks.skipCheck
+            return request
+        }
+    }
+
+    struct Reindex: ObjectSubcommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Rebuild the missing key lists of the WAL archive.",
+            discussion: """
+                Key lists spare the other subcommands a replay of the WAL. Segments have none if an earlier version archived \
+                them, and some have none after a restart of the controller. This replays those, and writes only their lists.
+
+                Examples:
+                  quorate objects reindex
+                  quorate objects reindex --since 2d
+                """)
+
+        @Option(
+            name: .long, help: ArgumentHelp("How far back to go. The default is the whole archive.", valueName: "time"),
+            transform: ObjectsCommand.time)
+        var since: Timestamp?
+        @OptionGroup var options: ObjectOptions
+
+        var files: ObjectFileOptions? { nil }
+
+        var request: ObjectRequest {
+            var request = self.options.request(.reindex)
+            request.since = self.since
+            return request
+        }
+    }
+}
