@@ -23,7 +23,7 @@ extension ChangeReport {
         let items = recent.suffix(request.limit).map {
             Item(object: ReportedObject($0), change: $1.change, revision: $1.last.revision, time: $1.last.time?.rfc3339)
         }
-        let bursts = DeletionBurst.all(among: listed).filter { $0.keys.count > 1 }.suffix(request.limit).map { burst in
+        let bursts = DeletionBurst.all(among: listed).filter { $0.revisions.count > 1 }.suffix(request.limit).map { burst in
             Burst(
                 period: burst.period, deleted: burst.keys.count,
                 resources: Set(burst.keys.map(\.resource.description)).sorted(),

@@ -5,8 +5,8 @@ internal import Platform
 /// Deletions that followed each other closely, and so probably have one cause.
 package struct DeletionBurst: Sendable {
 
-    /// Oldest first.
-    package private(set) var keys: [StorageKey]
+    /// The revision at which the deletion of each object began.
+    package private(set) var revisions: [StorageKey: Int64] = [:]
     private let first: PeriodChanges.Point
     private var last: PeriodChanges.Point
 
@@ -26,11 +26,11 @@ package struct DeletionBurst: Sendable {
         for (key, point) in deletions.sorted(by: { ($0.point.revision, $0.key) < ($1.point.revision, $1.key) }) {
             let names = [key.namespace, key.definitionName].compactMap(\.self)
             if let container = names.compactMap({ containers[$0] }).first(where: { point.revision <= $0.end }) {
-                bursts[container.burst].keys.append(key)
+                bursts[container.burst].revisions[key] = point.revision
                 continue
             }
-            if bursts.last?.isContinued(at: point) != true { bursts.append(DeletionBurst(keys: [], first: point, last: point)) }
-            bursts[bursts.count - 1].keys.append(key)
+            if bursts.last?.isContinued(at: point) != true { bursts.append(DeletionBurst(first: point, last: point)) }
+            bursts[bursts.count - 1].revisions[key] = point.revision
             bursts[bursts.count - 1].last = point
             if let end = ends[key] { containers[key.name] = (bursts.count - 1, end) }
         }
@@ -41,7 +41,9 @@ package struct DeletionBurst: Sendable {
         BurstLimit.joins((self.last.revision, self.last.time), (point.revision, point.time))
     }
 
-    package var period: ReportedPeriod {
+    package var keys: [StorageKey] { self.revisions.keys.sorted() }
+
+    var period: ReportedPeriod {
         ReportedPeriod(
             firstRevision: self.first.revision, lastRevision: self.last.revision, firstTime: self.first.time?.rfc3339,
             lastTime: self.last.time?.rfc3339)

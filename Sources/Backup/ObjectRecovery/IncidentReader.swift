@@ -12,6 +12,8 @@ package struct Incident: Sendable {
         /// Its content at the end of the period. Nil for a record of a Helm release, which is reverted if it is marked as
         /// uninstalled, whenever that happened.
         package var result: ObjectContent?
+        /// For an encrypted record: whether the order of its writes suggests that mark.
+        package var seemsUninstalled = false
     }
 
     package let period: ReportedPeriod
@@ -20,6 +22,8 @@ package struct Incident: Sendable {
     /// What is only listed.
     package var leftAlone: [ObjectPlan.Item] = []
     package var warnings: [String] = []
+    /// The encrypted objects that were left out only because their labels or release cannot be read.
+    package var undecided: [StorageKey] = []
     /// The deleted objects that were asked for, and all deleted objects.
     var selected: Set<StorageKey> = []
     var deleted: Set<StorageKey> = []
@@ -49,6 +53,8 @@ struct IncidentReader {
     private var incident: Incident
     /// The versions of Helm records from before an uninstall that had begun at `start`.
     private var overrides: [StorageKey: KeyValue] = [:]
+    /// With a release: where its readable objects are. Encrypted objects elsewhere are not taken for its own.
+    private var releaseNamespaces: Set<String>?
 
     static func read(
         _ request: ObjectRequest, _ filter: ObjectFilter, from history: HistoryReader
@@ -89,7 +95,9 @@ struct IncidentReader {
             } else if !filter.mayMatch(key) {
                 continue
             } else if outcome.deletion != nil {
-                guard !key.resource.hasTurnover, !filter.needsContent else { continue }
+                // Its labels are not read, so it is listed in case it matches.
+                let isOfOtherRelease = self.request.release != nil && key.helmRecord.map { !filter.isNamed($0.release) } == true
+                guard !key.resource.hasTurnover, !isOfOtherRelease else { continue }
                 let reason = "it was both created and deleted in the period. To bring it back, start the period later"
                 self.incident.leftAlone.append(.init(key, .skip, reason: reason))
             } else if !self.request.isDeletedOnly {
@@ -98,6 +106,10 @@ struct IncidentReader {
         }
         let results = try self.versions(of: changed + created, at: self.incident.period.lastRevision)
         let earlier = try self.versions(of: changed + self.incident.deleted, at: self.start)
+        if self.request.release != nil {
+            let namespaces = earlier.filter { filter.matches($0, $1.content) }.keys.map(\.namespace)
+            self.releaseNamespaces = Set(namespaces + [self.request.namespace].compactMap(\.self))
+        }
         self.selectDeletions(earlier)
         for key in changed { self.selectEdit(of: key, earlier, results) }
         for key in created { self.list(created: key, results) }
@@ -127,10 +139,13 @@ struct IncidentReader {
     private mutating func selects(_ key: StorageKey, _ contents: [ObjectContent]) -> Bool {
         let filter = self.incident.filter
         if contents.contains(where: { filter.matches(key, $0) }) { return true }
-        guard filter.mayMatch(key), key.helmRecord == nil, contents.allSatisfy({ $0.labels == nil }) else { return false }
+        guard filter.mayMatch(key), key.helmRecord == nil, contents.allSatisfy({ $0.labels == nil }),
+            self.releaseNamespaces?.contains(key.namespace) != false
+        else { return false }
         if !self.request.includesEncrypted {
             let reason = "encryption hides whether it has that label or release. Add --with-encrypted to include it"
             self.incident.leftAlone.append(.init(key, .skip, reason: reason))
+            self.incident.undecided.append(key)
         }
         return self.request.includesEncrypted
     }
@@ -194,19 +209,12 @@ struct IncidentReader {
             guard unmarked != nil || outcomes[key] != nil || !isReadable else { continue }
             self.overrides[key] = unmarked
             self.incident.selected.formUnion(records[key.helmRecord?.release] ?? [])
-            guard !isReadable else {
-                self.incident.edits.append(Incident.Edit(key: key))
-                continue
-            }
-            // With --keep-history the record stays. An upgrade changes it too, but also creates the next one.
-            let isUpgraded = outcomes.contains { $0.value.isNew && $0.key.helmRecord?.release == key.helmRecord?.release }
-            if outcomes[key]?.change == .changed, !isUpgraded {
-                let result = try self.versions(of: [key], at: self.incident.period.lastRevision)[key]?.content
-                self.incident.edits.append(Incident.Edit(key: key, result: result))
-            }
+            let seemsUninstalled = !isReadable && (unmarked != nil || outcomes[key] != nil)
+            self.incident.edits.append(Incident.Edit(key: key, seemsUninstalled: seemsUninstalled))
+            guard !isReadable, let release = key.helmRecord?.release else { continue }
             self.incident.warnings.append(
-                "The Helm record \(key.argument) is encrypted. Afterwards, check that `helm list` shows it as deployed."
-            )
+                "The records of the Helm release \(release.name) are encrypted. If `helm list` does not show it as deployed "
+                    + "afterwards, use `objects history` and `objects revert` on \(key.argument).")
         }
     }
 

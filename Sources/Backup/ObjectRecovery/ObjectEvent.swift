@@ -210,7 +210,7 @@ package struct ObjectResult: Sendable, Hashable, Codable {
     package var replaced = 0
     /// Objects whose earlier version was written over a later one. Older controllers do not send it.
     package var reverted: Int?
-    /// Objects outside the plan that were deleted at about the same time, and are still missing.
+    /// Deleted objects that the plan lists because they may belong to it, and that are still missing.
     package var stillMissing: Int?
     package var lost: [ObjectPlan.Item] = []
 

@@ -177,7 +177,8 @@ package struct ObjectHistoryReader {
             }
             found.append((summary, row))
         }
-        let notes: [ObjectEvent] = hidden == 0 ? [] : [.note(text: "the labels of \(hidden) encrypted objects cannot be read")]
+        let notes: [ObjectEvent] =
+            hidden == 0 ? [] : [.note(text: "encrypted objects are left out, because their labels cannot be read: \(hidden)")]
         found.sort { $0.summary.key < $1.summary.key }
         guard self.request.verb == .list else { return notes + (try self.export(found, from: state)) }
         let items = found.prefix(self.request.limit).map {
@@ -212,7 +213,9 @@ package struct ObjectHistoryReader {
             events += shown.dropLast().filter { notes.insert($0).inserted } + shown.suffix(1)
         }
         guard let first = failed.first else { return events }
-        let message = "\(failed.count) objects, such as \(first), are encrypted or malformed, and are missing from the output"
+        let message =
+            "the output lacks the objects that are encrypted at rest or malformed: \(failed.count), such as \(first). Leave "
+            + "them out with --exclude; `objects undelete` can still restore them"
         return events + [.failure(message: message, isRefusal: false)]
     }
 

@@ -111,7 +111,8 @@ package struct ObjectsView {
             lines += ["", "-o json has the differences of \(reverted.count - Self.maxListed) more."]
         }
         lines += self.reasons("Not written", .yellow, plan.objects.filter { $0.action == .skip })
-        lines += self.reasons("Cannot come back", .red, plan.objects.filter { $0.action == .blocked })
+        lines += self.reasons(
+            plan.period == nil ? "Cannot come back" : "Cannot be undone", .red, plan.objects.filter { $0.action == .blocked })
         let unchanged = plan.objects.count { $0.action == .unchanged }
         lines += [
             "", "\(Human.count(plan.writeCount, "object")) to write" + (unchanged > 0 ? ", \(unchanged) already there." : "."),

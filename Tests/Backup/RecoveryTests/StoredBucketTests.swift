@@ -1,3 +1,4 @@
+import EtcdWire
 import Codecs
 import Backups
 import Domain
@@ -162,6 +163,23 @@ import WALArchive
         }
         let report = try Restore.resolve(RestoreRequest(from: [store], to: "\(directory.path)/out"), disk: reader)
         #expect(report.revision == 283 && report.hashKV == 4_109_343_648 && report.snapshot == source.snapshots.last)
+    }
+
+    @Test("A store with key lists and a marked outage restores to the hash that etcd reported, and its lists are read")
+    func keyLists() throws {
+        let directory = try TemporaryDirectory()
+        _ = try self.load("d4e4ca9", in: directory)
+        let (store, scratch) = ("\(directory.path)/bucket", "\(directory.path)/scratch")
+        let reader = DecodingDisk(RealDisk(), keyring: Keyring(remedy: ""), scratch: scratch)
+        let report = try Restore.resolve(RestoreRequest(from: [store], to: "\(directory.path)/out"), disk: reader)
+        #expect(report.revision == 60 && report.hashKV == 2_082_253_852)
+        let source = try #require(try BackupSource(store: store, disk: reader))
+        #expect(CatalogReader(source, disk: reader).contents.segments.map(\.hasTimeJump) == [false, false, true, false])
+        let history = try HistoryReader(HistoryInput([store]), scratch: "\(directory.path)/state", disk: reader)
+        var changes: [HistoryReader.Change] = []
+        try history.forEachChange(in: KeyRange(key: Array("/app/a".utf8)), during: HistoryPeriod()) { changes.append($0) }
+        #expect(try history.addingValues(to: changes).map(\.event.value) == [Array("one".utf8), Array("two".utf8), nil])
+        #expect(history.unlistedSegmentCount == 0)
     }
 
     @Test func theLogInPiecesIsRestoredToItsEnd() throws {

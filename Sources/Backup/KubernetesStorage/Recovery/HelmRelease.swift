@@ -12,10 +12,17 @@ package struct HelmRelease: Sendable, Hashable {
 extension StorageKey {
     /// For a later record of a release: the key of its first, which a new installation creates too.
     package var firstHelmRecord: StorageKey? {
-        guard let (release, number) = self.helmRecord, number > 1 else { return nil }
-        var first = self
-        first.name = "sh.helm.release.v1.\(release.name).v1"
-        return first
+        self.helmRecord?.number ?? 0 > 1 ? self.helmRecord(numbered: 1) : nil
+    }
+
+    /// For a record of a release: the key of the one that an upgrade creates.
+    package var nextHelmRecord: StorageKey? { self.helmRecord.flatMap { self.helmRecord(numbered: $0.number &+ 1) } }
+
+    private func helmRecord(numbered number: Int) -> StorageKey? {
+        guard let release = self.helmRecord?.release else { return nil }
+        var key = self
+        key.name = "sh.helm.release.v1.\(release.name).v\(number)"
+        return key
     }
 
     /// The release that the object is a record of, and the number of that revision.

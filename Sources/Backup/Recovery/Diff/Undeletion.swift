@@ -98,7 +98,7 @@ public struct Undeletion: Sendable {
             }
             guard let deletion else { return nil }
             revision = deletion.revision - 1
-            reasons = ["\(KeyText.printable(deletion.key)) was last deleted by revision \(deletion.revision)"]
+            reasons = [deletion.explanation]
         }
         guard let old = now.at(revision) else { return nil }
         return try Undeletion(question, from: old, to: now, reasons, progress: progress)

@@ -1,3 +1,4 @@
+internal import Domain
 package import Platform
 internal import EtcdWire
 internal import KubernetesStorage
@@ -13,6 +14,14 @@ package struct Deletion {
     var time: Timestamp?
     /// The timeline of the backups in which it was found. Another may have a different revision of the same number.
     var timeline: String?
+    /// Whether it is the first of a burst of deletions under a prefix.
+    var beginsBurst = false
+
+    var explanation: String {
+        self.beginsBurst
+            ? "the last burst of deletions under the prefix began with \(KeyText.printable(self.key)), at revision \(self.revision)"
+            : "\(KeyText.printable(self.key)) was last deleted by revision \(self.revision)"
+    }
 }
 
 /// Follows the versions of some keys, and finds where the last of their deletions began.

@@ -209,7 +209,7 @@ package final class HistoryReader {
         }
         var built = try self.build(target, before: deletion)
         built.report.target = .beforeDelete(KeyText.printable(key))
-        built.report.explain("\(KeyText.printable(deletion.key)) was last deleted by revision \(deletion.revision)")
+        built.report.explain(deletion.explanation)
         for note in self.notes[earlierNotes...] where !built.report.omitted.contains(note) { built.report.omit(note) }
         return built
     }
@@ -277,16 +277,24 @@ package final class HistoryReader {
         for length: Int64 in [1000, 100_000] {
             let period = HistoryPeriod(firstRevision: max(1, last.revision - length), lastRevision: last.revision)
             var steps: [Deletion] = []
+            // Without times, any other write under the prefix separates two bursts.
+            var undatedWrite: Int64 = 0
             try self.forEachChange(in: KeyRange(prefix: key), during: period) { change in
-                guard !change.precedesPeriod, change.kind.isDeletion else { return }
+                guard !change.precedesPeriod else { return }
+                guard change.kind.isDeletion else {
+                    if change.time == nil, change.revision < last.revision { undatedWrite = max(undatedWrite, change.revision) }
+                    return
+                }
                 steps.append(Deletion(key: change.key, revision: change.revision, time: change.time, timeline: last.timeline))
             }
             steps.sort { $0.revision > $1.revision }
             var first = steps.first ?? last
             for step in steps {
-                guard BurstLimit.joins((step.revision, step.time), (first.revision, first.time)) else { break }
+                guard step.revision >= undatedWrite, BurstLimit.joins((step.revision, step.time), (first.revision, first.time))
+                else { break }
                 first = step
             }
+            first.beginsBurst = true
             if last.revision <= length || last.revision - first.revision < length / 2 { return first }
         }
         throw RecoveryError(

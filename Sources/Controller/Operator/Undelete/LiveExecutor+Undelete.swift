@@ -85,8 +85,13 @@ private struct UndeleteWork: Sendable {
         question.source = self.order.from ?? ""
         let (asked, disk, progress) = (question, self.sources.backupDisk, self.sources.makeProgressReport())
         if self.order.from == nil {
-            let found = try await blocking { try Undeletion.fromHistory(asked, of: snapshot, disk: disk, progress: progress) }
-            if let found { return found }
+            if !self.needsArchivedTimes,
+                let found = try await blocking({
+                    try Undeletion.fromHistory(asked, of: snapshot, disk: disk, progress: progress)
+                })
+            {
+                return found
+            }
             if self.order.target != .latest { try await self.sources.awaitArchive(members) }
         }
         let (sources, backups) = try await self.backups(members)
@@ -95,6 +100,13 @@ private struct UndeleteWork: Sendable {
                 asked, of: snapshot, sources: sources, backups: backups, scratch: "\(scratch.path)/then", disk: disk,
                 progress: progress)
         }
+    }
+
+    /// Only the WAL archive's times show where a burst of deletions under a prefix began.
+    private var needsArchivedTimes: Bool {
+        guard case .beforeDelete(let key) = self.order.target else { return false }
+        return key.hasSuffix("/") && self.cluster.spec.backup?.archive != nil
+            && self.cluster.status.backup.recoveryWindow != nil
     }
 
     /// The snapshots and archives that lead to the moment.

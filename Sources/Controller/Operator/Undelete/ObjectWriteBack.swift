@@ -64,7 +64,8 @@ struct ObjectWriteBack: Sendable {
         guard try self.isApproved(plan, writes) else { return }
         var result = try await self.undelete(planner, steps, current, &reverts)
         try await reverts.check(into: &result)
-        result.stillMissing = others.isEmpty ? nil : others.count
+        let stillMissing = try await self.missing(incident?.undecided ?? []).count + others.count + encrypted.count
+        result.stillMissing = stillMissing > 0 ? stillMissing : nil
         self.emit(.result(report: result))
     }
 
@@ -95,12 +96,13 @@ struct ObjectWriteBack: Sendable {
     {
         var items: [ObjectPlan.Item] = []
         for burst in self.past.bursts where burst.keys.contains(where: scope.contains) {
-            let period = "--since-revision \(burst.period.firstRevision) --until-revision \(burst.period.lastRevision)"
+            let others = try await self.missing(burst.keys.filter { !scope.contains($0) && !listed.contains($0) })
+            let revisions = others.compactMap { burst.revisions[$0] }
+            guard let first = revisions.min(), let last = revisions.max() else { continue }
             let reason =
-                "it does not depend on these, but was deleted at about the same time. To restore it too: "
-                + "quorate objects undo --deleted \(period)"
-            let others = burst.keys.filter { !scope.contains($0) && !listed.contains($0) }
-            items += try await self.missing(others).map { .init($0, .skip, reason: reason) }
+                "it does not depend on these, but was deleted at about the same time. `quorate objects undo --deleted "
+                + "--since-revision \(first) --until-revision \(last)` restores it"
+            items += others.map { .init($0, .skip, reason: reason) }
         }
         return items
     }

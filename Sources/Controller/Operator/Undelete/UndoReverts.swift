@@ -1,3 +1,4 @@
+internal import Recovery
 internal import EtcdAPI
 internal import EtcdWire
 internal import KubernetesStorage
@@ -95,7 +96,10 @@ struct UndoReverts: Sendable {
             let (earlier, now) = try await self.values(of: batch.map(\.edit.key))
             for (step, stored) in zip(batch, earlier) {
                 let key = step.edit.key
-                if let loss = self.failures[key] ?? Self.loss(of: stored.value, in: now[key]?.value, step.edit) {
+                let isUntouchedRecord = step.edit.result == nil && step.item.action == .unchanged
+                if !isUntouchedRecord,
+                    let loss = self.failures[key] ?? Self.loss(of: stored.value, in: now[key]?.value, step.edit)
+                {
                     result.lost.append(.init(key, .blocked, reason: loss))
                 } else {
                     result.present += 1
@@ -126,6 +130,13 @@ struct UndoReverts: Sendable {
         return (earlier, try await self.writer.retrying { () async throws(EtcdError) in try await self.live.values(of: keys) })
     }
 
+    /// Whether an encrypted Helm record was written again during or after the period, and not by an upgrade.
+    private func isUninstalled(_ edit: Incident.Edit, _ existing: KeyValue?) async throws -> Bool {
+        guard edit.seemsUninstalled, existing?.modRevision ?? 0 > self.past.state.revision, let next = edit.key.nextHelmRecord
+        else { return false }
+        return try await self.live.value(of: next) == nil
+    }
+
     private mutating func decide(_ edits: [Incident.Edit]) async throws -> [(step: Step, write: UndeleteWriter.Item?)] {
         let (earlier, now) = try await self.values(of: edits.map(\.key))
         var decided: [(step: Step, write: UndeleteWriter.Item?)] = []
@@ -133,7 +144,11 @@ struct UndoReverts: Sendable {
         for (edit, stored) in zip(edits, earlier) {
             let (key, existing) = (edit.key, now[edit.key])
             let content = existing.map { ObjectContent($0.value) }
-            guard edit.result != nil || content?.isUninstalled == true, let summary = self.summaries[key] else { continue }
+            // An encrypted record that was neither deleted nor re-created, as after an uninstall with --keep-history.
+            let isKeptRecord = edit.result == nil && content?.labels == nil && existing?.createRevision == stored.createRevision
+            guard edit.result != nil || content?.isUninstalled == true || isKeptRecord, let summary = self.summaries[key] else {
+                continue
+            }
             let revert = ObjectRevert(to: stored.value, from: existing?.value)
             var step = Step(edit: edit, item: .init(key, .blocked))
             var write: UndeleteWriter.Item?
@@ -141,13 +156,17 @@ struct UndoReverts: Sendable {
                 step.item.reason = obstacle
             } else if content?.isEdited(since: ObjectContent(stored.value)) == false {
                 step.item.action = .unchanged
+            } else if isKeptRecord, try await !self.isUninstalled(edit, existing) {
+                step.item.action = .unchanged
             } else if let result = edit.result, content?.isEdited(since: result) != false {
                 step.item.reason = "it was edited again after the period. `objects revert` would overwrite that edit too"
             } else if let existing {
                 step.item.action = .revert
                 step.item.differences = Array(
                     revert.contentDifferences(showsSecrets: self.request.showsSecrets).prefix(Self.maxDifferences))
-                step.warnings = revert.warnings
+                step.warnings =
+                    content?.labels == nil
+                    ? ["\(key.argument) is encrypted, so its versions were not compared."] : revert.warnings
                 proposed[decided.count] = revert.write(of: summary)
                 write = .init(
                     key: stored.key, value: stored.value, lease: existing.lease, expectedRevision: existing.modRevision)

@@ -140,6 +140,29 @@ struct ObjectUndoTests {
         }
     }
 
+    @Test(
+        "Encrypted objects: a kept Helm record is reverted, other namespaces are left alone, and the rest is counted as missing"
+    )
+    func encryptedRelease() async throws {
+        try await ObjectCluster.run { cluster in
+            try await cluster.put("deployments/shop/web", Self.installed)
+            for path in [Self.record, "secrets/shop/db", "secrets/other/db"] { try await cluster.putEncrypted(path) }
+            var (expected, request) = (
+                try await cluster.contents(), Self.undo(since: cluster.revision + 1) { $0.release = "shop" }
+            )
+            for path in [Self.record, "secrets/other/db"] { try await cluster.putEncrypted(path) }
+            try await cluster.delete("deployments/shop/web", "secrets/shop/db")
+            request.lastRevision = cluster.revision
+            try await cluster.putEncrypted(Self.record)
+            expected["secrets/other/db"] = try await cluster.contents()["secrets/other/db"]
+            let result = try await cluster.recover(request).result
+            #expect(result?.reverted == 1 && result?.stillMissing == 1 && result?.lost == [])
+            request.includesEncrypted = true
+            #expect(try await cluster.recover(request).result?.stillMissing == nil)
+            #expect(try await cluster.contents() == expected)
+        }
+    }
+
     @Test("An uninstall hook does not run again, and a release that was installed again keeps its records")
     func helmHazards() async throws {
         try await ObjectCluster.run { cluster in
