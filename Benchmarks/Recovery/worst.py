@@ -26,7 +26,8 @@ def measure(environment: Environment, scale: float, interval: int, has_checkpoin
             shutil.copytree(environment.store, bucket.objects / copies[-1], copy_function=os.link)
 
     def copy_before_snapshot(key: str) -> None:
-        if (bucket.objects / key).parent == environment.store and key.endswith(".manifest.json"):
+        # A restore uses a snapshot as soon as its file is there, also without its manifest.
+        if (bucket.objects / key).parent == environment.store and key.endswith(".snapshot"):
             copy_store()
 
     environment.start()

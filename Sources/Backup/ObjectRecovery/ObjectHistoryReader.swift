@@ -146,7 +146,7 @@ package struct ObjectHistoryReader {
         return try self.history.state(beforeEarliestOf: deletions, of: selection)
     }
 
-    /// They only add advice to a plan, so nothing is said if they cannot be read.
+    /// They only add advice to a plan, so they are worth no replay, and nothing is said if they cannot be read.
     private func bursts(around state: PastState) -> [DeletionBurst] {
         let notes = self.history.notes
         defer { self.history.notes = notes }
@@ -154,7 +154,7 @@ package struct ObjectHistoryReader {
         if let time = self.request.time ?? state.deletionTime {
             period = HistoryPeriod(start: time - .seconds(30), end: time + .seconds(30))
         }
-        let changes = try? PeriodChanges(self.history, during: period, self.request.layout)
+        let changes = try? PeriodChanges(self.history, during: period, self.request.layout, substitute: state)
         return DeletionBurst.all(among: changes?.outcomes ?? [])
     }
 

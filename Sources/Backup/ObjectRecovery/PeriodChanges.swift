@@ -34,9 +34,12 @@ struct PeriodChanges {
     private(set) var isOrdered = true
 
     /// Blocks.
-    /// - Parameter includesTransient: Whether to keep Events and Leases, which are most of the writes.
+    /// - Parameters:
+    ///   - includesTransient: Whether to keep Events and Leases, which are most of the writes.
+    ///   - substitute: See ``HistoryReader/forEachChange(in:during:substitute:_:)``.
     init(
-        _ history: HistoryReader, during period: HistoryPeriod, _ layout: KeyLayout, includesTransient: Bool = false
+        _ history: HistoryReader, during period: HistoryPeriod, _ layout: KeyLayout, includesTransient: Bool = false,
+        substitute: PastState? = nil
     ) throws(RecoveryError) {
         let transient = includesTransient ? [] : ["events/", "leases/"].map { Array((layout.root + $0).utf8) }
         let records = ["secrets/", "configmaps/"].map { Array((layout.root + $0).utf8) }
@@ -44,7 +47,8 @@ struct PeriodChanges {
         // Keys are parsed once, at the end.
         var byKey: [[UInt8]: Outcome] = [:]
         var summary = self
-        summary.isOrdered = try history.forEachChange(in: KeyRange(prefix: []), during: period) { change in
+        summary.isOrdered = try history.forEachChange(in: KeyRange(prefix: []), during: period, substitute: substitute) {
+            change in
             summary.note(change, layout)
             let key = change.key
             if !change.precedesPeriod {

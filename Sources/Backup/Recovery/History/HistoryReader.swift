@@ -326,16 +326,21 @@ package final class HistoryReader {
 
     /// Visits each change in a period once, those of each key oldest first. Earlier versions may precede them; see
     /// ``forEachVersionAtStart(_:)``.
+    /// - Parameter substitute: For a caller that needs no complete answer. Its history is read in place of a replay of backups.
     /// - Returns: False if the cluster was rolled back in the period, so that its revisions are ambiguous.
     @discardableResult
     package func forEachChange(
-        in keys: KeyRange, during period: HistoryPeriod, _ visit: (Change) -> Void
+        in keys: KeyRange, during period: HistoryPeriod, substitute: PastState? = nil, _ visit: (Change) -> Void
     ) throws(RecoveryError) -> Bool {
         var scan = ChangeScan(keys: keys, period: period)
         try self.forEachPart(in: period, newestFirst: false, isEnough: { $0.covers(period) }) { part throws(RecoveryError) in
             switch part {
             case .listed(let listed): if let lists = self.keyLists { try scan.read(listed, from: lists, visit) }
             case .files(var files):
+                if let substitute, files.backups != nil {
+                    try scan.read(substitute, time: nil, visit)
+                    return false
+                }
                 // A database of its own leaves the last state valid.
                 files.writer = try DataDirectoryWriter("\(self.scratch).changes", disk: files.disk)
                 defer { try? files.writer.abandon() }

@@ -14,6 +14,8 @@ actor LogArchiveFollower {
     private var keyLists: KeyListRecorder?
     /// The revision that the next watch starts from; 0 until ``beginComparison(after:)``.
     private var nextRevision: Int64 = 0
+    /// The revision after which the comparison began.
+    private var comparisonStart: Int64 = 0
     /// The revision at which the running stream is complete; and its events of a revision whose last fragment is still to come.
     private var goal: Int64 = 0
     private var events: [WatchEvent] = []
@@ -308,6 +310,7 @@ actor LogArchiveFollower {
     func beginComparison(after header: ResponseHeader) {
         guard self.isReady, self.nextRevision == 0, String(header.clusterID, radix: 16) == self.local?.clusterID else { return }
         self.nextRevision = header.revision + 1
+        self.comparisonStart = header.revision
     }
 
     /// Skips the revisions that the watch stream has not delivered. The comparison resumes at the cluster's current revision.
@@ -365,10 +368,10 @@ actor LogArchiveFollower {
 
     /// See ``LogArchives/recentKeyLists(of:through:)``. Nil while that revision is still to arrive.
     func recentKeyLists(through revision: Int64) -> [KeyList]? {
-        guard let keyLists, keyLists.revision != nil || (1...max(1, revision)).contains(self.nextRevision), let spooled,
-            let marks = self.marks(of: spooled.segment)
-        else { return [] }
-        return keyLists.revision ?? 0 >= revision ? keyLists.recentLists(marks: marks) : nil
+        guard let keyLists, let spooled else { return [] }
+        if keyLists.revision ?? 0 >= revision { return self.marks(of: spooled.segment).map(keyLists.recentLists) ?? [] }
+        // A comparison that has begun again skips the revisions up to its start.
+        return self.nextRevision > 0 && self.comparisonStart < revision ? nil : []
     }
 
     // MARK: Spool space
