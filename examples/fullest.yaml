@@ -107,6 +107,18 @@ spec:
       weekly: 5                      # by ISO weeks
       monthly: 12                    # by months
       yearly: 3                      # by years, all in UTC
+      window: 14d                    # what restores every point of the last 14 days; off by default
+    # Further stores that the backups are copied to.
+    copies:
+      - name: offsite
+        store:                       # the fields of the store above
+          directory: {path: /mnt/offsite/fullest}
+        retention: {keepLast: 10, daily: 30}     # default: the rules above
+        maxLag: 30s                  # behind the first store
+    # Requested only while backups are good, for a dead man's switch.
+    heartbeat:
+      urlFile: ./heartbeat-url       # on Kubernetes: urlSecret: {name: fullest-heartbeat}
+      interval: 1m
 
   maintenance:
     # Off by default. Periodic keeps history for a duration, Revision a number of revisions, such as 10000.

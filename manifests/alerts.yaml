@@ -197,6 +197,15 @@ groups:
       summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: No snapshot is taken, or the backup store cannot be read."
       description: "Fix the cause that the BackupReady condition names, then take a snapshot. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/troubles.md#backupready"
+  - alert: EtcdBackupCopyBehind
+    expr: "max by (namespace, cluster, copy) (quorate_backup_copy_ready) == 0 and on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_condition{type='BackupReady',status='true'}) == 1)"
+    for: 15m
+    labels:
+      severity: warning
+    annotations:
+      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A copy of the backups is not up to date, so the loss of the first store would lose data."
+      description: "Fix the cause that status.backup.copies names for {{ $labels.copy }}. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      runbook_url: "docs/troubles.md#backupcopiesready"
   - alert: EtcdBackupDamaged
     expr: "max by (namespace, cluster) (quorate_cluster_condition{type='BackupVerified',status='false'}) == 1"
     labels:

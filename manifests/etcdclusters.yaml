@@ -1386,6 +1386,10 @@ spec:
                         maximum: 100000
                         description: Keep the newest snapshot of this many years. Years without a snapshot do not count.
                         default: 0
+                      window:
+                        type: string
+                        pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
+                        description: Keep the snapshots and the WAL that restore every point of this last period, such as 14d.
                     description: Which snapshots are kept. The last intact one is always kept.
                   compression:
                     type: string
@@ -1419,6 +1423,182 @@ spec:
                             default: identity
                         description: "On Kubernetes, instead of a file: a Secret in the cluster's namespace."
                     description: Encrypts new snapshots and WAL segments with age.
+                  copies:
+                    type: array
+                    items:
+                      type: object
+                      required:
+                      - name
+                      - store
+                      properties:
+                        name:
+                          type: string
+                          pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
+                          maxLength: 253
+                          description: "The copy's name in the status, metrics and commands."
+                        store:
+                          type: object
+                          properties:
+                            directory:
+                              type: object
+                              required:
+                              - path
+                              properties:
+                                path:
+                                  type: string
+                                  minLength: 1
+                                  description: "The directory. A relative path is resolved against the controller's working directory."
+                              description: "A directory on the controller's host. The default is ./backups/NAME."
+                            s3:
+                              type: object
+                              required:
+                              - bucket
+                              properties:
+                                endpoint:
+                                  type: string
+                                  pattern: "^https?://[^/?#@]+$"
+                                  description: "The store's URL, without the bucket. The default is AWS."
+                                bucket:
+                                  type: string
+                                  pattern: "^[a-z0-9][-.a-z0-9]{1,61}[a-z0-9]$"
+                                  description: "The bucket's name. It must exist."
+                                prefix:
+                                  type: string
+                                  pattern: "^([-_.A-Za-z0-9]+(/[-_.A-Za-z0-9]+)*)?$"
+                                  maxLength: 512
+                                  description: "The prefix of the cluster's objects. The default is the cluster's NAMESPACE/NAME."
+                                region:
+                                  type: string
+                                  pattern: "^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?$"
+                                  maxLength: 63
+                                  description: "The bucket's region. If omitted, it is discovered."
+                                credentialsFile:
+                                  type: string
+                                  minLength: 1
+                                  description: "A credentials file in the format of ~/.aws/credentials. The default is the controller's environment."
+                                credentialsSecret:
+                                  type: object
+                                  required:
+                                  - name
+                                  properties:
+                                    name:
+                                      type: string
+                                      pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
+                                      maxLength: 253
+                                      description: "The name of a Secret in the cluster's namespace."
+                                  description: "On Kubernetes, a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, instead of the operator's credentials."
+                                addressing:
+                                  type: string
+                                  enum:
+                                  - Path
+                                  - Host
+                                  description: Whether the bucket is named in the Path or the Host of requests. The default is Host for AWS, and Path for other stores.
+                                caFile:
+                                  type: string
+                                  minLength: 1
+                                  description: "The CA certificates to trust, in PEM. The default is the system's CAs."
+                                caSecret:
+                                  type: object
+                                  required:
+                                  - name
+                                  properties:
+                                    name:
+                                      type: string
+                                      pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
+                                      maxLength: 253
+                                      description: "The name of a Secret in the cluster's namespace."
+                                  description: "On Kubernetes, instead of caFile: a Secret with ca.crt."
+                                serverSideEncryption:
+                                  type: string
+                                  enum:
+                                  - AES256
+                                  - aws:kms
+                                  description: Has the store encrypt objects at rest, with AES256 or aws:kms.
+                                kmsKeyId:
+                                  type: string
+                                  description: The ID or ARN of the key for aws:kms.
+                              description: An S3-compatible bucket, instead of a directory.
+                          description: A directory or a bucket, with the fields of the first store.
+                        retention:
+                          type: object
+                          properties:
+                            keepLast:
+                              type: integer
+                              format: int64
+                              minimum: 1
+                              maximum: 100000
+                              description: The number of newest snapshots to keep.
+                              default: 10
+                            hourly:
+                              type: integer
+                              format: int64
+                              minimum: 0
+                              maximum: 100000
+                              description: Keep the newest snapshot of this many hours. Hours without a snapshot do not count.
+                              default: 0
+                            daily:
+                              type: integer
+                              format: int64
+                              minimum: 0
+                              maximum: 100000
+                              description: Keep the newest snapshot of this many days. Days without a snapshot do not count.
+                              default: 0
+                            weekly:
+                              type: integer
+                              format: int64
+                              minimum: 0
+                              maximum: 100000
+                              description: Keep the newest snapshot of this many ISO weeks. Weeks without a snapshot do not count.
+                              default: 0
+                            monthly:
+                              type: integer
+                              format: int64
+                              minimum: 0
+                              maximum: 100000
+                              description: Keep the newest snapshot of this many months. Months without a snapshot do not count.
+                              default: 0
+                            yearly:
+                              type: integer
+                              format: int64
+                              minimum: 0
+                              maximum: 100000
+                              description: Keep the newest snapshot of this many years. Years without a snapshot do not count.
+                              default: 0
+                            window:
+                              type: string
+                              pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
+                              description: Keep the snapshots and the WAL that restore every point of this last period, such as 14d.
+                          description: "Which snapshots it keeps. The default is the first store's rules."
+                        maxLag:
+                          type: string
+                          pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
+                          description: "How far it may lag behind the first store's WAL archive before a condition reports it."
+                          default: 30s
+                    description: Further stores that the backups are copied to.
+                  heartbeat:
+                    type: object
+                    properties:
+                      urlFile:
+                        type: string
+                        minLength: 1
+                        description: "A file on the controller's host that holds the URL."
+                      urlSecret:
+                        type: object
+                        required:
+                        - name
+                        properties:
+                          name:
+                            type: string
+                            pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
+                            maxLength: 253
+                            description: "The name of a Secret in the cluster's namespace."
+                        description: "On Kubernetes, instead of a file: a Secret with the key url."
+                      interval:
+                        type: string
+                        pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
+                        description: The time between two requests.
+                        default: 1m
+                    description: A URL that is requested only while backups are good.
                 description: The snapshot schedule, WAL archive and backup store. Without it, no snapshots are scheduled.
               maintenance:
                 type: object
@@ -2159,6 +2339,67 @@ spec:
                         type: boolean
                         description: Whether that is another controller.
                     description: For an external cluster, which of its controllers writes the backups.
+                  copies:
+                    type: array
+                    items:
+                      type: object
+                      required:
+                      - name
+                      properties:
+                        name:
+                          type: string
+                          description: "The copy's name."
+                        store:
+                          type: string
+                          description: Its path or URI, as a restore takes it.
+                        ready:
+                          type: string
+                          description: "Whether it is up to date: True, False or Unknown."
+                        reason:
+                          type: string
+                          description: Why, in one word.
+                        message:
+                          type: string
+                          description: What is wrong.
+                        lastSnapshotTime:
+                          type: string
+                          format: date-time
+                          description: When its newest snapshot was taken.
+                        recoveryWindow:
+                          type: object
+                          required:
+                          - earliest
+                          - latest
+                          properties:
+                            earliest:
+                              type: string
+                              format: date-time
+                              description: The earliest point in time that can be restored.
+                            latest:
+                              type: string
+                              format: date-time
+                              description: The latest point in time that can be restored.
+                            byRevision:
+                              type: object
+                              required:
+                              - revision
+                              - time
+                              properties:
+                                revision:
+                                  type: integer
+                                  format: int64
+                                  description: The earliest of those revisions.
+                                time:
+                                  type: string
+                                  format: date-time
+                                  description: When it had been written.
+                              description: "How far back every revision can be restored, if that is before an outage or a jump of the controller's clock."
+                          description: The newest period in which every point in time can be restored from it.
+                        lagSeconds:
+                          type: integer
+                          format: int64
+                          description: The age of the oldest backed-up data that it may lack.
+                    description: Each copy of the backups.
                 description: Snapshots and the WAL archive.
               maintenance:
                 type: object

@@ -6,7 +6,7 @@ import time
 
 import external
 from aging import rfc3339
-from environment import CLUSTER, Environment
+from environment import CLUSTER, Environment, wait_for
 from meter import Cost
 from writer import stored_object
 
@@ -22,6 +22,12 @@ def encode(data: bytes) -> str:
 def put(environment: Environment, namespace: bytes, name: bytes, body: bytes = b"") -> None:
     key = b"/registry/configmaps/%s/%s" % (namespace, name)
     environment.call("kv/put", key=encode(key), value=encode(stored_object(b"ConfigMap", namespace, name, body)))
+
+
+def wait_for_archive(environment: Environment, revision: int, is_external: bool) -> None:
+    """An external cluster's archive is read from its history, and is numbered by revision."""
+    if is_external:
+        wait_for("a revision to reach the bucket", lambda: environment.bucket.archived_index >= revision)
 
 
 def measure(environment: Environment, writes: int, is_external: bool) -> dict[str, Cost]:
@@ -51,12 +57,15 @@ def measure(environment: Environment, writes: int, is_external: bool) -> dict[st
         environment.write(generator.choices(range(KEYS), k=BATCH), sizes=SIZES)
         # As in Kubernetes, a compaction keeps the history since the one before it.
         if compacted:
+            # Kubernetes leaves five minutes for that, and this writer only seconds. A gap would begin a new timeline.
+            wait_for_archive(environment, compacted, is_external)
             environment.call("kv/compaction", revision=compacted)
         compacted = environment.revision()
     first = environment.revision() + 1
     prefix = b"/registry/configmaps/shop"
     environment.call("kv/deleterange", key=encode(prefix + b"/"), range_end=encode(prefix + b"0"))
     environment.write([0])
+    wait_for_archive(environment, environment.revision(), is_external)
     time.sleep(5)
     environment.call("kv/compaction", revision=environment.revision())
     undo = ("objects", "undo", "--deleted", "--since-revision", str(first))

@@ -35,6 +35,8 @@ extraVolumeMounts: []
 watchNamespaces: []
 # Backup stores and paths that a namespace may use besides its own, such as staging=s3://backups/production.
 allowedLocations: []
+# Where clusters may send backup heartbeats, such as https://ping.example.com.
+allowedHeartbeats: []
 
 # For backup stores that are directories. The operator runs only where this volume can be mounted: disable it if all clusters
 # use buckets. helm uninstall keeps it.

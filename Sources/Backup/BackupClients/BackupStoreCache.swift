@@ -33,19 +33,40 @@ package final class BackupStoreCache: BackupStores {
 
     /// The files of the store at `s3://BUCKET/PREFIX`, reached as ``reachBuckets(as:)`` says.
     package func files(ofStore uri: String) throws(BackupError) -> any BackupFiles {
-        let parts = uri.dropFirst("s3://".count).split(separator: "/")
+        let (plain, time) = SnapshotLocation.splitTime(from: uri)
+        let parts = plain.dropFirst("s3://".count).split(separator: "/")
         var place = self.state.withLock { $0.access }
+        place.asOf = time
         place.bucket = String(parts.first ?? "")
         place.prefix = parts.dropFirst().joined(separator: "/")
         return try self.client(of: .s3(place))
     }
 
     package func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String) {
+        try self.files(at: uri, preferring: [])
+    }
+
+    /// - Parameter preferred: Each is used for its prefix, and the first of a bucket for the rest of that bucket.
+    fileprivate func files(
+        at uri: String, preferring preferred: [S3Location]
+    ) throws(BackupError) -> (files: any BackupFiles, name: String) {
+        let (plain, time) = SnapshotLocation.splitTime(from: uri)
+        let buckets = preferred.map { place in
+            var whole = place
+            whole.prefix = ""
+            return whole
+        }
+        let chosen = (preferred + buckets).first { "\(plain)/".hasPrefix("\($0.uri)/") }
+        var place = if let chosen { chosen } else { try self.place(of: plain) }
+        let name = String(plain.dropFirst(place.uri.count + 1))
+        place.asOf = time
+        return (try self.client(of: .s3(place)), name)
+    }
+
+    private func place(of uri: String) throws(BackupError) -> S3Location {
         let (buckets, access) = self.state.withLock { ($0.buckets, $0.access) }
         let known = buckets.keys.filter { uri == $0 || uri.hasPrefix("\($0)/") }.max { $0.utf8.count < $1.utf8.count }
-        if let known, let place = buckets[known] {
-            return (try self.client(of: .s3(place)), String(uri.dropFirst(known.count + 1)))
-        }
+        if let known, let place = buckets[known] { return place }
         let parts = uri.split(separator: "/", maxSplits: 3, omittingEmptySubsequences: false)
         guard parts.count >= 3, parts[0] == "s3:", parts[1].isEmpty, !parts[2].isEmpty else {
             throw BackupError(.refused, "\(uri): expected s3://BUCKET/NAME")
@@ -57,20 +78,20 @@ package final class BackupStoreCache: BackupStores {
         var place = same ?? access
         place.bucket = String(parts[2])
         place.prefix = ""
-        return (try self.client(of: .s3(place)), parts.count > 3 ? String(parts[3]) : "")
+        return place
     }
 
     /// Reaches buckets that no spec names with the endpoint, CA and credentials of `access`, instead of the environment's.
     package func reachBuckets(as access: S3Location) { self.state.withLock { $0.access = access } }
 
-    package func reading(bucketOf place: S3Location) -> any BackupStores { OneBucket(stores: self, place: place) }
+    package func reading(bucketOf place: S3Location) -> any BackupStores { PreferredBuckets(stores: self, places: [place]) }
 
     package func secret(_ name: SecretName) throws(BackupError) -> [String: String] {
         guard let read = Self.readSecret.withLock(\.self) else { throw .noKubernetes(name) }
         return try read(name)
     }
 
-    fileprivate func client(of place: BackupLocation) throws(BackupError) -> any BackupFiles {
+    private func client(of place: BackupLocation) throws(BackupError) -> any BackupFiles {
         if let files = self.state.withLock({ $0.files[place] }) { return files }
         var files = try self.open(place)
         // In a bucket the open end of an archive is in pieces.
@@ -90,14 +111,13 @@ package final class BackupStoreCache: BackupStores {
     }
 
     private static let open: Open = { place throws(BackupError) in
-        switch place {
-        case .directory(let path): DirectoryFiles(path: path, disk: RealDisk())
-        case .s3(let bucket):
-            try S3Files(
-                bucket, environment: BackupStoreCache.environment,
-                over: HTTPS3Transport(environment: BackupStoreCache.environment),
-                readSecret: BackupStoreCache.readSecret.withLock(\.self))
-        }
+        guard case .s3(var bucket) = place else { return DirectoryFiles(path: place.path, disk: RealDisk()) }
+        let time = bucket.asOf.take()
+        let files = try S3Files(
+            bucket, environment: BackupStoreCache.environment, over: HTTPS3Transport(environment: BackupStoreCache.environment),
+            readSecret: BackupStoreCache.readSecret.withLock(\.self))
+        if let time { return S3FilesAsOf(files, asOf: time) }
+        return files
     }
 
     /// Set by an operator before it opens a store.
@@ -111,19 +131,18 @@ package final class BackupStoreCache: BackupStores {
     private static var environment: [String: String] { HelperProgram.processEnvironment() }
 }
 
-/// Reads all of one bucket the way one spec says, whatever other specs say of parts of it.
-private struct OneBucket: BackupStores {
+/// Reads all of some buckets the way one spec says, whatever other specs say of parts of them.
+private struct PreferredBuckets: BackupStores {
     let stores: BackupStoreCache
-    let place: S3Location
+    let places: [S3Location]
 
     func files(of place: BackupLocation) throws(BackupError) -> any BackupFiles { try self.stores.files(of: place) }
 
     func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String) {
-        var whole = self.place
-        whole.prefix = ""
-        guard let place = [self.place, whole].first(where: { "\(uri)/".hasPrefix("\($0.uri)/") }) else {
-            return try self.stores.files(at: uri)
-        }
-        return (try self.stores.client(of: .s3(place)), String(uri.dropFirst(place.uri.count + 1)))
+        try self.stores.files(at: uri, preferring: self.places)
+    }
+
+    func reading(bucketOf place: S3Location) -> any BackupStores {
+        PreferredBuckets(stores: self.stores, places: self.places + [place])
     }
 }

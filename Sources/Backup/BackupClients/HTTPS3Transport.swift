@@ -38,7 +38,7 @@ struct HTTPS3Transport: S3Transport {
             if let bundle = key.caBundle {
                 tls.additionalTrustRoots = [.certificates(try NIOSSLCertificate.fromPEMBytes(bundle))]
             }
-            let client = HTTPClient.make(connectTimeout: .seconds(10), retriesConnection: true, followsRedirects: false) {
+            let client = HTTPClient.make(connectTimeout: .seconds(10), retriesConnection: false, followsRedirects: false) {
                 $0.httpVersion = .http1Only
                 // Stores close idle connections, and a request on such a connection is lost.
                 $0.connectionPool.idleTimeout = .seconds(5)
@@ -57,23 +57,46 @@ struct HTTPS3Transport: S3Transport {
         do { proxy = try HTTPProxy.chosen(for: call.url, environment: self.environment) } catch {
             throw S3TransportError(error.description)
         }
-        do {
-            let client = try Self.client(for: ClientKey(proxy: proxy, caBundle: call.authorities))
-            let timeout = IdleTimeout(call.limit)
-            let body = call.body.map { body in
-                Self.stream(body) {
-                    timeout.restartAfterWrite()
-                    call.onProgress?()
+        // The client's own retries would also wait out a rejected certificate.
+        let deadline = DispatchTime.now() + .seconds(10)
+        while true {
+            do { return try Self.send(call, through: proxy) } catch {
+                if error is NIOConnectionError, DispatchTime.now() < deadline {
+                    usleep(500_000)
+                    continue
                 }
+                let route = proxy.map { " (through the proxy \($0))" } ?? ""
+                var failure = S3TransportError(Self.reason(error, call.limit) + route)
+                failure.isUntrusted = Self.certificateProblem(error) != nil
+                throw failure
             }
-            let request = try HTTPClient.Request(
-                url: call.url, method: HTTPMethod(rawValue: call.method),
-                headers: HTTPHeaders(call.headers.map { ($0.name, $0.value) }), body: body)
-            let reader = ResponseReader(maxBytes: call.maxBytes, onProgress: { timeout.restart() })
-            return try timeout.wait(for: client.execute(request: request, delegate: reader))
-        } catch {
-            throw S3TransportError(Self.reason(error, call.limit) + (proxy.map { " (through the proxy \($0))" } ?? ""))
         }
+    }
+
+    private static func certificateProblem(_ error: any Error) -> String? {
+        if error as? NIOSSLExtraError == .failedToValidateHostname {
+            return "its certificate is for another host name; correct the endpoint"
+        }
+        // BoringSSL's reason has no typed form.
+        guard error is NIOSSLError, "\(error)".contains("CERTIFICATE_VERIFY_FAILED") else { return nil }
+        return "its certificate is not signed by a trusted CA, or has expired; set caSecret, caFile or AWS_CA_BUNDLE"
+    }
+
+    private static func send(_ call: S3HTTPRequest, through proxy: HTTPProxy?) throws -> S3HTTPResponse {
+        let client = try Self.client(for: ClientKey(proxy: proxy, caBundle: call.authorities))
+        let timeout = IdleTimeout(call.limit)
+        let body = call.body.map { body in
+            Self.stream(body) {
+                timeout.restartAfterWrite()
+                call.onProgress?()
+            }
+        }
+        let request = try HTTPClient.Request(
+            url: call.url, method: HTTPMethod(rawValue: call.method),
+            headers: HTTPHeaders(call.headers.map { ($0.name, $0.value) }), body: body)
+        let reader = ResponseReader(maxBytes: call.maxBytes, onProgress: { timeout.restart() })
+        return try timeout.wait(for: client.execute(request: request, delegate: reader))
+
     }
 
     /// Copies a body piece by piece, as the connection takes it: at once, parts of uploads would be in memory twice.
@@ -100,10 +123,7 @@ struct HTTPS3Transport: S3Transport {
             return "no connection within 10 seconds"
         case let error as HTTPClientError where error == .remoteConnectionClosed: return "it closed the connection"
         case is ResponseReader.TooLarge: return "it sent more than was requested"
-        default:
-            let text = "\(error)"
-            guard text.contains("CERTIFICATE_VERIFY_FAILED") else { return ConnectionFailure.reason(error) ?? text }
-            return "its certificate is not signed by a trusted CA; set caSecret, caFile or AWS_CA_BUNDLE"
+        default: return Self.certificateProblem(error) ?? ConnectionFailure.reason(error) ?? "\(error)"
         }
     }
 }

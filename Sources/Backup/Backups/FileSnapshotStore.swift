@@ -13,9 +13,9 @@ public struct FileSnapshotStore: SnapshotStore {
     /// How many snapshots are removed before others may use the thread that lists.
     private static let removalsAtOnce = 20
 
-    private let directory: SnapshotDirectory
-    private let threads: BackupThreads
-    private let inspect: SnapshotInspection
+    let directory: SnapshotDirectory
+    let threads: BackupThreads
+    let inspect: SnapshotInspection
 
     /// - Parameters:
     ///   - path: What the paths of the files begin with, for `disk`: `/srv/backups`, `s3://bucket/prefix`.
@@ -130,6 +130,20 @@ public struct FileSnapshotStore: SnapshotStore {
         }
     }
 
+    /// Writes or removes the pin of a snapshot.
+    func setPinned(_ isPinned: Bool, _ name: String) async throws(BackupError) {
+        let (files, pin) = (self.directory.files, SnapshotDirectory.pin(name))
+        try await self.threads.store.run { () throws(BackupError) in
+            guard isPinned else { return try files.remove([pin]) }
+            try files.put(pin, Array("\(name) is pinned: retention does not remove it.\n".utf8), if: .always)
+        }
+    }
+
+    func earlierBackups() async throws(BackupError) -> EarlierBackups? {
+        guard let history = self.directory.files as? any VersionHistory else { return nil }
+        return try await self.threads.store.run { () throws(BackupError) in try history.earlierBackups(in: "") }
+    }
+
     public func remove(_ manifests: [SnapshotManifest]) async throws(BackupError) {
         let directory = self.directory
         for start in stride(from: 0, to: manifests.count, by: Self.removalsAtOnce) {
@@ -177,6 +191,9 @@ public struct FileSnapshotStore: SnapshotStore {
                     if attempt > 1, !catalog.manifests.contains(manifest.name) { continue }
                     throw Self.absent(manifest, catalog)
                 }
+                guard !catalog.pinned.contains(manifest.name) else {
+                    throw BackupError(.refused, "\(manifest.name): is pinned; unpin it first")
+                }
                 whole.remove(manifest.name)
                 guard !whole.isEmpty else {
                     throw BackupError(.refused, "\(manifest.name): is the last intact snapshot; take another one first")
@@ -202,7 +219,7 @@ public struct FileSnapshotStore: SnapshotStore {
     }
 
     /// A name becomes part of file names, so it must be one path component that does not begin with a dot.
-    private static func checkName(_ name: String) throws(BackupError) {
+    static func checkName(_ name: String) throws(BackupError) {
         let isPlain = name.utf8.allSatisfy { byte in
             switch byte {
             case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),

@@ -80,7 +80,29 @@ final class FileSnapshotWriter: SnapshotWriter {
                 return try self.finish(upload, labels, &state)
             }
         }
-        return try await self.threads.store.run { () throws(BackupError) in
+        return try await self.list(found, labels)
+    }
+
+    /// Ends a snapshot whose stored bytes came from another store, and were compared with its manifest there.
+    func commit(copyOf original: SnapshotManifest) async throws(BackupError) {
+        var labels = original.labels
+        labels.mark(as: labels.originUID)
+        try await self.threads.writer.run { () throws(BackupError) in
+            try self.endingOnFailure { state throws(BackupError) in
+                guard let upload = state.upload, !state.isComplete else { throw self.ended }
+                state.isComplete = true
+                try self.publish(upload, ofSize: original.storedBytes, original.labels, &state)
+                guard original.labels.uid != original.labels.originUID else { return }
+                try self.directory.files.put(SnapshotDirectory.owner(self.name), Array(original.labels.uid.utf8), if: .always)
+            }
+        }
+        let found = Found(
+            sizeBytes: original.sizeBytes, sha256: original.sha256, contents: original.contents, stored: original.stored)
+        _ = try await self.list(found, labels)
+    }
+
+    private func list(_ found: Found, _ labels: SnapshotLabels) async throws(BackupError) -> SnapshotManifest {
+        try await self.threads.store.run { () throws(BackupError) in
             try self.endingOnFailure { state throws(BackupError) in
                 guard !state.hasEnded else { throw self.ended }
                 let manifest = try self.install(found, labels, &state)
@@ -127,13 +149,12 @@ final class FileSnapshotWriter: SnapshotWriter {
     private func finish(
         _ upload: any BackupUpload, _ labels: SnapshotLabels, _ state: inout State
     ) throws(BackupError) -> Found {
-        let (files, hash) = (self.directory.files, state.hash)
+        let hash = state.hash
         guard SavedSnapshot.imageSize(ofFile: hash.count) != nil else {
             throw BackupError(
                 .incomplete, "\(self.name): the stream ended after \(hash.count) bytes, before its hash")
         }
-        let (file, mark) = (SnapshotDirectory.snapshot(self.name), SnapshotDirectory.mark(self.name))
-        let path = self.directory.path(file)
+        let path = self.directory.path(SnapshotDirectory.snapshot(self.name))
         let sha256: String
         do throws(BackupError) {
             sha256 = try hash.check(path)
@@ -143,6 +164,17 @@ final class FileSnapshotWriter: SnapshotWriter {
         let scanned = try self.scanner?.finish()
         if let rest = try state.encoder?.encode([], isLast: true) { try upload.write(rest) }
         let stored = state.encoder?.stored
+        try self.publish(upload, ofSize: stored?.sizeBytes ?? hash.count, labels, &state)
+        let contents = if let scanned { scanned } else { try self.inspect(path, self.directory.disk) }
+        return Found(sizeBytes: hash.count, sha256: sha256, contents: contents, stored: stored)
+    }
+
+    /// Gives the uploaded file its name, after the mark that says that it is being written.
+    private func publish(
+        _ upload: any BackupUpload, ofSize size: Int64, _ labels: SnapshotLabels, _ state: inout State
+    ) throws(BackupError) {
+        let files = self.directory.files
+        let (file, mark) = (SnapshotDirectory.snapshot(self.name), SnapshotDirectory.mark(self.name))
         // It says who writes, so that two who write the same name do not take each other's for their own.
         let writer = "\(self.name) of \(labels.cluster), \(labels.uid), taken at \(labels.takenAt.exact): is being written\n"
         try files.put(mark, Array(writer.utf8), if: .absent)
@@ -152,12 +184,10 @@ final class FileSnapshotWriter: SnapshotWriter {
         } catch {
             // It may have its name all the same, now or later: then the mark speaks for it.
             if error.code == .unavailable { state.written = [] }
-            guard error.code == .unavailable, try files.stat(file)?.size == stored?.sizeBytes ?? hash.count else { throw error }
+            guard error.code == .unavailable, try files.stat(file)?.size == size else { throw error }
         }
         state.upload = nil
         state.written = [file, mark]
-        let contents = if let scanned { scanned } else { try self.inspect(path, self.directory.disk) }
-        return Found(sizeBytes: hash.count, sha256: sha256, contents: contents, stored: stored)
     }
 
     /// Lists a snapshot that has its name.

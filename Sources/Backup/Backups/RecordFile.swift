@@ -19,6 +19,11 @@ public struct RecordFile: Sendable {
     /// Whether a file name, without its folder, is that of a record.
     public static func isRecord(_ name: some StringProtocol) -> Bool { name.hasPrefix(".cluster.") && name.hasSuffix(".json") }
 
+    /// The record of the cluster with this uid; nil if the store has none, or it is damaged. Blocks.
+    package static func record(of uid: String, in files: any BackupFiles) throws(BackupError) -> RecordFile? {
+        try self.locate(uid, in: files).found.flatMap { $0.entry?.uid == uid ? $0 : nil }
+    }
+
     /// The records in one folder of a store. Blocks.
     /// - Parameter folder: Where the snapshots are: empty, or a name that ends with `/`.
     public static func all(in files: any BackupFiles, folder: String = "") throws(BackupError) -> [RecordFile] {

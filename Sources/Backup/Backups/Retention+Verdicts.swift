@@ -9,6 +9,10 @@ extension Retention {
         case recoveryWindow
         /// It is a recent checkpoint; see ``Retention/verdicts(on:)``.
         case checkpoint
+        /// A point within `Retention.window` is restored from it.
+        case window
+        /// The user has pinned it. That keeps the snapshot, and none of the WAL after it.
+        case pinned
 
         public static func < (left: Reason, right: Reason) -> Bool {
             Self.allCases.firstIndex(of: left)! < Self.allCases.firstIndex(of: right)!
@@ -21,6 +25,9 @@ extension Retention {
         public var reasons: [Reason]
 
         public var isKept: Bool { !self.reasons.isEmpty }
+
+        /// Whether the WAL after it is kept too.
+        package var keepsWAL: Bool { self.reasons.contains { $0 != .pinned } }
     }
 
     /// The rules that keep the newest of each span of time, and of how many spans.
@@ -39,8 +46,30 @@ extension Retention {
     ///
     /// The rules see only the snapshots that are not checkpoints, so they keep the same ones at any write rate.
     /// - Parameter snapshots: Whole ones only, in any order. Damaged ones are neither counted nor removed.
-    public func verdicts(on snapshots: [SnapshotManifest]) -> [Verdict] {
-        let newestFirst = snapshots.oldestFirst.reversed()
+    public func verdicts(on snapshots: [SnapshotManifest]) -> [Verdict] { self.verdicts(on: snapshots, pinned: []) }
+
+    /// - Parameter pinned: The names of the snapshots that stay in any case.
+    package func verdicts(on snapshots: [SnapshotManifest], pinned: Set<String>) -> [Verdict] {
+        var verdicts = self.ruleVerdicts(on: snapshots)
+        for place in verdicts.indices where pinned.contains(verdicts[place].snapshot.name) {
+            verdicts[place].reasons.append(.pinned)
+        }
+        return verdicts
+    }
+
+    /// When the window begins. It is counted back from the second-newest snapshot, and not from the clock: nothing expires
+    /// while no snapshots are taken, or because one of them has a wrong date.
+    private func windowStart(_ oldestFirst: [SnapshotManifest]) -> Timestamp? {
+        let end = oldestFirst.filter { !$0.labels.isCheckpoint }.suffix(2).map(\.labels.takenAt).min()
+        return self.window.flatMap { window in end.map { $0 - window } }
+    }
+
+    private func ruleVerdicts(on snapshots: [SnapshotManifest]) -> [Verdict] {
+        let ordered = snapshots.oldestFirst
+        let (newestFirst, start) = (ordered.reversed(), self.windowStart(ordered))
+        // The first point of the window needs the snapshot before the oldest one in it.
+        let firstInWindow = start.flatMap { start in ordered.firstIndex { $0.labels.takenAt > start } }
+        let base = firstInWindow.map { ordered[..<$0].lastIndex { !$0.labels.isCheckpoint } ?? $0 } ?? ordered.count
         var rules = self.spans.map { (reason: $0.reason, buckets: Buckets(span: $0.span, limit: $0.limit)) }
         var verdicts: [Verdict] = []
         var counted = 0
@@ -56,6 +85,7 @@ extension Retention {
             for rule in rules.indices where rules[rule].buckets.admits(snapshot.labels.takenAt) {
                 reasons.append(rules[rule].reason)
             }
+            if ordered.count - 1 - index >= base { reasons.append(.window) }
             verdicts.append(Verdict(snapshot: snapshot, reasons: reasons))
         }
         return verdicts.reversed()

@@ -35,7 +35,9 @@ package struct RetentionForecast {
         guard let newest = times.last, newest <= self.next, zip(times, times.dropFirst()).allSatisfy({ $0 <= $1 }) else {
             return verdicts.map { _ in nil }
         }
-        var ends = verdicts.map { verdict in verdict.isKept ? self.next : nil }
+        var ends = verdicts.map { verdict in
+            verdict.isKept && !verdict.reasons.contains { $0 == .window || $0 == .pinned } ? self.next : nil
+        }
         for place in verdicts.indices where verdicts[place].reasons.contains(.last) {
             let rank = verdicts.count - 1 - place
             ends[place] = Self.later(ends[place], self.run(self.retention.keepLast - rank))

@@ -6,11 +6,13 @@ internal import YAML
 /// `NAME.snapshot` is the file as etcd's own tools read it, `NAME.manifest.json` describes it, and `chain.json` lists what was
 /// removed on purpose. `.NAME.manifest.json.tmp` says that a snapshot is being written: it is there before the snapshot has its
 /// name, and goes once the manifest has its own. `.NAME.owner` says which cluster owns a snapshot, and overrides its manifest,
-/// which cannot change: the next manifest holds its hash. A bucket may also have a ``SnapshotIndex``.
+/// which cannot change: the next manifest holds its hash. `.NAME.pin` keeps a snapshot from being removed. A
+/// bucket may also have a ``SnapshotIndex``.
 package struct SnapshotDirectory: Sendable {
-    static let snapshotSuffix = ".snapshot"
-    static let manifestSuffix = ".manifest.json"
+    package static let snapshotSuffix = ".snapshot"
+    package static let manifestSuffix = ".manifest.json"
     static let ownerSuffix = ".owner"
+    static let pinSuffix = ".pin"
     static let chainName = "chain.json"
     /// The folder of the archived log. It holds no snapshots.
     package static let archiveName = "archive/"
@@ -52,13 +54,16 @@ package struct SnapshotDirectory: Sendable {
         var marks: [String: BackupFile] = [:]
         /// The snapshots that have an owner mark.
         var owned: Set<String> = []
+        var pinned: Set<String> = []
         /// When the newest file was written.
         var newest = Timestamp(nanoseconds: .min)
         /// Whether somebody changed the store while it was looked at.
         var isMoving = false
 
         var listing: SnapshotListing {
-            SnapshotListing(snapshots: self.whole.compactMap { self.links[$0]?.manifest }, damaged: self.damaged)
+            var listing = SnapshotListing(snapshots: self.whole.compactMap { self.links[$0]?.manifest }, damaged: self.damaged)
+            listing.pinned = self.pinned.intersection(self.whole)
+            return listing
         }
 
         /// The newest manifest, which the next one will follow.
@@ -80,6 +85,7 @@ package struct SnapshotDirectory: Sendable {
     static func snapshot(_ name: String) -> String { "\(name)\(self.snapshotSuffix)" }
     static func manifest(_ name: String) -> String { "\(name)\(self.manifestSuffix)" }
     static func mark(_ name: String) -> String { ".\(name)\(self.manifestSuffix).tmp" }
+    static func pin(_ name: String) -> String { ".\(name)\(self.pinSuffix)" }
     static func owner(_ name: String) -> String { ".\(name)\(self.ownerSuffix)" }
 
     func path(_ file: String) -> String { "\(self.path)/\(file)" }
@@ -132,6 +138,7 @@ package struct SnapshotDirectory: Sendable {
             if entry.name.hasPrefix(".") {
                 if let name = Self.name(in: entry.name, ".", "\(Self.manifestSuffix).tmp") { catalog.marks[name] = entry }
                 if let name = Self.name(in: entry.name, ".", Self.ownerSuffix) { catalog.owned.insert(name) }
+                if let name = Self.name(in: entry.name, ".", Self.pinSuffix) { catalog.pinned.insert(name) }
             } else if entry.name == Self.chainName {
                 try self.readChain(entry, into: &catalog)
             } else if let name = Self.name(in: entry.name, "", Self.manifestSuffix), let link = links[name] {

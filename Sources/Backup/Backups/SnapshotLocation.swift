@@ -1,6 +1,6 @@
+package import Platform
 internal import Domain
 internal import Glibc
-internal import Platform
 
 /// Where a snapshot file is: a path of this machine, a `file:` URI of one, or the `s3:` URI of a file in a bucket.
 public struct SnapshotLocation: Sendable, Hashable {
@@ -64,21 +64,45 @@ public struct SnapshotLocation: Sendable, Hashable {
             throw BackupError(.refused, "\(text): expected a URI that begins with \(BucketKind.uriPrefixes)")
         }
         var parts = text.dropFirst(scheme.count).split(separator: "/", omittingEmptySubsequences: false)[...]
-        let bucket = parts.popFirst() ?? ""
+        let (bucket, time) = Self.splitBucket(parts.popFirst() ?? "")
         // Stores differ in what else they allow; what has an `@` or `:` is the address of a machine.
         guard !bucket.isEmpty, bucket.utf8.allSatisfy(self.isOfBucketName), bucket != ".", bucket != ".." else {
             throw BackupError(
-                .refused, "\(text): \(scheme) must be followed by a bucket's name: letters, digits, \"-\", \".\" and \"_\"")
+                .refused,
+                "\(text): \(scheme) must be followed by a bucket's name: letters, digits, \"-\", \".\" and \"_\""
+                    + (bucket.contains("@") ? ". To read it as it was: \(scheme)BUCKET@2026-11-22T14:03:22Z/PREFIX" : ""))
         }
         while parts.last?.isEmpty == true { parts.removeLast() }
         for part in parts where ["", ".", ".."].contains(part) {
             throw BackupError(.refused, "\(text): expected a name between two \"/\", not \"\(part)\"")
         }
-        let uri = scheme + ([bucket] + parts).joined(separator: "/")
+        let uri = scheme + ([bucket + (time.map(Self.timeSuffix) ?? "")[...]] + parts).joined(separator: "/")
         guard !uri.utf8.contains(where: { $0 < 0x20 || $0 == 0x7F }), uri.utf8.count <= 1024 else {
             throw BackupError(.refused, "\"\(text)\" names no file: it is too long, or has control characters")
         }
         return uri
+    }
+
+    /// Separates the time from a URI such as `s3://bucket@2026-11-22T14:03:22Z/prefix`. Any other text has none.
+    package static func splitTime(from uri: String) -> (uri: String, time: Timestamp?) {
+        guard let scheme = BucketKind(uri: uri)?.uriPrefix else { return (uri, nil) }
+        let authority = uri.dropFirst(scheme.count).prefix { $0 != "/" }
+        let (bucket, time) = Self.splitBucket(authority)
+        return ("\(scheme)\(bucket)\(uri[authority.endIndex...])", time)
+    }
+
+    private static func splitBucket(_ text: Substring) -> (name: Substring, time: Timestamp?) {
+        guard let sign = text.firstIndex(of: "@"), let time = Timestamp(rfc3339: String(text[sign...].dropFirst())) else {
+            return (text, nil)
+        }
+        return (text[..<sign], time)
+    }
+
+    /// `@2026-11-22T14:03:22.25Z`, without trailing zeros in the fraction.
+    static func timeSuffix(_ time: Timestamp) -> String {
+        var text = time.exact.dropLast()
+        while text.contains("."), text.last == "0" { text.removeLast() }
+        return "@\(text)Z"
     }
 
     private static func isOfBucketName(_ byte: UInt8) -> Bool {

@@ -21,6 +21,8 @@ public struct SnapshotOwner: Sendable, Hashable {
     package var predecessorUID: String?
     /// Whether its last snapshot was written to this store, so that an empty one is not a new one.
     package var hasUsedStore = false
+    /// The snapshots that ``SnapshotStore/tend(_:)`` pins (true) or unpins (false), by name.
+    package var pinChanges: [String: Bool] = [:]
 
     /// The mark of its snapshots.
     public var uid: String { self.writer.uid }
@@ -74,6 +76,9 @@ extension SnapshotStore {
     /// All snapshots, and whether the cluster may write.
     private func listAll(for owner: SnapshotOwner) async throws(BackupError) -> SnapshotListing {
         var all = try await self.list()
+        if all.snapshots.isEmpty, owner.clusterID == nil, let store = self as? FileSnapshotStore {
+            all.earlierBackups = try await store.earlierBackups()
+        }
         do throws(BackupError) {
             all.conflict = try await self.conflict(of: owner, among: all.snapshots, claiming: false)
         } catch {
@@ -98,7 +103,16 @@ extension SnapshotStore {
             // A snapshot that cannot be marked now, as on a full disk, still counts, and is marked later.
             try? await self.fenced(for: owner.writer).mark(snapshot, as: owner.uid)
         }
-        return owner.share(of: all)
+        var listing = owner.share(of: all)
+        for name in listing.snapshots.map(\.name) where mayMark {
+            // A pin that cannot be written now is tried again with the next listing.
+            guard let isPinned = owner.pinChanges[name], isPinned != listing.pinned.contains(name),
+                let store = self.fenced(for: owner.writer) as? FileSnapshotStore,
+                (try? await store.setPinned(isPinned, name)) != nil
+            else { continue }
+            listing.pinned.formSymmetricDifference([name])
+        }
+        return listing
     }
 
     /// Takes ownership of the store, and returns it for writing.

@@ -67,6 +67,10 @@ public struct SnapshotListing: Sendable, Hashable {
     public var conflict: OwnershipConflict?
     /// See ``BackupFiles/limitation``.
     public var limitation: String?
+    /// The names of the snapshots that the store has a pin for.
+    package var pinned: Set<String> = []
+    /// Looked up only for a cluster that is yet to be created, in a store without snapshots.
+    package var earlierBackups: EarlierBackups?
 
     public init(snapshots: [SnapshotManifest], damaged: [String: String]) {
         self.snapshots = snapshots

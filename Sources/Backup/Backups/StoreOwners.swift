@@ -171,15 +171,10 @@ extension StoreOwners {
     /// A missing or damaged file lists no owners. Records and snapshots then decide, and the next claim replaces the file.
     /// - Parameter folder: Empty, or a name that ends with `/`.
     public init(reading files: any BackupFiles, in folder: String = "") throws(BackupError) {
-        // This precedes every upload, so it takes one request where the file exists.
-        do throws(BackupError) {
-            self = StoreOwners(decoding: try files.read(folder + Self.fileName, at: 0, count: Self.limit))
-        } catch {
-            // A directory has one error code for a missing file and for an unreadable one.
-            guard error.code == .notFound || error.code == .disk else { throw error }
-            if error.code == .disk, try files.stat(folder + Self.fileName) != nil { throw error }
-            self = StoreOwners()
-        }
+        // This precedes every upload, so it takes one request.
+        self =
+            try files.readIfPresent(folder + Self.fileName, limit: Self.limit).map { StoreOwners(decoding: $0) }
+            ?? StoreOwners()
     }
 
     private init(decoding bytes: [UInt8]) {

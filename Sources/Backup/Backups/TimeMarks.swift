@@ -14,6 +14,10 @@ public struct TimeMark: Sendable, Hashable {
 }
 
 extension TimeMark {
+    /// The longest time between the marks of an idle log. After days without an entry, marks every few seconds would fill a
+    /// file and say no more.
+    package static func idleInterval(since start: Timestamp, at time: Timestamp) -> Duration { (time - start) / 1_000 }
+
     /// Until when nothing is missing, by the marks of one segment, oldest first: an entry is marked again only while no other
     /// follows it. Nil where none is.
     /// - Parameter base: The entry before the segment's first.

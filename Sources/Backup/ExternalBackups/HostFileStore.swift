@@ -56,6 +56,23 @@ package struct HostFileStore: Sendable {
         return Version(name: name, number: number, seenAt: Timestamp(seconds: Int64(seconds)))
     }
 
+    /// Adds the versions of another store that follow the last one that both have. They get this store's next numbers, because
+    /// the other one may have begun again after it was lost.
+    package func copyVersions(from source: HostFileStore) throws(BackupError) {
+        let theirs = try source.versions()
+        guard !theirs.isEmpty else { return }
+        let own = try self.versions()
+        let known = Set(own.map(\.seenAt))
+        var number = own.last?.number ?? 0
+        for version in theirs.dropFirst(theirs.lastIndex { known.contains($0.seenAt) }.map { $0 + 1 } ?? 0) {
+            guard let bytes = try source.files.readIfPresent(version.name, limit: 2 * HostFiles.maxBytes),
+                ContentFormat(of: bytes) == .age
+            else { continue }
+            number &+= 1
+            try self.files.put("\(self.folder)\(number)-\(version.seenAt.seconds)\(Self.suffix)", bytes, if: .always)
+        }
+    }
+
     /// Removes the versions that had been replaced before a time. The newest always stays.
     package func removeVersions(replacedBefore time: Timestamp) throws(BackupError) {
         let versions = try self.versions()

@@ -21,7 +21,7 @@ extension S3Files: BulkOperations {
     }
 
     /// Sends one `DeleteObjects` request.
-    /// - Returns: The names that it may not have removed: all of them if the store does not support the request.
+    /// - Returns: The names that it may not have removed: all of them if the request fails, as it always does in some stores.
     private func deleteObjects(_ names: [String]) throws(BackupError) -> [String] {
         let keys = try names.map { name throws(BackupError) in try self.key(name) }
         let objects = keys.map { "<Object><Key>\(xmlEscaped($0))</Key></Object>" }.joined()
@@ -29,11 +29,7 @@ extension S3Files: BulkOperations {
         request.query = [("delete", "")]
         request.body = Array("<Delete><Quiet>true</Quiet>\(objects)</Delete>".utf8)
         request.isLong = true
-        let response: S3Response
-        do throws(BackupError) { response = try self.client.call(request) } catch {
-            guard error.code != .unavailable else { throw error }
-            return names
-        }
+        guard let response = try? self.client.call(request) else { return names }
         let failed = Set((response.document?.all("Error") ?? []).map { $0["Key"] ?? "" })
         guard failed.isSubset(of: keys) else { return names }
         return zip(names, keys).filter { failed.contains($0.1) }.map(\.0)

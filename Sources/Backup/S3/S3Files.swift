@@ -159,10 +159,14 @@ public final class S3Files: BackupFiles {
         return bytes
     }
 
+    func read(_ name: String, version: String, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
+        try self.read(name, at: offset, count: count, tag: nil, version: version).bytes
+    }
+
     /// - Parameter tag: What the file must have; nil for any.
     /// - Returns: `isProven` says that the store has told this tag with each of the bytes.
     private func read(
-        _ name: String, at offset: Int64, count: Int, tag: String?
+        _ name: String, at offset: Int64, count: Int, tag: String?, version: String? = nil
     ) throws(BackupError) -> (bytes: [UInt8], isProven: Bool) {
         guard offset >= 0, count >= 0 else {
             throw BackupError(.refused, "\(self.uri)/\(name): no \(count) bytes can be read at \(offset)")
@@ -173,7 +177,7 @@ public final class S3Files: BackupFiles {
             let wanted = min(count - bytes.count, self.client.limits.part)
             let (start, overflow) = offset.addingReportingOverflow(Int64(bytes.count))
             guard !overflow, start <= Int64.max - Int64(wanted) else { break }
-            let part = try self.readPart(name, at: start, count: wanted, tag: tag)
+            let part = try readPart(name, at: start, count: wanted, tag: tag, version: version)
             isProven = isProven && part.tag == tag
             if bytes.isEmpty { bytes = part.bytes } else { bytes += part.bytes }
             if start + Int64(part.bytes.count) >= part.size { break }
@@ -190,12 +194,17 @@ public final class S3Files: BackupFiles {
     }
 
     private func readPart(
-        _ name: String, at offset: Int64, count: Int, tag: String? = nil, isConditional: Bool = true, tries: Int = 4
+        _ name: String, at offset: Int64, count: Int, tag: String? = nil, version: String? = nil, isConditional: Bool = true,
+        tries: Int = 4
     ) throws(BackupError) -> Part {
         var request = S3Request(
             method: "GET", key: try self.key(name), right: "s3:GetObject", maxBytes: count, tries: tries)
         request.headers = [("range", "bytes=\(offset)-\(offset + Int64(count) - 1)")]
         request.brings = count
+        if let version {
+            request.query = [("versionId", version)]
+            request.right = "s3:GetObjectVersion"
+        }
         if let tag, isConditional { request.headers += ConditionSupport.standard.headers(.unchanged(tag)) }
         let refusals: Set = tag == nil ? ["InvalidRange"] : ["InvalidRange", "PreconditionFailed", "NoSuchKey"]
         let response = try self.client.call(request, accepting: refusals)

@@ -56,6 +56,8 @@ public struct S3HTTPResponse: Sendable {
 public struct S3TransportError: Error, Hashable {
     /// `it closed the connection`
     public var reason: String
+    /// Whether the server's certificate was rejected. Nothing was sent, and another attempt would end the same way.
+    package var isUntrusted = false
 
     public init(_ reason: String) { self.reason = reason }
 }

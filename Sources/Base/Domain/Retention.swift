@@ -11,6 +11,8 @@ public struct Retention: Sendable, Hashable {
     public var weekly: Int
     public var monthly: Int
     public var yearly: Int
+    /// Those that are needed to restore every point of this last period.
+    package var window: Duration?
 
     /// A negative count means zero.
     public init(

@@ -26,6 +26,9 @@ struct IdentityOptions: ParsableArguments {
         completion: .file())
     var spec: String?
 
+    @Option(name: .long, help: ArgumentHelp("Read this copy in the spec instead of its first store.", valueName: "name"))
+    var copy: String?
+
     @Option(
         name: .customLong("s3-endpoint"),
         help: ArgumentHelp("The bucket's endpoint, which may be http://. The default is AWS_ENDPOINT_URL.", valueName: "url"))
@@ -47,7 +50,7 @@ struct IdentityOptions: ParsableArguments {
     /// These flags as they were given, for another command line.
     var words: [String] {
         let options = [
-            ("--spec", self.spec), ("--s3-endpoint", self.s3Endpoint), ("--s3-cacert", self.s3Cacert),
+            ("--spec", self.spec), ("--copy", self.copy), ("--s3-endpoint", self.s3Endpoint), ("--s3-cacert", self.s3Cacert),
             ("--s3-credentials", self.s3Credentials),
         ]
         return options.flatMap { name, value in value.map { [name, $0] } ?? [] } + self.identity.flatMap { ["--identity", $0] }
@@ -57,7 +60,17 @@ struct IdentityOptions: ParsableArguments {
 
     /// - Parameter fallback: The cluster to take the settings from if there is no `--spec`.
     func open(fallback: ClusterPaths? = nil) throws(CommandError) -> BackupAccess {
-        let paths = try self.specPaths() ?? fallback
+        var paths = try self.specPaths() ?? fallback
+        if let copy {
+            guard let location = paths?.copies.first(where: { $0.name == copy }) else {
+                let names = paths?.copies.map(\.name).joined(separator: ", ")
+                throw CommandError(
+                    .usage,
+                    names.map { "--copy: the spec has no copy \(copy). It has: \($0.isEmpty ? "none" : $0)" }
+                        ?? "--copy needs --spec. Without a spec, give the copy's path or URI as the source")
+            }
+            paths?.backups = location.store
+        }
         var bucket = S3Location(bucket: "")
         if case .s3(let named)? = paths?.backups { bucket = named }
         // A spec may be from a lost host, or from Kubernetes. What it names there gives way to this host's environment.
@@ -71,7 +84,9 @@ struct IdentityOptions: ParsableArguments {
         var files = self.identity
         if files.isEmpty, case .file(let path)? = paths?.identity, existing(path) != nil { files = [path] }
         let identities = try files.map { path throws(CommandError) in try BackupAccess.identities(at: path) }.flatMap(\.self)
-        return BackupAccess(identities: identities, identityFiles: files, store: paths?.backups.path)
+        var access = BackupAccess(identities: identities, identityFiles: files, store: paths?.backups.path)
+        access.copies = self.copy == nil ? paths?.copies.map(\.name) ?? [] : []
+        return access
     }
 
     private func specPaths() throws(CommandError) -> ClusterPaths? {
@@ -92,6 +107,8 @@ struct BackupAccess: Sendable {
     let identityFiles: [String]
     /// The backup store of the spec; nil without one.
     let store: String?
+    /// The names of the spec's copies, unless one of them is being read.
+    var copies: [String] = []
     /// This host's disk, with the buckets, on which compressed and encrypted files read as their content.
     let disk: any Disk
 
@@ -108,6 +125,36 @@ struct BackupAccess: Sendable {
             ArchiveDisk(stores), keyring: Keyring(remedy: "give its identity with --identity FILE") { identities },
             scratch: Self.scratch
         ) { meter.show($0, done: $1, total: $2) }
+    }
+
+    /// The path of a source. A snapshot's name stands for that snapshot in the spec's store, unless a file has that name.
+    func path(of source: String) -> String {
+        guard let store, !source.contains("/"), (try? RealDisk().stat(source)) == nil else { return source }
+        let path = "\(store)/\(source)\(source.hasSuffix(".snapshot") ? "" : ".snapshot")"
+        return (try? self.disk.stat(path)) == nil ? source : path
+    }
+
+    /// Runs work that reads a source. If that fails, the error also says where else the backups are. Blocks.
+    func namingAlternatives<Value>(to source: String?, _ work: () throws -> Value) throws -> Value {
+        let start = SystemClock().uptime()
+        do { return try work() } catch var error as CommandError where error.status == .failed && !error.message.isEmpty {
+            // A store that has just timed out is not asked again.
+            let isQuick = SystemClock().uptime() - start < .seconds(8)
+            error.message += self.alternatives(to: source, asksStore: isQuick).map { "\n\($0)" }.joined()
+            throw error
+        }
+    }
+
+    /// Where else the backups of a store that cannot be used are: a sentence each. Blocks.
+    func alternatives(to source: String?, asksStore: Bool = true) -> [String] {
+        var lines = source == self.store ? self.copies.map { "The spec also has a copy. To read it, add: --copy \($0)" } : []
+        if asksStore, let source, SnapshotLocation.isInBucket(source),
+            let history = (try? OfflineStore(source))?.files as? any VersionHistory,
+            let earlier = try? history.earlierBackups(in: "")
+        {
+            lines.append("The backups were deleted or overwritten. To read their earlier versions, use: \(earlier.uri)")
+        }
+        return lines
     }
 
     /// Reads sequentially, so that the path may be a pipe, or `-` for standard input.

@@ -36,7 +36,8 @@ struct Quorate: AsyncParsableCommand {
             CommandGroup(
                 name: "Operations",
                 subcommands: [
-                    Snapshot.self, BackupsCommand.self, Restore.self, DrillCommand.self, Restart.self, Pause.self, Resume.self,
+                    Snapshot.self, BackupsCommand.self, Check.self, Restore.self, DrillCommand.self, Restart.self, Pause.self,
+                    Resume.self,
                 ]),
             CommandGroup(
                 name: "Machines", subcommands: [AgentCommand.self, HostCommand.self, Cordon.self, Drain.self, Uncordon.self]),

@@ -57,7 +57,7 @@ package enum Controller {
         let everywhere = stores.disk(over: members, scratch: "\(absolutePath(options.dataDirectory))/fetched")
         let archives = LogArchives(disk: everywhere, clock: clock, buckets: stores) { log.notice("\($0)") }
         let runtime = ChosenRuntime(processes: self.processes(disk, clock), hosts: hosts, pods: pods)
-        let (executor, observer) = self.executorAndObserver(connector, runtime, everywhere, clock, archives, authorities)
+        let (executor, observer) = self.executorAndObserver(connector, runtime, everywhere, archives, authorities, options)
         let controller = ClusterController(
             client: memory.client, executor: executor, clock: clock, baseDirectory: options.baseDirectory,
             zones: { Zones(disk: disk).rules($0) }, metrics: metrics, log: log)
@@ -183,13 +183,14 @@ package enum Controller {
     }
 
     private static func executorAndObserver(
-        _ connector: GRPCConnector, _ runtime: ChosenRuntime, _ disk: any Disk, _ clock: SystemClock, _ archives: LogArchives,
-        _ authorities: ClusterAuthorities
+        _ connector: GRPCConnector, _ runtime: ChosenRuntime, _ disk: any Disk, _ archives: LogArchives,
+        _ authorities: ClusterAuthorities, _ options: RunOptions
     ) -> (LiveExecutor, LiveObserver) {
-        let stores = BackupStoreCache.shared
+        let (stores, clock) = (BackupStoreCache.shared, SystemClock())
         let executor = LiveExecutor(
             runtime: runtime, connector: connector, archives: archives, authorities: authorities, clock: clock, disk: disk,
-            buckets: stores, metrics: HTTPMetricsReader())
+            buckets: stores, metrics: HTTPMetricsReader()
+        ).sendingHeartbeats(to: options.kubernetes?.allowedHeartbeats, HeartbeatClient.request)
         var observer = LiveObserver(
             runtime: runtime, connector: connector, archives: archives, authorities: authorities, clock: clock, disk: disk,
             buckets: stores)

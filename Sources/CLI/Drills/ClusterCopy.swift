@@ -70,6 +70,8 @@ extension EtcdCluster {
         backup.store = BackupStoreSpec()
         backup.store.directory = DirectoryStoreSpec(path: store)
         backup.sharedWith = []
+        backup.copies = []
+        backup.heartbeat = nil
         backup.supersedes = nil
         backup.encryption?.identityFile = self.spec.backup?.encryption?.identityFile.map(resolve)
         copy.spec.backup = backup

@@ -17,6 +17,7 @@ package enum BackupsView {
                 lines += ["", style.paint("To restore", .bold)] + table.lines(indent: 2).dropFirst()
             }
         }
+        if !report.copies.isEmpty { lines += ["", style.paint("Copies", .bold)] + self.copies(report.copies) }
         if !report.damaged.isEmpty {
             lines += ["", style.paint("Damaged, and not used for restores", .bold)]
             lines += report.damaged.map { "  \(style.paint($0.name, .red)): \($0.reason)" }
@@ -37,6 +38,33 @@ package enum BackupsView {
     package static func removal(of rows: [BackupRow]) -> [String] {
         let head = "\(Human.count(rows.count, "snapshot")) will be removed, with the WAL archives. This cannot be undone."
         return [head] + rows.map { "  \($0.takenAt)  revision \($0.revision)  \($0.uri)" }
+    }
+
+    /// The preview of a request to remove one snapshot.
+    package static func removal(ofOnly row: BackupRow, copies: [String]) -> [String] {
+        let loss =
+            row.dependentPoints.map { points in
+                points.earliest.seconds == points.latest.seconds
+                    ? "Its point in time, \(points.earliest), can then no longer be restored."
+                    : "The points in time from \(points.earliest) until \(points.latest) can then no longer be restored."
+            } ?? "No point in time is lost: an older snapshot and the WAL archive restore them all, more slowly."
+        return [
+            "This snapshot will be removed. This cannot be undone.", "  \(row.takenAt)  revision \(row.revision)  \(row.uri)",
+            loss,
+        ]
+            + copies.map { "The copy \($0) keeps it until its own retention removes it." }
+    }
+
+    private static func copies(_ copies: [BackupCopyStatus]) -> [String] {
+        var table = TextTable(header: ["NAME", "STATE", "LAG", "FROM", "TO", "STORE"])
+        table.rows = copies.map { copy in
+            [
+                .init(copy.name), .init(copy.reason), .init(copy.lagSeconds.map { Human.age(.seconds($0)) } ?? "-"),
+                .init(copy.recoveryWindow.map { "\($0.earliest)" } ?? "-"), .init(copy.latest.map { "\($0)" } ?? "-"),
+                .init(copy.store),
+            ]
+        }
+        return table.lines(indent: 2) + copies.filter { !$0.message.isEmpty }.map { "  \($0.name): \($0.message)" }
     }
 
     private static func snapshots(_ report: BackupReport) -> TextTable {

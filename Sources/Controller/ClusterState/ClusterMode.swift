@@ -44,7 +44,8 @@ package enum ClusterMode: Sendable, Hashable {
     private static let externalConditions: [ConditionKind] = [
         .available, .progressing, .degraded, .quorate, .allMembersReady, .backupReady, .authenticationRequired,
         .certificateExpiry, .schedulesReady, .alarmsActive, .clusterIDMismatch, .paused, .backupVerified, .updateAdvised,
-        .synced, .backupStoreLimited, .predecessorBackups, .rollbackDetected, .standby, .encryptionKeysAtRisk, .troubles,
+        .synced, .backupStoreLimited, .backupCopiesReady, .heartbeatSent, .predecessorBackups, .rollbackDetected, .standby,
+        .encryptionKeysAtRisk, .troubles,
     ]
 
     package func allows(_ request: MemberRequest) -> Bool { self.runsMembers }

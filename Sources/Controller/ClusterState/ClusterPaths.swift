@@ -11,6 +11,8 @@ public struct ClusterPaths: Sendable, Hashable {
     public var cluster: RuntimeConfiguration
     /// Where snapshots are kept.
     public var backups: BackupLocation
+    /// The further stores that backups are copied to, in the order of the spec.
+    package let copies: [CopyLocation]
     /// The snapshot store's directory; for a bucket, the local directory that has the spool.
     package let backupDirectory: String
     /// Whether members are asked for the hash of their keys when a snapshot is taken, to prove it by.
@@ -96,8 +98,12 @@ public struct ClusterPaths: Sendable, Hashable {
         }
         self.backups =
             store?.s3.map { .s3(S3Location($0, of: cluster.metadata, base: base)) } ?? .directory(self.backupDirectory)
+        self.copies = (spec.backup?.copies ?? []).map { CopyLocation($0, of: cluster.metadata, base: base) }
         self.snapshotOwner = SnapshotOwner(cluster, at: self.cluster, store: self.backups)
     }
+
+    /// The file with the heartbeat's URL; nil if the spec names none.
+    package func urlFile(of heartbeat: HeartbeatSpec) -> String? { heartbeat.urlFile.map { absolutePath($0, from: self.base) } }
 
     /// The file with the password of etcd's user root; nil where the spec names none.
     public func rootPasswordFile(_ auth: AuthSpec?) -> String? {
@@ -108,6 +114,22 @@ public struct ClusterPaths: Sendable, Hashable {
         CertificateFiles(
             files, base: files.secret.map { SecretFile.directory(of: $0.name, in: self.cluster.namespace) } ?? self.base)
     }
+}
+
+/// Where a copy of a cluster's backups is.
+package struct CopyLocation: Sendable, Hashable {
+    package let name: String
+    package let store: BackupLocation
+
+    fileprivate init(_ spec: BackupCopySpec, of cluster: ObjectMeta, base: String) {
+        self.name = spec.name
+        self.store =
+            spec.store.s3.map { .s3(S3Location($0, of: cluster, base: base)) }
+            ?? .directory(absolutePath(spec.store.directory?.path ?? "", from: base))
+    }
+
+    /// The field of the spec that names it.
+    package var field: String { "spec.backup.copies.\(self.name).store" }
 }
 
 /// Where a cluster's age identities are.
@@ -131,6 +153,7 @@ extension SnapshotOwner {
         self.init(uid: status.backup.writer?.uid ?? place.uid, key: place.key, clusterID: place.clusterID)
         self.writer.term = status.backup.writer?.term ?? place.term ?? 0
         self.writer.replacesEarlierTerm = RecoveredStore(cluster)?.isAt(store) != false || spec.backup?.supersedes == place.uid
+        self.pinChanges = PinRequest(in: cluster.metadata).changes
         guard let backup = spec.backup else { return }
         self.hasUsedStore = EmptyStoreAcceptance.isRequired(for: cluster, at: store)
         // Whoever gave the cluster its data has already chosen what becomes of a lost cluster of this name.

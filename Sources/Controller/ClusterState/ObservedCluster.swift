@@ -53,6 +53,10 @@ public struct ObservedCluster: Sendable, Hashable {
     public var archives = ArchiveListing()
     /// Whether this controller is restoring from the backup store, for this cluster or another. Retention waits for that.
     package var isBackupStoreHeld = false
+    /// One for each of `spec.backup.copies`; none in a plan.
+    package var copies: [CopyObservation] = []
+    /// Why the last request of the heartbeat failed. It never has the URL.
+    package var heartbeatFailure: String?
     /// Whether the identities of `spec.backup.encryption` can be read, and match none of its recipients.
     package var hasIdentityMismatch = false
     /// The cluster's certificate authorities, oldest first; nil when they are not known.

@@ -155,6 +155,8 @@ extension Takeover {
         default: break
         }
         lost.originalStore = recorded
+        let used = ClusterPaths(lost.cluster).copies.first { $0.store.path == found.path }?.name
+        lost.cluster.spec.backup?.copies.removeAll { $0.name == used }
         lost.cluster.spec.backup?.store = self.spec(of: found)
         let metadata = lost.cluster.metadata
         let spool = "./backups/.spool/\(metadata.namespace).\(metadata.name).after-\(lost.record.term)"

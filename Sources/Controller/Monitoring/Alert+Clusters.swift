@@ -125,6 +125,12 @@ extension Alert {
             minutes: 15, .warning, "No snapshot is taken, or the backup store cannot be read.",
             advice: "Fix the cause that the BackupReady condition names, then take a snapshot.", part: "BackupReady"),
         Alert(
+            "EtcdBackupCopyBehind",
+            "max by (namespace, cluster, copy) (quorate_backup_copy_ready) == 0"
+                + " and on (namespace, cluster) (\(Self.holds("BackupReady", "true")))",
+            minutes: 15, .warning, "A copy of the backups is not up to date, so the loss of the first store would lose data.",
+            advice: "Fix the cause that status.backup.copies names for {{ $labels.copy }}.", part: "BackupCopiesReady"),
+        Alert(
             "EtcdBackupDamaged", Self.holds("BackupVerified", "false"), minutes: 0, .critical,
             "A snapshot is damaged: the cluster cannot be restored from it.",
             advice: "Take another snapshot, and check the backup store's disk.", part: "BackupVerified"),

@@ -18,12 +18,9 @@ extension ClusterPaths {
     /// Which of this cluster's directories are another cluster's, lie in one, or hold one. Links are followed, since two
     /// paths may lead to one place.
     public func collisions(with other: ClusterPaths) -> [Collision] {
-        let own = [
-            ("spec.runtime.process.dataDirectory", self.cluster.dataDirectory),
-            ("spec.backup.store.directory.path", self.backupDirectory),
-        ]
-        let theirs = [("data", other.cluster.dataDirectory), ("backup", other.backupDirectory)]
-        var collisions = self.bucketCollision(with: other).map { [$0] } ?? []
+        let own = self.directories.map { ($0.field, $0.path) }
+        let theirs = other.directories.map { ($0.kind, $0.path) }
+        var collisions = self.bucketCollisions(with: other)
         for (field, path) in own {
             for (kind, directory) in theirs {
                 guard let relation = Self.relation(of: Self.canonical(path), to: Self.canonical(directory)) else { continue }
@@ -36,16 +33,50 @@ extension ClusterPaths {
         return collisions
     }
 
-    /// Whether both clusters have their snapshots at one place of a bucket. The endpoint does not count: a snapshot's URI says
-    /// nothing of it.
-    private func bucketCollision(with other: ClusterPaths) -> Collision? {
-        guard let kind = self.backups.bucketKind, kind == other.backups.bucketKind,
-            let relation = Self.relation(of: self.backups.path, to: other.backups.path)
-        else { return nil }
-        return Collision(
-            field: "spec.backup.store.\(kind.rawValue).prefix",
-            message: "\(self.backups.path) \(relation) the backup store of \(other.cluster.key), \(other.backups.path): "
-                + "\(self.cluster.key) needs its own prefix")
+    /// The first store and the copies, each with the field that names it.
+    var stores: [(field: String, store: BackupLocation)] {
+        let first = "spec.backup.store.\(self.backups.bucketKind.map { "\($0.rawValue).prefix" } ?? "directory.path")"
+        return [(first, self.backups)] + self.copies.map { ($0.field, $0.store) }
+    }
+
+    private var directories: [(field: String, kind: String, path: String)] {
+        [
+            ("spec.runtime.process.dataDirectory", "data", self.cluster.dataDirectory),
+            ("spec.backup.store.directory.path", "backup", self.backupDirectory),
+        ] + self.copies.filter { !$0.store.isInBucket }.map { ($0.field, "backup", $0.store.path) }
+    }
+
+    /// Where both clusters have backups at one place of a bucket. The endpoint does not count: a snapshot's URI says nothing of
+    /// it.
+    private func bucketCollisions(with other: ClusterPaths) -> [Collision] {
+        self.stores.filter(\.store.isInBucket).flatMap { field, own in
+            other.stores.compactMap { _, theirs in
+                Self.relation(of: own.path, to: theirs.path).map { relation in
+                    Collision(
+                        field: field,
+                        message: "\(own.path) \(relation) the backup store of \(other.cluster.key), \(theirs.path): "
+                            + "\(self.cluster.key) needs its own prefix")
+                }
+            }
+        }
+    }
+
+    /// Why a copy cannot be where it is, among the cluster's own places.
+    package var copyCollision: Collision? {
+        func resolved(_ path: String) -> String { SnapshotLocation.isInBucket(path) ? path : Self.canonical(path) }
+        var taken = [self.cluster.dataDirectory, self.backupDirectory, self.backups.path]
+        for copy in self.copies {
+            for other in taken {
+                guard let relation = Self.relation(of: resolved(copy.store.path), to: resolved(other)) else { continue }
+                let remedy = copy.store.isInBucket ? "prefix, also at another endpoint, because a URI names none" : "directory"
+                return Collision(
+                    field: copy.field,
+                    message:
+                        "\(copy.store.path) \(relation) \(other), which the cluster already uses: give it its own \(remedy)")
+            }
+            taken.append(copy.store.path)
+        }
+        return nil
     }
 
     /// Why this cluster cannot adopt another one: a controller takes care of that already, and would put its members back.
@@ -74,7 +105,7 @@ extension ClusterPaths {
     /// Whether both clusters have the same directories, and the same place in a bucket.
     public func isWhere(_ other: ClusterPaths) -> Bool {
         self.cluster.dataDirectory == other.cluster.dataDirectory && self.backupDirectory == other.backupDirectory
-            && self.backups.path == other.backups.path
+            && self.stores.map(\.store.path) == other.stores.map(\.store.path)
     }
 
     /// Whether both adopt the same cluster, or none.

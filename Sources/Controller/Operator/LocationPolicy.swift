@@ -61,6 +61,7 @@ public struct LocationPolicy: Sendable {
         // It may still hold the cluster's WAL, or the backups from before the bucket.
         add("spec.backup.store.directory.path", places.formerSpool)
         if places.backups.isInBucket { add("spec.backup.store.s3.prefix", places.backups.path) }
+        for copy in places.copies { add(copy.field, copy.store.path) }
         if case .file(let path) = places.identity { add("spec.backup.encryption.identityFile", path) }
         add("spec.auth.rootPasswordFile", places.rootPasswordFile(cluster.spec.auth))
         add("spec.bootstrap.adopt.passwordFile", places.adopted?.passwordFile)
@@ -103,11 +104,15 @@ public struct LocationPolicy: Sendable {
     /// - Parameter cluster: The one that is restored, if it exists.
     public func refusal(ofSource from: String, in namespace: String, for cluster: EtcdCluster?, _ usage: Usage) -> String? {
         // The restore itself says what is wrong with it.
-        guard let given = try? SnapshotLocation.parse(from).path else { return nil }
+        guard let parsed = try? SnapshotLocation.parse(from).path else { return nil }
+        // An earlier state of a bucket belongs to whom the bucket belongs.
+        let given = SnapshotLocation.splitTime(from: parsed).uri
         guard !given.split(separator: "/").contains("..") else { return "\(from) must not contain .." }
         let path = Self.canonical(given)
         let sharers = usage.clusters.filter { $0.spec.backup?.sharedWith.contains(namespace) == true }
-        let isShared = sharers.contains { Self.isWithin(path, Self.canonical(ClusterPaths($0, base: self.base).backups.path)) }
+        let isShared = sharers.flatMap { ClusterPaths($0, base: self.base).stores }.contains {
+            Self.isWithin(path, Self.canonical($0.store.path))
+        }
         if isShared || self.isGranted(path, to: namespace) { return nil }
         let remedy = Self.remedy(path, namespace)
         if let obstacle = self.obstacle(to: path, for: namespace, usage) {
@@ -116,7 +121,7 @@ public struct LocationPolicy: Sendable {
         var own = usage.owners.filter { $0.value == namespace }.map(\.key)
         if let cluster {
             own += self.locations(of: cluster).map(\.path)
-            if case .s3(var bucket) = ClusterPaths(cluster, base: self.base).backups {
+            for case .s3(var bucket) in ClusterPaths(cluster, base: self.base).stores.map(\.store) {
                 bucket.prefix = bucket.credentialsSecret == nil ? namespace : ""
                 own.append(bucket.uri)
             }

@@ -23,6 +23,9 @@ extension EtcdClusterStatus {
     fileprivate func isOlder(than new: EtcdClusterStatus) -> Bool {
         var old = self
         old.backup.recoveryWindow = new.backup.recoveryWindow
+        for (place, copy) in zip(old.backup.copies.indices, new.backup.copies) {
+            old.backup.copies[place].recoveryWindow = copy.recoveryWindow
+        }
         return old == new
     }
 
@@ -40,6 +43,11 @@ extension EtcdClusterStatus {
         status.jobs = status.jobs.map { JobStatus(type: $0.type, target: $0.target, startedAt: Timestamp(seconds: 0)) }
         status.backup.recoveryWindow?.latest = Timestamp(seconds: 0)
         status.backup.lastAgreement = nil
+        for index in status.backup.copies.indices {
+            status.backup.copies[index].recoveryWindow?.latest = Timestamp(seconds: 0)
+            status.backup.copies[index].lagSeconds = nil
+            status.backup.copies[index].message = ""
+        }
         for index in (status.tls?.authorities ?? []).indices { status.tls?.authorities[index].neededUntil = nil }
         if status.backup.archiveLag != nil { status.backup.archiveLag = ArchiveLag(revisions: 0, seconds: 0) }
         for index in status.members.indices {

@@ -30,6 +30,9 @@ public struct BackupReport: Sendable, Hashable {
     package var isExternal = false
     /// Whether the store could not be listed, so that it is not known what it has.
     package var isStoreUnreadable = false
+    /// Whether the snapshots are from an earlier listing, because the store cannot be listed now.
+    package var isOutOfDate = false
+    package var copies: [BackupCopyStatus] = []
     /// What a reader must know besides: a sentence each.
     public var notes: [String] = []
 
@@ -64,6 +67,10 @@ public struct BackupRow: Sendable, Hashable {
     public var storedBytes: Int64?
     /// The first characters of each public key that it is encrypted for. The identity of any one of them opens it.
     public var recipientIDs: [String] = []
+    /// Whether the store has a pin for it.
+    package var isPinned = false
+    /// The points in time that need it; nil if an older snapshot and the WAL archive restore them too.
+    package var dependentPoints: RecoveryWindow?
 
     public init(name: String, takenAt: Timestamp, revision: Int64, sizeBytes: Int64, uri: String, clusterID: String) {
         self.name = name

@@ -159,6 +159,8 @@ public struct BackupSpec: Sendable, Hashable {
     /// Nil for none.
     public var compression: BackupCompression?
     public var encryption: BackupEncryptionSpec?
+    package var copies: [BackupCopySpec] = []
+    package var heartbeat: HeartbeatSpec?
 
     public init() {}
 }

@@ -150,6 +150,7 @@ public struct BackupStatus: Sendable, Hashable {
     package var divergences: [DivergenceStatus] = []
     /// Nil unless the cluster is external, and its backup store has a lease.
     package var writer: BackupWriter?
+    package var copies: [BackupCopyStatus] = []
 
     public init() {}
 }

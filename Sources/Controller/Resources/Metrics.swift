@@ -76,6 +76,17 @@ extension Metric {
         "Age of the oldest committed write that is not known to be in the backup store. Absent while that is unknown.")
     package static let archiveMaxLag = Metric(
         "quorate_backup_archive_max_lag_seconds", .gauge, labels: Self.cluster, "The WAL archive's maxLag in the spec.")
+    package static let copyReady = Metric(
+        "quorate_backup_copy_ready", .gauge, labels: Self.cluster + ["copy"], "1 while the copy is known to be up to date.")
+    package static let copyLag = Metric(
+        "quorate_backup_copy_lag_seconds", .gauge, labels: Self.cluster + ["copy"],
+        "Age of the oldest write, or without a WAL archive the oldest snapshot, that the copy may lack.")
+    package static let copyWindowStart = Metric(
+        "quorate_backup_copy_recovery_window_start_timestamp_seconds", .gauge, labels: Self.cluster + ["copy"],
+        "The start of the copy's recovery window.")
+    package static let copyWindowEnd = Metric(
+        "quorate_backup_copy_recovery_window_end_timestamp_seconds", .gauge, labels: Self.cluster + ["copy"],
+        "The newest point in time that can be restored from the copy.")
     public static let damagedBackups = Metric(
         "quorate_backup_damaged", .gauge, labels: Self.cluster, "Stored snapshots that were found damaged.")
     public static let backupFailures = Metric(
@@ -174,6 +185,10 @@ extension EtcdCluster {
         MetricRow(.archiveMaxLag) { cluster in
             cluster.spec.backup?.archive.map { [cluster.sample($0.maxLag / .seconds(1))] } ?? []
         },
+        MetricRow(.copyReady) { $0.copySamples { $0.ready == .true ? 1 : 0 } },
+        MetricRow(.copyLag) { $0.copySamples(\.lagSeconds) },
+        MetricRow(.copyWindowStart) { $0.copySamples(\.recoveryWindow?.earliest.seconds) },
+        MetricRow(.copyWindowEnd) { $0.copySamples(\.latest?.seconds) },
         MetricRow(.damagedBackups) { cluster in
             cluster.status.backup.verification.map { verification in
                 [cluster.sample(Double(verification.proofs.count { $0.result == .damaged }))]
@@ -185,6 +200,10 @@ extension EtcdCluster {
     /// - Parameter labels: What follows the cluster's name and namespace.
     private func sample(_ value: Double, _ labels: String...) -> Metric.Sample {
         Metric.Sample([self.metadata.name, self.metadata.namespace] + labels, .number(value))
+    }
+
+    private func copySamples(_ value: (BackupCopyStatus) -> Int64?) -> [Metric.Sample] {
+        self.status.backup.copies.compactMap { copy in value(copy).map { self.sample(Double($0), copy.name) } }
     }
 
     /// In seconds since 1970; none for a time that is not known.

@@ -305,6 +305,8 @@ private struct Alarm: Sendable {
         Alarm(
             "BackupVerified", .unknown, reasons: ["NotProven"], "Backup not verified",
             remedy: { _, _ in "Fix the cause. The next verification runs on schedule." }),
+        Alarm(BackupCopyStatus.condition, .false, "Backup copy failing"),
+        Alarm(HeartbeatSpec.condition, .false, "Heartbeat not sent"),
         Alarm(
             "EncryptionKeysAtRisk", .true, reasons: ["NotBackedUp"], "Encryption keys not backed up",
             remedy: { _, _ in "Add kube-apiserver's --encryption-provider-config to spec.external.hostFiles." }),

@@ -10,6 +10,8 @@ package struct OperatorSettings: Sendable, Hashable {
     /// Whether Kubernetes has the key file too, so that it may be gone at each start.
     package var keepsKeyFile: Bool
     package var grants: [LocationPolicy.Grant] = []
+    /// The origins that heartbeats may go to, such as `https://ping.example.com`.
+    package var allowedHeartbeats: [String] = []
     /// The namespaces that it manages, where it watches all; empty for all of them.
     package var selected: Set<String> = []
     /// Quorate's image for members' pods; nil for that of the operator's own pod.

@@ -60,7 +60,8 @@ extension Installation {
             self.when(
                 self.isNamespaced, Workload.ownNamespaceOnly, otherwise: self.each("watchNamespaces", flag: "--watch-namespace")
             )
-            + self.each("allowedLocations", flag: "--allow-location") + self.appending("extraArgs", indent: 8)
+            + self.each("allowedLocations", flag: "--allow-location")
+            + self.each("allowedHeartbeats", flag: "--allow-heartbeat") + self.appending("extraArgs", indent: 8)
         // OpenShift assigns the user, and refuses any other.
         workload.user = self.when("not (.Capabilities.APIVersions.Has \"security.openshift.io/v1\")", Workload.user)
         workload.resources = "          {{- toYaml .Values.resources | nindent 10 }}\n"

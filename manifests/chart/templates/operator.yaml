@@ -263,6 +263,9 @@ spec:
 {{- range .Values.allowedLocations }}
         - {{ printf "--allow-location=%s" . | quote }}
 {{- end }}
+{{- range .Values.allowedHeartbeats }}
+        - {{ printf "--allow-heartbeat=%s" . | quote }}
+{{- end }}
 {{- with .Values.extraArgs }}
 {{- toYaml . | nindent 8 }}
 {{- end }}

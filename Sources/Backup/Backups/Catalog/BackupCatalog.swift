@@ -38,9 +38,12 @@ public struct BackupCatalog: Sendable, Hashable {
     ///
     /// Retention promises every restorable point from the oldest kept snapshot on. After a gap or a restore, the archive can be
     /// replayed only from a later snapshot, so the first one of each such range stays too.
-    public func verdicts(of retention: Retention) -> [Retention.Verdict] {
-        var verdicts = retention.verdicts(on: self.usableSnapshots)
-        guard let oldest = verdicts.firstIndex(where: \.isKept) else { return verdicts }
+    public func verdicts(of retention: Retention) -> [Retention.Verdict] { self.verdicts(of: retention, pinned: []) }
+
+    /// - Parameter pinned: The names of the snapshots that stay in any case.
+    package func verdicts(of retention: Retention, pinned: Set<String>) -> [Retention.Verdict] {
+        var verdicts = retention.verdicts(on: self.usableSnapshots, pinned: pinned)
+        guard let oldest = verdicts.firstIndex(where: \.keepsWAL) else { return verdicts }
         let anchors = Set(self.timelines.flatMap(\.ranges).compactMap { $0.snapshots.first?.uri })
         for place in verdicts.indices[oldest...] where !verdicts[place].isKept {
             if anchors.contains(verdicts[place].snapshot.uri) { verdicts[place].reasons = [.recoveryWindow] }

@@ -88,6 +88,18 @@ extension BackupFiles {
 }
 
 extension BackupFiles {
+    /// The first `limit` bytes of a file; nil if there is none. In a bucket, that takes one request.
+    package func readIfPresent(_ name: String, limit: Int) throws(BackupError) -> [UInt8]? {
+        do throws(BackupError) {
+            return try self.read(name, at: 0, count: limit)
+        } catch {
+            if error.code == .notFound { return nil }
+            // A directory has one error code for a missing file and for an unreadable one.
+            guard error.code == .disk, try self.stat(name) == nil else { throw error }
+            return nil
+        }
+    }
+
     /// For stores that cannot make a read depend on the tag: looks at the file again afterwards.
     public func read(_ file: BackupFile, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
         let result = Result { () throws(BackupError) in try self.read(file.name, at: offset, count: count) }
@@ -201,6 +213,8 @@ public struct S3Location: Sendable, Hashable {
     public var serverSideEncryption: String?
     /// The KMS key for `aws:kms`; nil for the account's default key.
     public var kmsKeyID: String?
+    /// Set for a read-only view of a versioned bucket as it was at this time.
+    package var asOf: Timestamp?
 
     public init(
         endpoint: String = "", bucket: String, prefix: String = "", region: String = "", credentialsFile: String? = nil,
@@ -215,8 +229,10 @@ public struct S3Location: Sendable, Hashable {
         self.caFile = caFile
     }
 
-    /// `s3://bucket/prefix`
-    public var uri: String { self.prefix.isEmpty ? "s3://\(self.bucket)" : "s3://\(self.bucket)/\(self.prefix)" }
+    /// `s3://bucket/prefix`, or `s3://bucket@TIME/prefix` for a view as of a time.
+    public var uri: String {
+        "s3://\(self.bucket)\(self.asOf.map(SnapshotLocation.timeSuffix) ?? "")\(self.prefix.isEmpty ? "" : "/")\(self.prefix)"
+    }
 }
 
 /// A Secret in Kubernetes.

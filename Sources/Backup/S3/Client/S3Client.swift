@@ -71,6 +71,9 @@ final class S3Client: Sendable {
             }
             let (error, isDoubtful, asked): (BackupError, Bool, String?)
             switch try self.send(request, hashes, credentials) {
+            case .failure(let problem) where problem.isUntrusted:
+                let host = self.state.withLock { $0.address.host }
+                throw BackupError(.denied, "\(self.uri(request.key)): \(request.action): \(host): \(problem.reason)")
             case .failure(let problem):
                 (error, isDoubtful, asked) = (self.error(request, problem), true, nil)
             case .success(let response):
@@ -200,7 +203,7 @@ extension S3Client {
         let words = response.message.isEmpty ? "" : " (\(response.message))"
         switch response.code {
         case "AccessDenied":
-            let list = request.right == "s3:ListBucket" ? "" : ", and s3:ListBucket on s3://\(bucket)"
+            let list = request.right.hasPrefix("s3:ListBucket") ? "" : ", and s3:ListBucket on s3://\(bucket)"
             return "the key \(key) needs \(request.right) on \(self.uri(request.key))\(list)\(words)"
         case "SignatureDoesNotMatch":
             return "the secret of the key \(key) is wrong, or a proxy in front of \(host) changes requests"

@@ -36,6 +36,7 @@ struct S3Request: Sendable {
     var action: String {
         switch (self.method, self.query.first?.name) {
         case ("GET", "list-type"): "LIST"
+        case ("GET", "versions"): "LIST of versions"
         case ("GET", "uploads"): "LIST of uploads"
         case ("POST", "delete"): "DELETE of several objects"
         case ("POST", "uploads"): "starting an upload"

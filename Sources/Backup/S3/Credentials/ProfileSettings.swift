@@ -5,6 +5,7 @@ struct ProfileSettings: Sendable {
     var region: String?
     var caBundle: String?
     private var commonEndpoint: String?
+    private var ignoresEndpoints: String?
     /// From the profile's `services` section, by service.
     private var serviceEndpoints: [String: String] = [:]
 
@@ -26,12 +27,15 @@ struct ProfileSettings: Sendable {
         self.region = profile["region"]
         self.caBundle = profile["ca_bundle"]
         self.commonEndpoint = profile["endpoint_url"]
+        self.ignoresEndpoints = profile["ignore_configured_endpoint_urls"]
         self.serviceEndpoints = profile["services"].flatMap { profiles.endpoints[$0] } ?? [:]
     }
 
     /// The configured endpoint of a service, in botocore's order, and the name of its setting; nil for AWS.
     /// - Parameter service: `s3` or `sts`.
     func endpoint(of service: String, environment: [String: String]) -> (url: String, source: String)? {
+        let variable = environment["AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"].flatMap { $0.isEmpty ? nil : $0 }
+        guard (variable ?? self.ignoresEndpoints)?.lowercased() != "true" else { return nil }
         for name in ["AWS_ENDPOINT_URL_\(service.uppercased())", "AWS_ENDPOINT_URL"] {
             if let url = environment[name], !url.isEmpty { return (url, name) }
         }

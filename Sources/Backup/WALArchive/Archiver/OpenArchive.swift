@@ -155,9 +155,8 @@ final class OpenArchive {
         self.completeUntil = max(time, self.completeUntil ?? time)
         // A report that is older than the last entry must not become that entry's first mark.
         guard self.position.index > 0, self.markedAt != nil || commit.index == self.position.index else { return }
-        // After days without an entry, marks every few seconds would fill a file and say no more.
         self.quietSince = self.quietSince ?? time
-        let pause = max(self.settings.heartbeat, (time - (self.quietSince ?? time)) / 1_000)
+        let pause = max(self.settings.heartbeat, TimeMark.idleInterval(since: self.quietSince ?? time, at: time))
         if let markedAt, time - markedAt < pause { return }
         try self.mark(self.position.index, time)
     }

@@ -17,10 +17,21 @@ public struct KeptSnapshots: Sendable, Hashable {
 }
 
 /// Removes what no kept snapshot needs of the archives in a store. What another cluster may still write to stays.
-struct Retirement {
+package struct Retirement {
     let root: ArchiveRoot
     /// What the cluster's archives are marked with.
     let cluster: String
+
+    package init(root: ArchiveRoot, cluster: String) {
+        self.root = root
+        self.cluster = cluster
+    }
+
+    /// For a store that is only a copy: the newest archive of the timeline counts as the one that is written to.
+    package func run(_ kept: KeptSnapshots, timeline: UInt64, mayRemove: () -> Bool) throws {
+        guard let live = try self.root.locations().last(where: { $0.clusterID == timeline }) else { return }
+        try self.run(kept, live: live, mayRemove: mayRemove)
+    }
 
     /// - Parameters:
     ///   - live: The archive that is written to: it is never removed whole.

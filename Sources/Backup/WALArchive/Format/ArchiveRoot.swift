@@ -58,7 +58,7 @@ public struct ArchiveRoot: Sendable {
     }
 
     /// The same archives, in which a segment that is only in pieces can be read as a file, as it always can in a bucket.
-    var readingPieces: ArchiveRoot {
+    package var readingPieces: ArchiveRoot {
         var root = self
         if !SnapshotLocation.isInBucket(self.path) { root.disk = ArchiveDisk(self.disk) }
         return root

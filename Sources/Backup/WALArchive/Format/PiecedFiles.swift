@@ -282,3 +282,9 @@ extension PiecedFiles {
         PiecedFiles(FencedFiles(files: self.files, writer: writer), readsAtOnce: self.readsAtOnce)
     }
 }
+
+extension PiecedFiles: VersionHistory {
+    package func earlierBackups(in folder: String) throws(BackupError) -> EarlierBackups? {
+        try (self.files as? any VersionHistory)?.earlierBackups(in: folder)
+    }
+}

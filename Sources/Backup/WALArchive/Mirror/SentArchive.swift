@@ -197,14 +197,8 @@ final class SentArchive {
     func hasLastPiece() throws(BackupError) -> Bool {
         guard self.next > 0 else { return true }
         let name = self.folder + ArchivePiece.name(self.segment, self.next - 1)
-        do throws(BackupError) {
-            let bytes = try self.files.read(name, at: 0, count: Int(PieceChain.maximumPiece))
-            return ArchiveDirectory.link(to: bytes) == self.previous
-        } catch {
-            // A directory has one error code for a missing file and for an unreadable one.
-            guard error.code == .notFound || error.code == .disk, try self.files.stat(name) == nil else { throw error }
-            return false
-        }
+        return try self.files.readIfPresent(name, limit: Int(PieceChain.maximumPiece)).map(ArchiveDirectory.link)
+            == self.previous
     }
 
     // MARK: Sending
@@ -351,8 +345,7 @@ final class SentArchive {
     private func follow(_ closed: ArchivedSegment, _ manifest: [UInt8]) {
         self.closed = closed
         self.head = ArchiveDirectory.link(to: manifest)
-        let sequence = SegmentName(closed.name)?.sequence ?? 0
-        self.begin("\(SegmentName(sequence: sequence + 1, index: closed.last.index + 1))")
+        self.begin("\(closed.successor)")
     }
 
     /// Writes a closed segment, and then its stored form if it is encoded.

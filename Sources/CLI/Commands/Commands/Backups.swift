@@ -24,11 +24,16 @@ struct BackupsCommand: ControllerCommand {
             If a backup store has lost all its files, as when its volume is not mounted, nothing is written to it. \
             --accept-empty-store begins again there, with a new snapshot.
 
+            --pin keeps a snapshot until --unpin, in the store and its copies. --remove shows the points in time that need a \
+            snapshot, asks for confirmation unless --yes is given, and removes it from the first store.
+
             Without one of these flags, the command changes nothing.
 
             Examples:
               quorate backups orders
               quorate backups orders -o json
+              quorate backups orders --pin orders-20261122t230000z
+              quorate backups orders --remove orders-20261122t230000z
               quorate backups orders --remove-predecessors
               quorate backups control-plane --accept-rollback 6b02f7d35a80c2e4
               quorate backups orders --accept-empty-store
@@ -44,10 +49,19 @@ struct BackupsCommand: ControllerCommand {
     @Option(name: [.short, .long], help: ArgumentHelp("json or yaml.", valueName: "format"))
     var output: Output?
 
+    @Option(name: .long, help: ArgumentHelp("Keep this snapshot, whatever the retention rules say.", valueName: "snapshot"))
+    var pin: String?
+
+    @Option(name: .long, help: ArgumentHelp("Let retention remove this snapshot again.", valueName: "snapshot"))
+    var unpin: String?
+
+    @Option(name: .long, help: ArgumentHelp("Remove this snapshot, after a preview.", valueName: "snapshot"))
+    var remove: String?
+
     @Flag(name: .long, help: "Remove the backups of earlier clusters of this name.")
     var removePredecessors = false
 
-    @Flag(name: [.short, .long], help: "With --remove-predecessors: do not ask for confirmation.")
+    @Flag(name: [.short, .long], help: "With --remove or --remove-predecessors: do not ask for confirmation.")
     var yes = false
 
     @Option(name: .long, help: ArgumentHelp("Let the backups from before this rollback expire.", valueName: "id"))
@@ -59,17 +73,21 @@ struct BackupsCommand: ControllerCommand {
     @OptionGroup var server: ServerOptions
 
     func validate() throws {
-        if self.yes, !self.removePredecessors { throw ValidationError("--yes requires --remove-predecessors.") }
-        if self.removePredecessors, self.output != nil { throw ValidationError("--remove-predecessors takes no --output.") }
-        if self.acceptRollback != nil, self.removePredecessors || self.output != nil {
-            throw ValidationError("--accept-rollback takes neither --remove-predecessors nor --output.")
+        if self.yes, !self.removePredecessors, self.remove == nil {
+            throw ValidationError("--yes requires --remove-predecessors or --remove.")
         }
-        if self.acceptEmptyStore, self.acceptRollback != nil || self.removePredecessors || self.output != nil {
-            throw ValidationError("--accept-empty-store takes no other request, and no --output.")
-        }
+        let given = [
+            ("--pin", self.pin != nil), ("--unpin", self.unpin != nil), ("--remove", self.remove != nil),
+            ("--remove-predecessors", self.removePredecessors), ("--accept-rollback", self.acceptRollback != nil),
+            ("--accept-empty-store", self.acceptEmptyStore), ("--output", self.output != nil),
+        ].filter(\.1).map(\.0)
+        if given.count > 1 { throw ValidationError("\(given[0]) takes no \(given[1]).") }
     }
 
     func run(in context: Context) async throws {
+        let keeping = SnapshotKeeping(cluster: self.name, context: context)
+        if let name = self.pin ?? self.unpin { return try await keeping.setPinned(self.pin != nil, name) }
+        if let remove { return try await keeping.remove(remove) { try self.confirm(in: context) } }
         if self.removePredecessors { return try await self.requestRemoval(in: context) }
         if let id = self.acceptRollback { return try await self.accept(rollback: id, in: context) }
         if self.acceptEmptyStore { return try await self.acceptStore(in: context) }
@@ -111,6 +129,16 @@ struct BackupsCommand: ControllerCommand {
         context.print("\(cluster.reference): empty store accepted; backups begin again with a new snapshot")
     }
 
+    private func confirm(in context: Context) throws(CommandError) {
+        guard !self.yes else { return }
+        guard let ask = context.ask else {
+            throw CommandError(.unsafe, "nothing was removed. There is no terminal for a confirmation: add --yes")
+        }
+        guard ["y", "yes"].contains((ask("Remove? [y/N] ") ?? "").lowercased()) else {
+            throw CommandError(.unsafe, "nothing was removed")
+        }
+    }
+
     private func requestRemoval(in context: Context) async throws {
         let cluster = try await context.client.get(EtcdCluster.self, self.name)
         let report = try await context.client.backups(of: self.name)
@@ -124,14 +152,7 @@ struct BackupsCommand: ControllerCommand {
                 .unsafe, "nothing was removed: \(self.name) has no snapshot of its own; run:  quorate snapshot \(self.name)")
         }
         context.print(BackupsView.removal(of: rows))
-        if !self.yes {
-            guard let ask = context.ask else {
-                throw CommandError(.unsafe, "nothing was removed. There is no terminal for a confirmation: add --yes")
-            }
-            guard ["y", "yes"].contains((ask("Remove? [y/N] ") ?? "").lowercased()) else {
-                throw CommandError(.unsafe, "nothing was removed")
-            }
-        }
+        try self.confirm(in: context)
         let text = BackupRemovalRequest.text(for: cluster.metadata, removing: rows)
         _ = try await context.client.patch(
             EtcdCluster.self, self.name, #"{"metadata":{"annotations":{"\#(BackupRemovalRequest.annotation)":"\#(text)"}}}"#)

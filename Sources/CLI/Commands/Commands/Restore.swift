@@ -34,6 +34,9 @@ struct Restore: ControllerCommand {
               quorate restore orders --before-delete /config/db
               quorate restore orders --prefix /config/ --before-delete /config/db
               quorate restore orders --from s3://backups/default/orders
+              quorate restore orders --from orders-20261122t230000z
+              quorate restore orders \\
+                --from s3://backups@2026-11-22T14:03:22Z/default/orders
               quorate restore orders --undo
             """)
 
@@ -48,7 +51,8 @@ struct Restore: ControllerCommand {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "A snapshot, a backup store, or data that an earlier restore moved aside. The default is the cluster's "
+            "A snapshot or its name, a backup store or a copy of it, or data that an earlier restore moved aside. The "
+                + "default is the cluster's "
                 + "newest snapshot; with a target or after a quorum loss, its WAL is used too.",
             valueName: "uri"), completion: .file())
     var from: [String] = []
@@ -71,10 +75,11 @@ struct Restore: ControllerCommand {
             guard self.from.count < 2 else {
                 throw ValidationError("A cluster is restored from one snapshot; give --from once.")
             }
-            if self.server.meansOperator, let path = self.from.first, !path.contains(":/") {
+            if self.server.meansOperator, let path = self.from.first, !path.contains(":/"),
+                path.contains("/") || (try? RealDisk().stat(path)) != nil || path.hasSuffix(".db")
+            {
                 throw ValidationError(
-                    "\(path) is a local file, which the operator in Kubernetes cannot read. Give --from a URI, "
-                        + "such as those that `get es -o wide` lists.")
+                    "\(path) is a local file, which the operator in Kubernetes cannot read. \(Self.localFileRefusal)")
             }
             if self.keys.isGiven, self.moment.allowDamagedLog {
                 throw ValidationError("--allow-damaged-log and --prefix cannot be combined.")
@@ -110,6 +115,17 @@ struct Restore: ControllerCommand {
     }
 
     func run(in context: Context) async throws {
+        // A word is a snapshot's name, unless a file has it.
+        if let name = self.from.first, !name.contains("/"), (try? RealDisk().stat(name)) == nil,
+            let row = try await context.client.backups(of: self.cluster).snapshot(named: name)
+        {
+            var command = self
+            command.from = [row.uri]
+            return try await command.run(in: context)
+        }
+        if self.server.meansOperator, let name = self.from.first, !name.contains(":/") {
+            throw CommandError(.usage, "\(self.cluster) has no snapshot \(name). \(Self.localFileRefusal)")
+        }
         if self.keys.isGiven {
             let (from, server) = (self.from.first, self.server)
             return try await UndeleteCommand(
@@ -152,6 +168,8 @@ struct Restore: ControllerCommand {
             try await self.follow(restore, isOwn: true, in: context)
         }
     }
+
+    private static let localFileRefusal = "Give --from a URI, such as those that `get es -o wide` lists."
 
     /// Given, as ``validate()`` made sure.
     private var cluster: String { self.name ?? "" }

@@ -161,10 +161,12 @@ struct RestoreFileOptions: ParsableArguments {
     }
 
     /// Reads the spec's backup store if there are no sources.
-    func run(from sources: [String], to point: RestoreTargetOptions) throws(CommandError) {
+    func run(from sources: [String], to point: RestoreTargetOptions) throws {
         let access = try self.keyring.open()
-        let sources = sources.isEmpty ? [access.store].compactMap(\.self) : sources
-        try self.run(from: sources, to: point, Output.standard(), disk: access.disk, identities: access.identities)
+        let sources = sources.isEmpty ? [access.store].compactMap(\.self) : sources.map(access.path)
+        try access.namingAlternatives(to: sources.first) {
+            try self.run(from: sources, to: point, Output.standard(), disk: access.disk, identities: access.identities)
+        }
     }
 
     func run(

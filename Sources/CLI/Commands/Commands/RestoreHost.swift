@@ -101,7 +101,10 @@ struct RestoreHost: AsyncParsableCommand {
             throw CommandError(
                 .usage, "\(ProtectionService.directory) does not name one backup store: add --from s3://BUCKET/PREFIX")
         }
-        return try HostRestore(self, store: path, access: access)
+        do throws(CommandError) { return try HostRestore(self, store: path, access: access) } catch {
+            guard error.status == .failed else { throw error }
+            throw CommandError(.failed, ([error.message] + access.alternatives(to: path)).joined(separator: "\n"))
+        }
     }
 }
 

@@ -12,6 +12,7 @@ struct Snapshot: ControllerCommand {
 
             Examples:
               quorate snapshot orders --wait
+              quorate snapshot orders --pin --wait
               quorate get es
             """)
 
@@ -20,6 +21,9 @@ struct Snapshot: ControllerCommand {
 
     @Flag(name: .long, help: "Wait until the snapshot is complete, and print its revision, size and hash.")
     var wait = false
+
+    @Flag(name: .long, help: "Pin the snapshot, so that retention does not remove it.")
+    var pin = false
 
     @OptionGroup var server: ServerOptions
 
@@ -37,12 +41,18 @@ struct Snapshot: ControllerCommand {
         let created = try await RequestCancellation.unbroken {
             try await context.client.create(object, for: cluster, at: context.now)
         }
+        if self.pin {
+            try await SnapshotKeeping(cluster: cluster, context: context).request(created.metadata.name, isPinned: true)
+        }
         guard self.wait else {
             context.print("\(created.reference) created; to watch it:  quorate get es \(created.metadata.name) --watch")
             return
         }
         let artifact = try await RequestCancellation.guarding(created, in: context) {
             try await self.awaitEnd(of: created, in: context)
+        }
+        if self.pin {
+            try await SnapshotKeeping(cluster: cluster, context: context).awaitPin(created.metadata.name, isPinned: true)
         }
         context.print(DescribeView.artifact(artifact, now: context.now).map { DescribeView.field($0.0, $0.1) })
     }

@@ -36,7 +36,8 @@ struct VerifyCommand: ParsableCommand {
     @OptionGroup var keyring: IdentityOptions
 
     func run() throws {
-        try self.run(Output.standard(), disk: try self.keyring.backupDisk())
+        let access = try self.keyring.open()
+        try access.namingAlternatives(to: self.path) { try self.run(Output.standard(), disk: access.disk) }
     }
 
     func run(_ output: Output, disk: any Disk) throws(CommandError) {

@@ -25,10 +25,11 @@ extension ObjectSubcommand {
         // Not in `validate`, which runs before unknown options are reported, and sees their values as arguments.
         if let problem = self.request.problem { throw CommandError(.usage, problem) }
         guard let files = self.files, !files.from.isEmpty else { return try await self.runWithController() }
-        let (disk, output) = (try files.keyring.backupDisk(), Output.standard())
+        let access = try files.keyring.open()
+        let (disk, output) = (access.disk, Output.standard())
         let scratch = try ScratchDirectory.make(prefix: "quorate-objects-", for: "a copy of the database")
         defer { try? RealDisk().removeTree(scratch) }
-        var sources = HistoryInput(files.from)
+        var sources = HistoryInput(files.from.map(access.path))
         sources.sourceClusterName = self.options.clusterName
         sources.timeline = files.timeline
         var notes: [ObjectEvent] = []

@@ -35,6 +35,13 @@ struct KubernetesRunOptions: ParsableArguments {
 
     @Option(
         name: .long,
+        help: ArgumentHelp(
+            "With --kubernetes: let clusters send heartbeats to this origin, such as https://ping.example.com. Can be repeated.",
+            valueName: "url"))
+    var allowHeartbeat: [String] = []
+
+    @Option(
+        name: .long,
         help: ArgumentHelp("With --kubernetes: manage only this namespace. Can be repeated.", valueName: "name"))
     var watchNamespace: [String] = []
 
@@ -60,6 +67,10 @@ struct KubernetesRunOptions: ParsableArguments {
         if let wrong = self.allowLocation.first(where: { !self.kubernetes || LocationPolicy.Grant($0) == nil }) {
             throw ValidationError(
                 "--allow-location \(wrong): expected NAMESPACE=s3://BUCKET/PREFIX or NAMESPACE=/PATH, with --kubernetes.")
+        }
+        let origin = /https?:\/\/[^\/@?#\s]+\/?/
+        if let wrong = self.allowHeartbeat.first(where: { !self.kubernetes || $0.wholeMatch(of: origin) == nil }) {
+            throw ValidationError("--allow-heartbeat \(wrong): expected https://HOST or https://HOST:PORT, with --kubernetes.")
         }
         guard self.kubernetes else {
             guard !self.kubeconfig.isGiven, self.namespace == nil else {
@@ -92,9 +103,11 @@ struct KubernetesRunOptions: ParsableArguments {
         guard self.kubernetes else { return nil }
         // By itself an address is taken only where it is this machine's alone.
         let isReachable = files == nil && (try? ListenAddress("\(listen)")) == nil
-        return OperatorSettings(
+        var settings = OperatorSettings(
             kubeconfig: self.kubeconfig.choice, namespace: self.namespace, isReachable: isReachable,
             keepsKeyFile: keepsKeyFile, grants: self.allowLocation.compactMap { LocationPolicy.Grant($0) },
             selected: Set(self.watchNamespace), image: self.image)
+        settings.allowedHeartbeats = self.allowHeartbeat
+        return settings
     }
 }

@@ -205,7 +205,7 @@ extension EtcdCluster: AdmittedResource {
     public static func refusals(fromAPI new: EtcdCluster, changing old: EtcdCluster?) -> [SpecError] {
         if let names = new.spec.external?.hostFiles, !names.isEmpty,
             names != old?.spec.external?.hostFiles || new.spec.backup?.encryption != old?.spec.backup?.encryption
-                || new.spec.backup?.store != old?.spec.backup?.store
+                || new.spec.backup?.store != old?.spec.backup?.store || new.spec.backup?.copies != old?.spec.backup?.copies
         {
             let refusal =
                 "can be set, and its store and encryption changed, only in the files that `quorate run` watches, because the "

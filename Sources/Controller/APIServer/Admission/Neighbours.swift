@@ -21,6 +21,9 @@ extension ObjectReader {
             throw AdmissionError.invalid(SpecErrors(errors: [SpecError(refusal.field, refusal.message)]))
         }
         let places = ClusterPaths(new, base: here)
+        if let collision = places.copyCollision {
+            throw AdmissionError.invalid(SpecErrors(errors: [SpecError(collision.field, collision.message)]))
+        }
         let before = (old as? EtcdCluster).map { ClusterPaths($0, base: here) }
         let (isWhere, adoptsSame) = before.map { (places.isWhere($0), places.adoptsSame(as: $0)) } ?? (false, false)
         if isWhere, adoptsSame { return }

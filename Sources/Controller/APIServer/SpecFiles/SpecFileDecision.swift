@@ -182,6 +182,9 @@ extension AdmittedResource {
             RecoveredStore.isUsed(by: existing)
         else { return self }
         cluster.spec.backup?.store = backup.store
+        // That store may be one of the file's copies.
+        let names = Set(backup.copies.map(\.name))
+        cluster.spec.backup?.copies.removeAll { !names.contains($0.name) }
         return cluster as? Self ?? self
     }
 }

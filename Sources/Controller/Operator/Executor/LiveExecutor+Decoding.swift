@@ -18,9 +18,12 @@ extension LiveExecutor {
         if !sharesDownloads, places.backups.isInBucket, let buckets {
             disk = BackupDisk(disk, stores: buckets, scratch: places.cluster.dataDirectory)
         }
-        if case .s3(let place) = places.backups, place.credentialsSecret != nil, let stores = disk as? BackupDisk {
-            disk = stores.reading(bucketOf: place)
+        let named = ([places.backups] + places.copies.map(\.store)).compactMap { store -> S3Location? in
+            if case .s3(let place) = store { place } else { nil }
         }
+        // A copy may be in a bucket of the same name elsewhere, so it is reached by its own settings.
+        let own = named.filter { place in named.contains { $0.bucket == place.bucket && $0.credentialsSecret != nil } }
+        for place in own { disk = (disk as? BackupDisk)?.reading(bucketOf: place) ?? disk }
         let remedy =
             "put its identity in spec.backup.encryption.\(places.cluster.pods == nil ? "identityFile" : "identitySecret")"
         let keyring = Keyring(remedy: remedy) { [disk = self.disk, buckets = self.buckets] () throws(CodecError) in

@@ -106,6 +106,8 @@ extension LiveExecutor {
             self.metrics.forget(places.cluster)
             self.identityChecks.forget(places.cluster.uid)
             self.archiveListings.forget(places.cluster.uid)
+            self.copies.forget(places.cluster.uid)
+            self.heartbeats?.forget(places.cluster.uid)
             if cluster.mode.runsMembers { try await self.runtime.release(places.cluster) }
             self.listings.forget(places.snapshotOwner.uid)
             self.externalTasks?.forget(places.cluster.uid)

@@ -21,6 +21,9 @@ public struct LiveExecutor: ActionExecutor {
     var migrationWatch: MigrationWatch?
     /// Nil where external clusters hold no election.
     var externalTasks: ExternalTasks?
+    let copies: CopyWorkers
+    /// Nil if no heartbeats are sent.
+    var heartbeats: Heartbeats?
     let previews = PreviewedDatabases()
     let sentRecords = SentRecords()
     let identityChecks = IdentityChecks()
@@ -55,9 +58,26 @@ public struct LiveExecutor: ActionExecutor {
         self.store = store
         self.listings = RemoteListings(clock, isBounded: boundsStoreWaits)
         self.archiveListings = ArchiveListings(disk: disk, clock: clock)
+        self.copies = CopyWorkers(isAwaited: !boundsStoreWaits)
         self.archives = archives
         self.clock = clock
         self.disk = disk
+    }
+}
+
+extension LiveExecutor {
+    /// The files of a backup store. Blocks.
+    func files(of store: BackupLocation) throws(BackupError) -> any BackupFiles {
+        try store.files(on: self.disk, buckets: self.buckets)
+    }
+}
+
+extension BackupLocation {
+    /// Blocks.
+    func files(on disk: any Disk, buckets: (any BackupStores)?) throws(BackupError) -> any BackupFiles {
+        guard self.isInBucket else { return DirectoryFiles(path: self.path, disk: disk) }
+        guard let buckets else { throw BackupError(.refused, "\(self.path): buckets are not supported here") }
+        return try buckets.files(of: self)
     }
 }
 
@@ -144,7 +164,9 @@ extension LiveObserver {
         var source = LogArchives.Source(
             cluster: "\(places.cluster.key)/\(places.snapshotOwner.uid)", root: places.spool,
             store: places.backups, log: "", endpoints: [], maxLag: spec.maxLag,
-            kept: observed.storeTrouble == nil ? KeptSnapshots(observed, cluster) : nil, writer: places.snapshotOwner.writer)
+            kept: observed.storeTrouble == nil
+                ? KeptSnapshots(observed.snapshots, cluster, retention: cluster.spec.backup?.retention) : nil,
+            writer: places.snapshotOwner.writer)
         source.encoding = places.encoding
         source.spoolLimit = spec.spoolLimit
         source.newestSnapshotEntry = observed.snapshots?.snapshots.last { $0.labels.clusterID == places.timelineID }?.lastEntry
@@ -275,27 +297,5 @@ extension LiveObserver {
         guard errors.contains(where: { $0.contains("alarm:") }) else { return [] }
         let connection = self.connect([member.endpoint], timeout: Self.probeTimeout)
         return try? await connection.alarms()
-    }
-}
-
-extension KeptSnapshots {
-    /// Nil where there are none, or one of them cannot be read: it may be the oldest.
-    /// A predecessor's snapshots are left out, so that its archives are not pruned.
-    fileprivate init?(_ observed: ObservedCluster, _ cluster: EtcdCluster) {
-        // A cluster that is giving up its store may no longer list the snapshots that it has already released.
-        guard cluster.metadata.deletionTimestamp == nil, !ReleaseRequest.isGiven(to: cluster.metadata) else { return nil }
-        let results = cluster.status.backup.verification?.results(for: []) ?? VerificationResults()
-        let own = SnapshotLineage(cluster, cluster.status, observed.snapshots).own
-        let usable = BackupCatalog(StoreContents(snapshots: own), results).usableSnapshots
-        guard observed.snapshots?.damaged.isEmpty == true, let since = usable.map(\.labels.takenAt).min() else { return nil }
-        var oldest: [UInt64: UInt64] = [:]
-        for snapshot in usable {
-            guard let id = UInt64(snapshot.labels.clusterID, radix: 16) else { return nil }
-            oldest[id] = min(oldest[id] ?? .max, snapshot.lastEntry)
-        }
-        self.init(oldest: oldest, since: since)
-        let all = (observed.snapshots?.snapshots ?? []) + (observed.snapshots?.others ?? [])
-        let expired = Set(own.flatMap(\.labels.ancestorClusterIDs)).subtracting(all.map(\.labels.clusterID))
-        self.expiredAncestors = Set(expired.compactMap { UInt64($0, radix: 16) })
     }
 }

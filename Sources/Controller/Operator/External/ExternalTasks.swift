@@ -15,9 +15,7 @@ struct ExternalTasks: Sendable {
 
     /// The files of a backup store. Blocks.
     func files(of store: BackupLocation) throws(BackupError) -> any BackupFiles {
-        guard store.isInBucket else { return DirectoryFiles(path: store.path, disk: self.disk) }
-        guard let buckets else { throw BackupError(.refused, "\(store.path): buckets are not supported here") }
-        return try buckets.files(of: store)
+        try store.files(on: self.disk, buckets: self.buckets)
     }
 
     func forget(_ uid: String) {

@@ -67,9 +67,12 @@ final class ArchiveListings: Sendable {
         self.startedAt = clock.uptime()
     }
 
-    /// - Parameter damaged: The paths of the segments that verification found damaged.
+    /// - Parameters:
+    ///   - damaged: The paths of the segments that verification found damaged.
+    ///   - waits: Whether to wait for the listing, however long it takes.
     func listing(
-        of places: ClusterPaths, _ snapshots: [SnapshotManifest], archive: ArchiveObservation?, damaged: Set<String>
+        of places: ClusterPaths, _ snapshots: [SnapshotManifest], archive: ArchiveObservation?, damaged: Set<String>,
+        waits: Bool = false
     ) async -> ArchiveListing {
         let key = Key(
             root: places.archives, snapshots: snapshots.map(\.name), clusterID: places.timelineID, loss: archive?.loss,
@@ -89,7 +92,7 @@ final class ArchiveListings: Sendable {
             return true
         }
         if isDue {
-            await within(RemoteListings.timeout, self.clock) {
+            let work: @Sendable () async -> Void = {
                 // The spool is left out: the conditions are about what survives the loss of this host.
                 let reader = try? await blocking {
                     var source = places.backupSource(snapshots, current: key.clusterID)
@@ -113,6 +116,7 @@ final class ArchiveListings: Sendable {
                     entries[uid]?.unmerged = nil
                 }
             }
+            if waits { await work() } else { await within(RemoteListings.timeout, self.clock, work) }
         }
         return self.listing(of: uid, damaged: damaged, currentFor: key)
     }

@@ -220,6 +220,8 @@ extension LiveExecutor {
         observed.hasIdentityMismatch = await self.observeIdentityMismatch(paths)
         observed.metrics = self.latestMetrics(of: observed.members, in: cluster)
         await self.keepRecord(of: cluster, observed)
+        observed.copies = await self.copies.observe(cluster, paths, observed, executor: self)
+        observed.heartbeatFailure = self.heartbeats?.failure(of: cluster)
         // People may have made root themselves: when the spec names another password, theirs is needed to change it.
         if let root = observed.root, root.login == .asSpecified, !root.isKept, observed.isAuthEnabled == true {
             _ = try? await self.authorities.keepRootPassword(of: cluster)

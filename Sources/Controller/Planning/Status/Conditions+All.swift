@@ -36,6 +36,8 @@ extension Conditions {
         case .membersShareNode: ifAny(self.membersShareNode())
         case .storageAdvised: ifAny(self.storageAdvised())
         case .backupStoreLimited: ifAny(self.backupStoreLimited())
+        case .backupCopiesReady: ifAny(self.backupCopiesReady())
+        case .heartbeatSent: ifAny(self.heartbeatSent())
         case .predecessorBackups: ifAny(self.predecessorBackups())
         case .rollbackDetected: ifAny(self.rollbackDetected())
         case .standby: ifAny(self.standby())

@@ -10,6 +10,20 @@ extension Conditions {
         }
     }
 
+    /// Present if the spec has copies. It names the first one that is not ready.
+    func backupCopiesReady() -> Condition? {
+        let copies = self.status.backup.copies
+        guard let copy = copies.first(where: { $0.ready == .false }) ?? copies.first(where: { $0.ready != .true }) else {
+            return copies.isEmpty ? nil : self.make(BackupCopyStatus.condition, .true, "UpToDate", "Every copy is up to date.")
+        }
+        return self.make(BackupCopyStatus.condition, copy.ready, copy.reason, "\(copy.name): \(copy.message)")
+    }
+
+    /// Present while requests of the heartbeat fail.
+    func heartbeatSent() -> Condition? {
+        self.builder.input.observed.heartbeatFailure.map { self.make(HeartbeatSpec.condition, .false, "RequestFailed", $0) }
+    }
+
     /// Present while the backup store has snapshots that retention leaves alone, because they are an earlier cluster's.
     func predecessorBackups() -> Condition? {
         self.builder.predecessorNotice.map { self.make(DecisionBuilder.predecessorCondition, .true, "NotSuperseded", $0) }

@@ -12,6 +12,7 @@ extension DecisionBuilder {
         self.backups {
             $0.reportArchive()
             $0.reportSnapshots()
+            $0.reportCopies()
             $0.reportPredecessors()
             $0.explainPendingSnapshots()
         }

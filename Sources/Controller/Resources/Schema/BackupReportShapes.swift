@@ -19,6 +19,8 @@ extension BackupReport: Fielded, Documented {
         list.field("unsent", &self.unsent, .object, "")
         list.field("external", &self.isExternal, .bool, "Whether the cluster is external.", isOmitted: !self.isExternal)
         list.field("storeUnreadable", &self.isStoreUnreadable, .bool, "", isOmitted: !self.isStoreUnreadable)
+        list.field("outOfDate", &self.isOutOfDate, .bool, "", isOmitted: !self.isOutOfDate)
+        list.field("copies", &self.copies, .list(of: .object), "", isOmitted: self.copies.isEmpty)
         list.field("newestCommand", &self.newestCommand, .text, "")
         list.field("notes", &self.notes, .list(of: .text), "")
     }
@@ -45,6 +47,8 @@ extension BackupRow: Fielded {
         list.field("verifiedAt", &self.verifiedAt, .timestamp, "")
         list.field("storedBytes", &self.storedBytes, .integer, "")
         list.field("recipientIDs", &self.recipientIDs, .list(of: .text), "", isOmitted: self.recipientIDs.isEmpty)
+        list.field("pinned", &self.isPinned, .bool, "", isOmitted: !self.isPinned)
+        list.field("dependentPoints", &self.dependentPoints, .object, "")
     }
 }
 

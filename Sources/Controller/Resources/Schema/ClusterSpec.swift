@@ -52,6 +52,10 @@ extension EtcdClusterSpec: Fielded {
             message: self.auth != nil && self.tls == nil
                 ? "passwords are sent in plaintext: add tls: {} to the spec" : nil)
         list.rule("auth", "runtime", message: self.misplacedPassword)
+        list.rule(
+            "backup", "runtime",
+            message: self.runtime.kubernetes != nil && self.backup?.heartbeat?.urlFile != nil
+                ? "on Kubernetes, put the heartbeat's URL in a Secret: heartbeat.urlSecret: {name: ...}" : nil)
         list.rule("bootstrap", "runtime", message: self.misplacedFiles)
         list.rule(
             "bootstrap", "backup",
@@ -263,6 +267,11 @@ extension BackupSpec: Fielded {
         list.field("retention", &self.retention, .object, "Which snapshots are kept. The last intact one is always kept.")
         list.field("compression", &self.compression, .choice, "Compresses new snapshots and WAL segments. Off if omitted.")
         list.field("encryption", &self.encryption, .object, "Encrypts new snapshots and WAL segments with age.")
+        list.field(
+            "copies", &self.copies, .list(of: .object), "Further stores that the backups are copied to.",
+            isOmitted: self.copies.isEmpty)
+        list.rule("copies", message: self.copiesRefusal)
+        list.field("heartbeat", &self.heartbeat, .object, "A URL that is requested only while backups are good.")
         let isScheduled = self.schedule != nil || self.verification != nil
         list.warning("timeZone", message: self.timeZone != nil && !isScheduled ? "has no effect without schedule" : nil)
     }
@@ -325,6 +334,9 @@ extension Retention: Fielded {
         list.field(
             "yearly", &self.yearly, .integer(0...100_000),
             "Keep the newest snapshot of this many years. Years without a snapshot do not count.")
+        list.field(
+            "window", &self.window, .days(.seconds(60)...longest),
+            "Keep the snapshots and the WAL that restore every point of this last period, such as 14d.")
     }
 }
 

@@ -12,6 +12,8 @@ tests:
   - {series: "quorate_cluster_condition{namespace='shop',cluster='QuorumLost',type='Degraded',status='true'}", values: "1+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='DataLost',type='DataLost',status='true'}", values: "1+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='ClusterMixed',type='ClusterIDMismatch',status='true'}", values: "1+0x30"}
+  - {series: "quorate_backup_copy_ready{namespace='shop',cluster='BackupCopyBehind',copy='offsite'}", values: "0+0x30"}
+  - {series: "quorate_cluster_condition{namespace='shop',cluster='BackupCopyBehind',type='BackupReady',status='true'}", values: "1+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='RolledBack',type='RollbackDetected',status='true'}", values: "1+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='Alarm',type='AlarmsActive',status='true'}", values: "1+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='MemberDown',type='Degraded',status='true'}", values: "1+0x30"}
@@ -102,6 +104,7 @@ tests:
     - {labels: "{alertname='EtcdQuorumLost',namespace='shop',cluster='QuorumLost'}", value: 1}
     - {labels: "{alertname='EtcdDataLost',namespace='shop',cluster='DataLost'}", value: 1}
     - {labels: "{alertname='EtcdClusterMixed',namespace='shop',cluster='ClusterMixed'}", value: 1}
+    - {labels: "{alertname='EtcdBackupCopyBehind',namespace='shop',cluster='BackupCopyBehind'}", value: 1}
     - {labels: "{alertname='EtcdRolledBack',namespace='shop',cluster='RolledBack'}", value: 1}
     - {labels: "{alertname='EtcdAlarm',namespace='shop',cluster='Alarm'}", value: 1}
     - {labels: "{alertname='EtcdMemberDown',namespace='shop',cluster='MemberDown'}", value: 1}

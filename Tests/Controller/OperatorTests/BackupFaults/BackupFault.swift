@@ -75,7 +75,7 @@ extension BackupFaultWorld {
     /// Each kind of file is as likely as any other, although most files are pieces. Those that no restore reads are spared.
     private func chooseFile() throws -> String? {
         let kinds = Dictionary(grouping: try self.store.names(), by: Self.kind).filter {
-            ![".wal.keys", ".wal.jump"].contains($0.key)
+            ![".wal.keys", ".wal.jump"].contains($0.key) && !$0.key.hasPrefix(".verification.") && !$0.key.hasSuffix(".pin")
         }
         guard let kind = kinds.keys.sorted().randomElement(using: &self.random) else { return nil }
         return self.random.chance(0.4) ? kinds[kind]?.last : kinds[kind]?.randomElement(using: &self.random)
@@ -84,7 +84,7 @@ extension BackupFaultWorld {
     /// The extensions of a file's name; empty for a piece.
     private static func kind(of name: String) -> String { String(FileName(name).leaf.drop { $0 != "." }) }
 
-    private func damageStore(_ fault: BackupFault) throws {
+    func damageStore(_ fault: BackupFault) throws {
         let (store, names) = (self.store, try self.store.names())
         guard let name = try self.chooseFile() else { return }
         let bytes = try store.read(name)

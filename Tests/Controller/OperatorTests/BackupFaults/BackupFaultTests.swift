@@ -100,7 +100,7 @@ struct BackupFaultTests {
     }
 
     /// Two faults for each seed, dealt from shuffled decks, so that the first few seeds have every kind.
-    private static func faults(of seed: UInt64) -> [BackupFault] {
+    static func faults(of seed: UInt64) -> [BackupFault] {
         let count = UInt64(BackupFault.allCases.count)
         return [2 &* seed &- 2, 2 &* seed &- 1].map { position in
             var random = SeededRandom(seed: position / count)

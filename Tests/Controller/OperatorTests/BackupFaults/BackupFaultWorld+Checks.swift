@@ -60,7 +60,7 @@ extension BackupFaultWorld {
         }
     }
 
-    private func check(_ times: ClosedRange<Timestamp>, claimedBy claimant: String) throws {
+    func check(_ times: ClosedRange<Timestamp>, claimedBy claimant: String) throws {
         // The times of writes, because most other times are in idle periods.
         let inner = self.ledger.writeTimes.filter(times.contains).randomElement(using: &self.random)
         for time in Set([times.lowerBound, times.upperBound, inner ?? times.upperBound]).sorted() {
@@ -96,8 +96,9 @@ extension BackupFaultWorld {
         try self.installIdentity(on: host.local)
         var cluster = self.stored.cluster
         cluster.spec.backup?.encryption?.identityFile = Self.identityPath
-        let paths = ClusterPaths(cluster)
-        let disk = BackupDisk(ProcessDisk(host), stores: BucketClient(self.bucket), scratch: "/fetched", keeps: nil)
+        var paths = ClusterPaths(cluster)
+        if self.isCopySelected { paths.backups = paths.copies[0].store }
+        let disk = BackupDisk(ProcessDisk(host), stores: BucketClient(self.bucket, self.copy), scratch: "/fetched", keeps: nil)
         let executor = LiveExecutor(
             runtime: LifecycleMembers(), connector: FakeConnector(), archives: LogArchives(disk: disk, clock: self.clock),
             clock: self.clock, disk: disk)
@@ -106,9 +107,9 @@ extension BackupFaultWorld {
 
     /// Restores on another host, and compares the keys with the ledger.
     /// - Returns: The restored revision.
-    private func restore(_ target: RestoreTarget) throws -> Int64 {
+    func restore(_ target: RestoreTarget, from source: String? = nil) throws -> Int64 {
         let (host, paths, disk) = try self.openStore()
-        let request = RestoreRequest(from: [paths.backups.path], to: "/restored", target: target, bump: .by(0))
+        let request = RestoreRequest(from: [source ?? paths.backups.path], to: "/restored", target: target, bump: .by(0))
         let revision = try Restore.run(request, disk: disk).revision
 
         let backend = try BoltBackend(BoltDatabase.open("/restored/member/snap/db", disk: host.local))

@@ -42,6 +42,11 @@ final class BackupFaultWorld {
     let clock = TestClock()
     let source: SourceCluster
     let bucket = MemoryFiles(uri: DamageableStore.bucketURI)
+    /// Used once ``addCopy()`` has put it in the spec.
+    let copy = MemoryFiles(uri: "s3://offsite/default/orders")
+    /// Whether faults and restores concern the copy instead of the first store.
+    var isCopySelected = false
+    var copyError: BackupError.Code?
     var random: SeededRandom
     var host = ControllerHost(volume: SimulatedDisk(seed: 2))
     var stored: SteppedController.StoredState
@@ -104,7 +109,10 @@ final class BackupFaultWorld {
         try disk.replace(Self.identityPath, with: Array(line.utf8))
     }
 
-    var store: DamageableStore { self.configuration.isBucket ? .bucket(self.bucket) : .directory(self.host.volume) }
+    var store: DamageableStore {
+        self.isCopySelected
+            ? .bucket(self.copy) : self.configuration.isBucket ? .bucket(self.bucket) : .directory(self.host.volume)
+    }
     var status: EtcdClusterStatus { self.stored.cluster.status }
     var backupReady: Condition? { self.status.conditions.first { $0.type == "BackupReady" } }
 
@@ -142,6 +150,7 @@ final class BackupFaultWorld {
     private func advance(by duration: Duration) {
         self.clock.advance(by: duration)
         self.bucket.advance(by: duration)
+        self.copy.advance(by: duration)
     }
 
     private func write() throws {
@@ -157,7 +166,8 @@ final class BackupFaultWorld {
     // MARK: The controller
 
     func startController() {
-        self.controller = SteppedController(on: self.host, bucket: self.bucket, source: self.source, clock: self.clock)
+        self.controller = SteppedController(
+            on: self.host, bucket: self.bucket, copy: self.copy, source: self.source, clock: self.clock)
         self.nextReconcile = .zero
     }
 
@@ -169,12 +179,16 @@ final class BackupFaultWorld {
     private func stepController() async throws {
         guard let controller else { return }
         // Only the controller's requests fail, not those with which the test damages and reads the bucket.
-        self.bucket.fail { [process = controller.disk, error = self.bucketError] operation, _ in
-            guard process.survives(isChange: ![.list, .stat, .read].contains(operation)) else { return .refusal(.unavailable) }
-            guard let error, error != .full || [.put, .upload, .write, .commit].contains(operation) else { return nil }
-            return .refusal(error)
+        for (bucket, error) in [(self.bucket, self.bucketError), (self.copy, self.copyError)] {
+            bucket.fail { [process = controller.disk] operation, _ in
+                guard process.survives(isChange: ![.list, .stat, .read].contains(operation)) else {
+                    return .refusal(.unavailable)
+                }
+                guard let error, error != .full || [.put, .upload, .write, .commit].contains(operation) else { return nil }
+                return .refusal(error)
+            }
         }
-        defer { self.bucket.fail(nil) }
+        defer { for bucket in [self.bucket, self.copy] { bucket.fail(nil) } }
         if self.customWriter != nil { await controller.stepWatch() }
         for message in await controller.stepArchive(readsBack: self.readsBack) { self.note(message) }
         for _ in 0..<8 where self.clock.uptime() >= self.nextReconcile {

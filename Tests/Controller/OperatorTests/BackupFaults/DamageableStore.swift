@@ -73,17 +73,18 @@ enum DamageableStore {
     }
 }
 
-/// One process's client of the bucket, with its own cache of pieces.
+/// One process's clients of the buckets, each with its own cache of pieces.
 struct BucketClient: BackupStores {
-    private let files: PiecedFiles
+    private let buckets: [PiecedFiles]
 
-    init(_ bucket: MemoryFiles) {
-        self.files = PiecedFiles(bucket)
+    init(_ buckets: MemoryFiles...) {
+        self.buckets = buckets.map { PiecedFiles($0) }
     }
 
-    func files(of place: BackupLocation) throws(BackupError) -> any BackupFiles { self.files }
+    func files(of place: BackupLocation) throws(BackupError) -> any BackupFiles { try self.files(at: place.path).files }
 
     func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String) {
-        (self.files, String(uri.dropFirst(self.files.uri.utf8.count + 1)))
+        let files = self.buckets.first { uri.hasPrefix($0.uri) } ?? self.buckets[0]
+        return (files, String(uri.dropFirst(files.uri.utf8.count + 1)))
     }
 }

@@ -29,9 +29,9 @@ final class SteppedController {
     private let archive: SteppedArchive
     private var memory = ClusterMemory()
 
-    init(on host: ControllerHost, bucket: MemoryFiles, source: SourceCluster, clock: TestClock) {
+    init(on host: ControllerHost, bucket: MemoryFiles, copy: MemoryFiles, source: SourceCluster, clock: TestClock) {
         self.disk = ProcessDisk(host)
-        let buckets = BucketClient(bucket)
+        let buckets = BucketClient(bucket, copy)
         let disk = BackupDisk(self.disk, stores: buckets, scratch: "/fetched", keeps: .seconds(3600))
         self.clock = clock
         self.executor = LiveExecutor(

@@ -16,12 +16,20 @@ extension Story {
 
     /// Applies the manifest at an empty site, and gives the clients certificates of its CA.
     func install() async throws {
+        try await self.startSite()
+        try await self.connectClients()
+    }
+
+    func startSite() async throws {
         try Files.makeDirectory(self.workspace.site)
         try await self.deployment.start()
         try await self.waitForController()
         try #require(!Files.read("\(self.workspace.site)/controller.log").contains(" ERROR "), "a normal start logs no error")
         try await self.apply()
         _ = try await poll(every: Self.interval, "the controller has the cluster") { try? await self.cluster() }
+    }
+
+    func connectClients() async throws {
         try await self.waitUntilReady()
         if let external { self.clients.use(external.credentials) }
         if self.configuration.usesTLS {

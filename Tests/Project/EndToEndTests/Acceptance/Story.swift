@@ -23,6 +23,9 @@ final class Story {
     var maintenance = "{}"
     var archive = "{}"
     var supersedes: String?
+    /// Further fields of `spec.backup`, each on a line of its own.
+    var backupFields: [String] = []
+    var bootstrap = "{mode: Auto}"
 
     var external: ExternalDeployment? { self.deployment as? ExternalDeployment }
 
@@ -47,6 +50,9 @@ final class Story {
             "lose everything but the store": self.loseEverything,
             "shorten retention": self.shortenRetention,
             "delete many keys": self.deleteManyKeys,
+            "pin and remove a snapshot": self.pinSnapshot,
+            "check and heartbeat": self.monitorBackups,
+            "lose the site and its store": self.loseSite,
         ]
     }
 
@@ -153,7 +159,7 @@ final class Story {
         let encryption = "encryption: {recipients: [\(self.workspace.recipient)], \(secret("identity"))}"
         let members =
             self.external.map { "external: \($0.spec)" }
-            ?? "bootstrap: {mode: Auto}\n  recovery: {quorumLoss: {mode: Approve, waitFor: 2s}}"
+            ?? "bootstrap: \(self.bootstrap)\n  recovery: {quorumLoss: {mode: Approve, waitFor: 2s}}"
         return """
             apiVersion: quorate.dev/v1alpha1
             kind: EtcdCluster
@@ -171,6 +177,7 @@ final class Story {
                 archive: \(self.archive)
                 \(self.supersedes.map { "supersedes: \($0)" } ?? "")
                 retention: {keepLast: \(self.keepLast)}
+                \(self.backupFields.joined(separator: "\n    "))
                 \(self.configuration.has(.encrypted) ? encryption : "")
 
             """

@@ -13,6 +13,8 @@ package enum BackupAccount {
         builder.backups { $0.measureArchive() }
         var report = BackupReport(time: input.now)
         report.isExternal = input.cluster.spec.external != nil
+        report.copies = input.cluster.status.backup.copies
+        report.isOutOfDate = input.observed.storeTrouble != nil
         guard let listing = input.observed.snapshots else {
             report.isStoreUnreadable = true
             report.notes = [builder.unreadableStore]
@@ -24,6 +26,7 @@ package enum BackupAccount {
         self.addDamage(catalog, builder, to: &report)
         self.addSnapshots(catalog, builder, to: &report)
         self.addVerifications(builder, to: &report)
+        self.addDependentPoints(catalog, pinned: listing.pinned, to: &report)
         self.addTimes(builder.restorablePoints(input.observed, includesSpool: true), builder, to: &report)
         if !catalog.usableSnapshots.isEmpty { report.newestCommand = self.command(builder) }
         self.addNotes(builder, to: &report)
@@ -77,7 +80,7 @@ package enum BackupAccount {
             return
         }
         let retention = spec.retention
-        let verdicts = self.stored(builder, isForRetention: true).verdicts(of: retention)
+        let verdicts = stored(builder, isForRetention: true).verdicts(of: retention, pinned: builder.pins)
         let runs = builder.snapshotRuns
         report.nextRun = runs?.next
         var ends = [Timestamp?](repeating: nil, count: verdicts.count)
@@ -89,7 +92,8 @@ package enum BackupAccount {
         let next = self.next(after: verdicts.map(\.snapshot), of: builder.status.currentTimeline, at: runs?.next ?? builder.now)
         var later = builder.input
         later.observed.snapshots?.snapshots.append(next)
-        let laterVerdicts = self.stored(DecisionBuilder(later), isForRetention: true).verdicts(of: retention)
+        let laterVerdicts = self.stored(DecisionBuilder(later), isForRetention: true).verdicts(
+            of: retention, pinned: builder.pins)
         let kept = Set(laterVerdicts.filter(\.isKept).map(\.snapshot.uri))
         report.snapshots = zip(verdicts, ends).map { verdict, end in
             var row = BackupRow(verdict.snapshot)
@@ -113,6 +117,26 @@ package enum BackupAccount {
         report.others = report.others.map(labelled)
         if let notice = builder.predecessorNotice { report.notes.append(notice) }
         if let notice = builder.rollbackNotice { report.notes.append(notice) }
+    }
+
+    /// What the removal of each snapshot would lose. The first one of a range of the WAL archive takes the WAL up to the next
+    /// one with it.
+    private static func addDependentPoints(_ catalog: BackupCatalog, pinned: Set<String>, to report: inout BackupReport) {
+        var points: [String: RecoveryWindow] = [:]
+        for timeline in catalog.timelines {
+            for snapshot in timeline.snapshots {
+                let time = timeline.time(of: snapshot)
+                let range = timeline.ranges.first { ($0.after...$0.last).contains(snapshot.lastEntry) }
+                guard range == nil || range?.snapshots.first?.name == snapshot.name else { continue }
+                let end = range?.snapshots.dropFirst().first.map(timeline.time) ?? range?.windows.last?.upperBound ?? time
+                points[snapshot.name] = RecoveryWindow(
+                    earliest: min(time, range?.windows.first?.lowerBound ?? time), latest: max(time, end))
+            }
+        }
+        for place in report.snapshots.indices {
+            report.snapshots[place].dependentPoints = points[report.snapshots[place].name]
+            report.snapshots[place].isPinned = pinned.contains(report.snapshots[place].name)
+        }
     }
 
     /// When each was last proven to restore. While the newest proof is one of damage, nothing is removed.

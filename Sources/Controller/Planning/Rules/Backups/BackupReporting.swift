@@ -95,6 +95,7 @@ extension RuleContext {
         if isAway { message += ". This is retried automatically" }
         if error.code == .conflict { message += ". Something else writes to it, which no other cluster or program may do" }
         if let time = trouble.listedAt { message += ". Until it can be read, the listing from \(time) is used" }
+        message += self.copyRemedy
         let isPlain = [.unavailable, .denied, .full, .conflict].contains(error.code)
         return (isPlain ? error.reason : "StoreUnreadable", message)
     }

@@ -108,7 +108,8 @@ extension BackupRules {
     private var removableCheckpointCount: Int {
         guard let timeline = self.catalog[self.status.currentTimeline] else { return 0 }
         let bases = Set(timeline.ranges.compactMap { $0.snapshots.first?.uri })
-        return timeline.snapshots.count { $0.labels.isCheckpoint && !bases.contains($0.uri) }
+        let pins = self.pins
+        return timeline.snapshots.count { $0.labels.isCheckpoint && !bases.contains($0.uri) && !pins.contains($0.name) }
     }
 }
 

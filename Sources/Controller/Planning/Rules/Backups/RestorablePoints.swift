@@ -101,16 +101,23 @@ extension RuleContext {
     /// - Parameter includesSpool: Whether what only the controller's host has counts too, as it does for its restores.
     func restorablePoints(_ observed: ObservedCluster, includesSpool: Bool) -> RestorablePoints {
         let divergences = self.divergences
-        let distrusted = (observed.snapshots?.snapshots ?? []).compactMap { snapshot in
-            divergences.first { $0.affects(snapshot.labels) }.map { (snapshot.name, "it \($0.explanation)") }
-        }
+        let distrusted = self.distrusted(among: observed.snapshots?.snapshots ?? [])
         let catalog =
             distrusted.isEmpty && !includesSpool
             ? self.catalog
-            : BackupCatalog(observed, self.status, includesSpool: includesSpool, skipped: Dictionary(distrusted) { $1 })
+            : BackupCatalog(observed, self.status, includesSpool: includesSpool, skipped: distrusted)
         return RestorablePoints(
             catalog, current: self.status.currentTimeline, divergences: divergences,
             completeUntil: self.completeUntil(includesSpool: includesSpool))
+    }
+
+    /// Why a restore does not use a snapshot although it is intact, by its name.
+    func distrusted(among snapshots: [SnapshotManifest]) -> [String: String] {
+        let divergences = self.divergences
+        let reasons = snapshots.compactMap { snapshot in
+            divergences.first { $0.affects(snapshot.labels) }.map { (snapshot.name, "it \($0.explanation)") }
+        }
+        return Dictionary(reasons) { $1 }
     }
 
     private func completeUntil(includesSpool: Bool) -> Timestamp? {

@@ -212,11 +212,18 @@ extension BackupRules {
         var observed = self.input.observed
         let isAllCounted = counted.count == observed.snapshots?.snapshots.count
         observed.snapshots?.snapshots = counted
-        let verdicts = (isAllCounted ? self.catalog : BackupCatalog(observed, self.status)).verdicts(of: backup.retention)
+        let verdicts = (isAllCounted ? self.catalog : BackupCatalog(observed, self.status))
+            .verdicts(of: backup.retention, pinned: self.pins)
         // Predecessors' snapshots go only on request, and only once the cluster has one of its own.
         let request = BackupRemovalRequest(in: self.cluster.metadata)
         let named = lineage.predecessors.filter { request.includes(clusterID: $0.labels.clusterID, uri: $0.uri) }
-        let requested = verdicts.isEmpty ? [] : self.removable(named)
+        // The newest snapshot is never removed, also on request.
+        let single = counted.dropLast().filter { snapshot in
+            request.includes(snapshot: snapshot.name, takenAt: snapshot.labels.takenAt)
+                && snapshot.name != verdicts.last?.snapshot.name
+        }
+        let pins = self.pins
+        let requested = verdicts.isEmpty ? [] : self.removable((named + single).filter { !pins.contains($0.name) })
         let old = requested.isEmpty ? self.removable(verdicts.filter { !$0.isKept }.map(\.snapshot)) : requested
         // Only the archive shows which snapshots a recovery window begins with.
         if !old.isEmpty, let failure = self.input.observed.archives.failure {
@@ -231,12 +238,15 @@ extension BackupRules {
         let why =
             requested.isEmpty
             ? "The retention policy keeps \(verdicts.count - old.count) other snapshots."
-            : "The removal of a predecessor's backups was requested."
+            : "The removal of \(single.isEmpty ? "a predecessor's backups" : "a snapshot") was requested."
         return self.act(.removeSnapshots(old), why: why, yielding: true)
     }
 }
 
 extension RuleContext {
+    /// The names of the snapshots that nothing removes.
+    var pins: Set<String> { self.input.observed.snapshots?.pins(of: self.cluster) ?? [] }
+
     /// Whether no snapshot is of this cluster, so that nothing written now could be restored. Each restore begins with a
     /// snapshot, whatever the archive holds.
     var lacksBase: Bool {

@@ -44,6 +44,11 @@ extension RuleContext {
     var emptyStartNotice: StoreNotice? {
         guard let wait = self.emptyStartObstacle else { return nil }
         if let problem = self.ownershipProblem { return problem }
+        if self.backupsElsewhere?.why == wait.why {
+            let isPending = self.input.observed.copies.contains { $0.snapshots == nil && $0.failure == nil }
+            return isPending
+                ? nil : ("ExistingBackups", "\(self.name) will not start empty: \(wait.why). It waits until \(wait.until).")
+        }
         guard self.storeProblem != nil else { return nil }
         return ("BackupStoreUnreadable", "\(self.name) will not start empty: \(wait.why). It starts when \(wait.until).")
     }
@@ -72,12 +77,21 @@ extension RuleContext {
         case .unknown(let reason)?: failure = reason
         default: break
         }
-        return failure.map { failure in
-            (
-                "its backup store cannot be read, and may hold the backups of a lost cluster: \(failure)",
-                "the store can be read, or spec.backup is removed until then"
-            )
+        guard let failure else { return self.backupsElsewhere }
+        return (
+            "its backup store cannot be read, and may hold the backups of a lost cluster: \(failure)",
+            "the store can be read, or spec.backup is removed until then\(self.copyChoice)"
+        )
+    }
+
+    /// Another way to end the wait for an unreadable store, to follow a sentence; empty if no copy has backups.
+    var copyChoice: String {
+        let found = zip(self.input.observed.copies, ClusterPaths(self.cluster).copies).first { copy, _ in
+            copy.snapshots.map { !$0.snapshots.isEmpty || !$0.others.isEmpty } ?? false
         }
+        guard let location = found?.1 else { return "" }
+        return ". If it is lost, name another in spec.backup.store, and restore the copy \(location.name) with "
+            + "spec.bootstrap.restore.from: \(location.store.path)"
     }
 
     var storePath: String { ClusterPaths(self.cluster).backups.path }
@@ -130,7 +144,7 @@ extension RuleContext {
                 EmptyStoreAcceptance.reason,
                 "\(stopped) \(cause), and backups resume. To begin again in the empty store: quorate backups \(self.name) "
                     + "--accept-empty-store, or set the annotation \(EmptyStoreAcceptance.annotation) to "
-                    + "\"\(EmptyStoreAcceptance.value(for: self.status.backup.lastSnapshot))\"."
+                    + "\"\(EmptyStoreAcceptance.value(for: self.status.backup.lastSnapshot))\"\(self.copyRemedy)."
             )
         }
     }

@@ -74,6 +74,9 @@ extension RuleContext {
                 why: "there is member data that may be newer than the backups: \(stranger)",
                 until: "that data is taken over or moved away; or spec.bootstrap.mode is removed")
         }
+        if listing.earlierBackups != nil, let wait = self.backupsElsewhere {
+            return .undecided(why: wait.why, until: wait.until)
+        }
         // A manifest that cannot be read may be the newest.
         if let name = listing.damaged.keys.min() {
             return .undecided(
@@ -100,7 +103,9 @@ extension RuleContext {
         var why = self.unreadableStore
         if let conflict = self.input.observed.snapshots?.conflict, case .unknown = conflict { why = conflict.description }
         let without = self.choosesInitialData ? "" : ", or spec.backup is removed until then"
-        return .undecided(why: "its initial data depends on its backups, and \(why)", until: "the store can be read\(without)")
+        return .undecided(
+            why: "its initial data depends on its backups, and \(why)",
+            until: "the store can be read\(without)\(self.copyChoice)")
     }
 
     /// Whether running a request again restores the newest data, and so loses nothing.

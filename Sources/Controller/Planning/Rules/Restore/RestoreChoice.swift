@@ -165,12 +165,12 @@ extension RuleContext {
 
     /// Names the newest snapshot that a restore may be made from if it is asked for by its name.
     var othersNote: String {
-        guard let other = self.input.observed.snapshots?.others.last else { return "" }
+        guard let other = self.input.observed.snapshots?.others.last else { return self.copyRemedy }
         return "; \(other.uri) may belong to another cluster: name it to restore it anyway"
     }
 
     var unreadableStore: String {
-        "the backup store cannot be read: \(self.input.observed.backupFailure ?? "none is configured")"
+        "the backup store cannot be read: \(self.input.observed.backupFailure ?? "none is configured")\(self.copyRemedy)"
     }
 }
 

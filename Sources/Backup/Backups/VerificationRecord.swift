@@ -1,0 +1,41 @@
+package import Platform
+internal import YAML
+
+/// The last verification of a cluster's backups, in `.verification.NAME.json`, for whoever checks a store without its
+/// controller. No restore reads it.
+package struct VerificationRecord: Sendable, Hashable {
+    private static let kind = "VerificationRecord"
+
+    package var snapshot: String
+    package var time: Timestamp
+    /// What was found damaged; nil if nothing was.
+    package var damage: String?
+
+    package init(snapshot: String, time: Timestamp, damage: String?) {
+        self.snapshot = snapshot
+        self.time = time
+        self.damage = damage
+    }
+
+    /// Nil if the store has none. Blocks.
+    package init?(of cluster: String, in files: any BackupFiles) throws(BackupError) {
+        let name = Self.fileName(cluster)
+        guard let bytes = try files.readIfPresent(name, limit: 1 << 20) else { return nil }
+        let path = "\(files.uri)/\(name)"
+        let reader = FieldReader(object: try SealedText.read(bytes, of: path), path: path)
+        try reader.kind(among: [Self.kind])
+        self.init(snapshot: try reader.text("snapshot"), time: try reader.time("time"), damage: reader.object["damage"]?.string)
+    }
+
+    /// Blocks.
+    package func write(of cluster: String, to files: any BackupFiles) throws(BackupError) {
+        var object: Mapping = [
+            "apiVersion": .string(FieldReader.apiVersion), "kind": .string(Self.kind), "snapshot": .string(self.snapshot),
+            "time": .string(self.time.exact),
+        ]
+        if let damage { object["damage"] = .string(damage) }
+        try files.put(Self.fileName(cluster), SealedText.write(object), if: .always)
+    }
+
+    private static func fileName(_ cluster: String) -> String { ".verification.\(FileName(cluster).leaf).json" }
+}

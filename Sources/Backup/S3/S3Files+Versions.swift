@@ -1,0 +1,139 @@
+package import Backups
+internal import Platform
+
+/// One version of an object, or a delete marker.
+struct ObjectVersion: Sendable {
+    /// With the store's exact time. A delete marker has no size and no tag.
+    var file: BackupFile
+    var id: String
+    var isDeleteMarker: Bool
+
+    /// Nil for an element that lacks a field.
+    fileprivate init?(_ element: XMLElement) {
+        self.isDeleteMarker = element.name == "DeleteMarker"
+        guard let key = element["Key"], let id = element["VersionId"],
+            let modified = element["LastModified"].flatMap({ Timestamp(rfc3339: $0) }),
+            let size = self.isDeleteMarker ? 0 : element["Size"].flatMap({ Int64($0) }), size >= 0
+        else { return nil }
+        self.file = BackupFile(name: key, size: size, modified: modified, tag: unquoted(element["ETag"] ?? ""))
+        self.id = id
+    }
+}
+
+extension S3Files {
+    /// Lists the versions that are directly in a folder, with `ListObjectVersions`. Those of a file come newest first.
+    ///
+    /// Folders are listed one by one, so that the pieces of closed WAL segments can be left out. A busy cluster leaves almost
+    /// a million versions of them a month.
+    /// - Returns: The folders in it.
+    func versions(in folder: String, visit: (ObjectVersion) -> Void) throws(BackupError) -> [String] {
+        var request = S3Request(method: "GET", key: "", right: "s3:ListBucketVersions", root: "ListVersionsResult")
+        let query = [("versions", ""), ("prefix", self.client.place.key(folder)), ("delimiter", "/")]
+        var (folders, marker) = (Set<String>(), ["", ""])
+        while true {
+            request.query = query + zip(["key-marker", "version-id-marker"], marker).filter { !$0.1.isEmpty }
+            // A store that does not know the request may take it for a plain listing.
+            let response = try self.client.call(request, accepting: [S3Response.broken])
+            guard let page = response.document, response.code.isEmpty else {
+                let isPlainListing = response.document?.name == "ListBucketResult"
+                guard isPlainListing else { throw self.client.error(request, response, .unavailable) }
+                throw BackupError(.refused, "\(self.uri): the store does not list versions")
+            }
+            for element in page.children where ["Version", "DeleteMarker"].contains(element.name) {
+                guard var version = ObjectVersion(element) else { throw self.client.error(request, response, .unavailable) }
+                guard let file = self.ours([version.file]).first else { continue }
+                version.file = file
+                visit(version)
+            }
+            let start = self.client.place.key("")
+            for name in page.all("CommonPrefixes").flatMap({ $0.all("Prefix") }).map(\.text) where name.hasPrefix(start) {
+                let own = String(name.dropFirst(start.count))
+                if own.hasPrefix(folder), own != folder, isFileName(String(own.dropLast())) { folders.insert(own) }
+            }
+            guard page["IsTruncated"] == "true" else { return folders.sorted() }
+            let next = [page["NextKeyMarker"] ?? "", page["NextVersionIdMarker"] ?? ""]
+            guard next != marker, !next[0].isEmpty else {
+                throw BackupError(.unavailable, "\(self.uri): LIST of versions: the store keeps returning the same page")
+            }
+            marker = next
+        }
+    }
+
+    /// The WAL segment whose pieces a folder has; nil for any other folder.
+    static func segment(ofFolder folder: String) -> String? {
+        let suffix = "\(SnapshotDirectory.piecesSuffix)/"
+        return folder.hasSuffix(suffix) ? String(folder.dropLast(suffix.count)) : nil
+    }
+}
+
+/// When a file that is never rewritten was created, and when it was deleted or overwritten.
+private struct Lifetime {
+    var createdAt: Timestamp
+    var endedAt: Timestamp?
+
+    /// - Parameter versions: Newest first. Nil if they are all delete markers.
+    init?(_ versions: [ObjectVersion]) {
+        let ordered = versions.reversed().enumerated().sorted { ($0.1.file.modified, $0.0) < ($1.1.file.modified, $1.0) }
+        let written = ordered.map(\.element).drop(while: \.isDeleteMarker)
+        guard let first = written.first else { return nil }
+        self.createdAt = first.file.modified
+        self.endedAt = written.first { $0.isDeleteMarker || $0.file.tag != first.file.tag }?.file.modified
+    }
+}
+
+extension S3Files: VersionHistory {
+    /// The loss began when the newest snapshot, or a WAL file after it, was first deleted or overwritten: retention never
+    /// removes those. The result is the store after the last upload before that.
+    package func earlierBackups(in folder: String) throws(BackupError) -> EarlierBackups? {
+        do throws(BackupError) {
+            return try self.findEarlierBackups(in: folder)
+        } catch {
+            guard error.code == .denied || error.code == .refused || error.code == .notFound else { throw error }
+            return nil
+        }
+    }
+
+    private func findEarlierBackups(in folder: String) throws(BackupError) -> EarlierBackups? {
+        let (suffix, snapshotSuffix) = (SnapshotDirectory.manifestSuffix, SnapshotDirectory.snapshotSuffix)
+        let top = try self.lifetimes(in: folder) { $0.hasSuffix(suffix) || $0.hasSuffix(snapshotSuffix) }
+        let manifests = top.files.filter { $0.key.hasSuffix(suffix) }
+        guard let (name, manifest) = manifests.max(by: { ($0.value.createdAt, $0.key) < ($1.value.createdAt, $1.key) }) else {
+            return nil
+        }
+        let snapshot = name.dropLast(suffix.count) + snapshotSuffix
+        guard let lostAt = [manifest.endedAt, top.files[String(snapshot)]?.endedAt].compactMap(\.self).min() else { return nil }
+        var later: [Lifetime] = []
+        if top.folders.contains(folder + SnapshotDirectory.archiveName) {
+            for archive in try self.versions(in: folder + SnapshotDirectory.archiveName, visit: { _ in }) {
+                later += try self.walLifetimes(in: archive).filter { $0.createdAt >= manifest.createdAt }
+            }
+        }
+        let end = (later.compactMap(\.endedAt) + [lostAt]).min() ?? lostAt
+        var place = self.client.place
+        place.prefix = String(place.key(folder).dropLast(place.key(folder).isEmpty ? 0 : 1))
+        place.asOf = later.map(\.createdAt).filter { $0 < end }.max() ?? manifest.createdAt
+        return EarlierBackups(snapshot: FileName(String(snapshot)).leaf, uri: place.uri)
+    }
+
+    /// Of the closed segments of an archive, and of the pieces of those that were never closed.
+    private func walLifetimes(in archive: String) throws(BackupError) -> [Lifetime] {
+        let suffix = SnapshotDirectory.manifestSuffix
+        let closed = try self.lifetimes(in: archive) { $0.hasSuffix(".wal") || $0.hasSuffix(suffix) }
+        var lifetimes = Array(closed.files.values)
+        let newest = closed.files.keys.filter { $0.hasSuffix(suffix) }.max() ?? ""
+        for folder in closed.folders where Self.segment(ofFolder: folder).map({ $0 + suffix > newest }) == true {
+            lifetimes += try self.lifetimes(in: folder) { _ in true }.files.values
+        }
+        return lifetimes
+    }
+
+    private func lifetimes(
+        in folder: String, where isWanted: (String) -> Bool
+    ) throws(BackupError) -> (files: [String: Lifetime], folders: [String]) {
+        var versions: [String: [ObjectVersion]] = [:]
+        let folders = try self.versions(in: folder) { version in
+            if isWanted(version.file.name) { versions[version.file.name, default: []].append(version) }
+        }
+        return (versions.compactMapValues(Lifetime.init), folders)
+    }
+}

@@ -1,0 +1,139 @@
+internal import Backups
+internal import Domain
+internal import Platform
+internal import Recovery
+internal import Rendering
+internal import Resources
+internal import WALArchive
+
+/// The findings of `quorate check`.
+struct BackupCheck {
+    private static let archiveAge = Duration.seconds(300)
+    private static let snapshotAge = Duration.seconds(26 * 3600)
+    private static let verificationAge = Duration.seconds(8 * 86_400)
+    /// How far the clock of the controller may be ahead of this host's.
+    private static let clockTolerance = Duration.seconds(300)
+
+    private let now: Timestamp
+    private let maxAge: Duration?
+    private let maxVerificationAge: Duration?
+    private(set) var lines: [String] = []
+    private(set) var hasFailed = false
+
+    /// Nil selects the default limit.
+    init(now: Timestamp, maxAge: Duration?, maxVerificationAge: Duration?) {
+        self.now = now
+        self.maxAge = maxAge
+        self.maxVerificationAge = maxVerificationAge
+    }
+
+    private mutating func add(_ subject: String, _ finding: String, isGood: Bool) {
+        let text = finding.split(whereSeparator: \.isNewline).joined(separator: " ")
+        self.lines.append("\(isGood ? "OK  " : "FAIL") \(subject): \(text)")
+        self.hasFailed = self.hasFailed || !isGood
+    }
+
+    private mutating func add(_ subject: String, _ what: String, at time: Timestamp, limit: Duration) {
+        let age = self.now - time
+        guard age >= .zero - Self.clockTolerance else {
+            return self.add(subject, "\(what) is dated \(time), in the future: check the clocks", isGood: false)
+        }
+        let finding = "\(what) is from \(time), \(Human.age(max(.zero, age))) ago"
+        self.add(subject, finding + (age <= limit ? "" : "; the limit is \(Human.age(limit))"), isGood: age <= limit)
+    }
+
+    private mutating func addVerification(_ subject: String, at time: Timestamp?) {
+        guard self.maxVerificationAge != .zero else { return }
+        if let time {
+            return self.add(subject, "the last verification", at: time, limit: self.maxVerificationAge ?? Self.verificationAge)
+        }
+        if self.maxVerificationAge != nil { self.add(subject, "no verification is recorded", isGood: false) }
+    }
+
+    // MARK: A cluster
+
+    mutating func add(_ cluster: EtcdCluster, _ report: BackupReport) {
+        let (name, status) = (cluster.metadata.name, cluster.status)
+        guard let spec = cluster.spec.backup else { return self.add(name, "it has no spec.backup", isGood: false) }
+        guard !report.isStoreUnreadable, !report.isOutOfDate else {
+            return self.add(name, report.notes.first ?? "the backup store cannot be read", isGood: false)
+        }
+        let isArchived = spec.archive != nil
+        if let latest = (report.stored ?? report.window)?.latest {
+            // Nothing was written since the snapshot.
+            let isIdle =
+                !isArchived && report.snapshots.last?.revision ?? 0 >= max(status.revision, 1)
+                && status.conditions.contains { $0.type == "Quorate" && $0.status == .true }
+            let limit = self.maxAge ?? (isArchived ? Self.archiveAge : Self.snapshotAge)
+            self.add(name, "the newest restorable point", at: isIdle ? self.now : latest, limit: limit)
+        } else {
+            self.add(name, "nothing can be restored", isGood: false)
+        }
+        for condition in status.conditions where condition.status != .true {
+            let isWatched = ["BackupReady", "BackupVerified", HeartbeatSpec.condition].contains(condition.type)
+            guard isWatched, condition.reason != "NoProof" else { continue }
+            self.add(name, "\(condition.type) is \(condition.status.rawValue): \(condition.message)", isGood: false)
+        }
+        if let last = status.backup.verification?.lastGood?.time {
+            self.addVerification(name, at: last)
+        } else if spec.verification == nil {
+            self.addVerification(name, at: nil)
+        } else if let created = cluster.metadata.creationTimestamp, self.maxVerificationAge != .zero {
+            let isNew = self.now - created <= self.maxVerificationAge ?? Self.verificationAge
+            self.add(name, "no snapshot has been verified yet", isGood: isNew)
+        }
+        for copy in report.copies {
+            self.add(
+                "\(name), copy \(copy.name)", copy.ready == .true ? "it is up to date" : copy.message,
+                isGood: copy.ready == .true)
+        }
+    }
+
+    // MARK: A store
+
+    /// Blocks.
+    mutating func add(store path: String, _ access: BackupAccess) {
+        do {
+            guard let source = try BackupSource(store: path, disk: access.disk),
+                source.snapshots.contains(where: \.hasManifest) || source.archiveRoots.isEmpty && !source.snapshots.isEmpty
+            else {
+                let advice = access.alternatives(to: path).map { ". \($0)" }.joined()
+                return self.add(path, "it has no snapshot\(advice)", isGood: false)
+            }
+            let files = try OfflineStore(path).files
+            for name in source.clusterNames.isEmpty ? [path] : source.clusterNames {
+                var own = source
+                if source.clusterNames.count > 1 { own.select(cluster: name) }
+                try self.addNewestPoint(of: own, name, access.disk)
+                let record = try VerificationRecord(of: name, in: files)
+                if let damage = record?.damage, self.maxVerificationAge != .zero {
+                    self.add(name, "the last verification found damage: \(damage)", isGood: false)
+                } else {
+                    self.addVerification(name, at: record?.time)
+                }
+            }
+        } catch {
+            self.add(path, "it cannot be read: \(error)", isGood: false)
+        }
+    }
+
+    private mutating func addNewestPoint(of source: BackupSource, _ name: String, _ disk: any Disk) throws {
+        let reader = CatalogReader(source, disk: disk, comparesManifests: true)
+        if let error = reader.unreadableRoots.first { throw error }
+        guard let path = reader.catalog.paths(to: .latest).first else {
+            return self.add(name, "nothing can be restored", isGood: false)
+        }
+        if let gap = path.gap {
+            self.add(name, "a restore of the latest point would be refused: \(gap.message)", isGood: false)
+        }
+        let marked = path.segments.last { $0.times != nil }
+        let times = [path.snapshot?.labels.takenAt, marked?.runs.last?.last.time].compactMap(\.self)
+        guard let latest = times.max() else { return self.add(name, "the backups have no timestamps", isGood: false) }
+        var limit = self.maxAge ?? (path.segments.isEmpty ? Self.snapshotAge : Self.archiveAge)
+        if let marked {
+            let marks = try ArchiveDirectory(marked.directory, disk: disk).times(of: marked.name)
+            limit += TimeMark.idleInterval(since: marks.first { $0.index == marks.last?.index }?.time ?? latest, at: latest)
+        }
+        self.add(name, "the newest restorable point", at: latest, limit: limit)
+    }
+}

@@ -1,0 +1,106 @@
+internal import Domain
+internal import Platform
+internal import Rendering
+internal import Resources
+internal import YAML
+
+/// Pins, unpins and removes single snapshots of a cluster, through its annotations.
+struct SnapshotKeeping {
+    /// How long the controller may take to change the backup store.
+    private static let timeout = Duration.seconds(60)
+
+    let cluster: String
+    let context: Context
+
+    func setPinned(_ isPinned: Bool, _ name: String) async throws {
+        let report = try await self.context.client.backups(of: self.cluster)
+        let object = try await self.context.client.get(EtcdCluster.self, self.cluster)
+        // A copy may have a pinned snapshot that the first store has lost.
+        let isRequested = !isPinned && PinRequest(in: object.metadata).pinned.contains(name)
+        let name = isRequested ? name : try self.row(name, in: report).name
+        try await self.request(name, isPinned: isPinned)
+        try await self.awaitPin(name, isPinned: isPinned)
+        self.context.print(isPinned ? "\(name) is pinned" : "\(name) is unpinned; retention may remove it at once")
+    }
+
+    func request(_ name: String, isPinned: Bool) async throws {
+        let object = try await self.context.client.get(EtcdCluster.self, self.cluster)
+        if let writer = object.status.backup.writer, writer.isStandby {
+            throw CommandError(.failed, "nothing was changed: this controller stands by. Run this command on \(writer.host)")
+        }
+        var request = PinRequest(in: object.metadata)
+        request.set(name, isPinned: isPinned)
+        try await self.annotate(request.annotations)
+    }
+
+    /// Returns once the backup store has the change.
+    func awaitPin(_ name: String, isPinned: Bool) async throws {
+        try await self.wait(for: "\(name) is not \(isPinned ? "pinned" : "unpinned") in the backup store yet") { report in
+            report.snapshot(named: name)?.isPinned ?? false == isPinned
+        }
+    }
+
+    /// Shows what would be lost, and removes a snapshot from the first store once `confirm` has returned.
+    func remove(_ name: String, confirm: () throws -> Void) async throws {
+        let object = try await self.context.client.get(EtcdCluster.self, self.cluster)
+        let report = try await self.context.client.backups(of: self.cluster)
+        let row = try self.row(name, in: report)
+        if let refusal = self.refusal(toRemove: row, report, object) {
+            throw CommandError(.unsafe, "nothing was removed: \(refusal)")
+        }
+        self.context.print(BackupsView.removal(ofOnly: row, copies: report.copies.map(\.name)))
+        try confirm()
+        let text = BackupRemovalRequest.text(for: object.metadata, removingOnly: row)
+        try await self.annotate([(BackupRemovalRequest.annotation, text)])
+        try await self.wait(for: "\(row.name) is not removed yet") { $0.snapshot(named: row.name) == nil }
+        self.context.print("\(row.name) is removed")
+    }
+
+    private func refusal(toRemove row: BackupRow, _ report: BackupReport, _ object: EtcdCluster) -> String? {
+        if row.isPinned || PinRequest(in: object.metadata).pinned.contains(row.name) {
+            return "it is pinned. To unpin it:  quorate backups \(self.cluster) --unpin \(row.name)"
+        }
+        if row == report.snapshots.last { return "it is the newest snapshot. Take another:  quorate snapshot \(self.cluster)" }
+        if row.keptBy == [BackupRow.predecessor] { return "it is a predecessor's. Use --remove-predecessors" }
+        if row.keptBy == [RollbackAcceptance.keptBy] { return "it is from before a rollback that was not accepted" }
+        if let writer = object.status.backup.writer, writer.isStandby { return "run this command on \(writer.host)" }
+        return object.spec.paused ? "the cluster is paused" : nil
+    }
+
+    private func row(_ name: String, in report: BackupReport) throws(CommandError) -> BackupRow {
+        guard !report.isStoreUnreadable, !report.isOutOfDate else {
+            throw CommandError(.failed, "nothing was changed: \(report.notes.first ?? "the backup store cannot be read")")
+        }
+        guard let row = report.snapshot(named: name) else {
+            throw CommandError(
+                .failed, "\(self.cluster) has no snapshot \(name). To list them:  quorate backups \(self.cluster)")
+        }
+        return row
+    }
+
+    private func annotate(_ values: [(name: String, value: String?)]) async throws {
+        let annotations = Mapping(values.map { ($0.name, $0.value.map { Node.string($0) } ?? .null) })
+        let patch = Node.mapping(["metadata": .mapping(["annotations": .mapping(annotations)])]).json()
+        _ = try await self.context.client.patch(EtcdCluster.self, self.cluster, String(decoding: patch, as: UTF8.self))
+    }
+
+    private func wait(for problem: String, until isDone: (BackupReport) -> Bool) async throws {
+        let start = self.context.clock.uptime()
+        while true {
+            let report = try await self.context.client.backups(of: self.cluster)
+            if !report.isStoreUnreadable, !report.isOutOfDate, isDone(report) { return }
+            guard self.context.clock.uptime() - start < Self.timeout else {
+                throw CommandError(
+                    .failed, "\(problem). The controller keeps trying; to see why:  quorate describe ec \(self.cluster)")
+            }
+            try await self.context.clock.sleep(for: .seconds(1))
+        }
+    }
+}
+
+extension BackupReport {
+    /// - Parameter name: A snapshot's name, its file's name, or its URI.
+    func snapshot(named name: String) -> BackupRow? {
+        self.snapshots.first { [$0.name, "\($0.name).snapshot", $0.uri].contains(name) }
+    }
+}

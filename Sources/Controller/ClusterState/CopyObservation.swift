@@ -1,0 +1,44 @@
+internal import Platform
+package import Backups
+package import Resources
+
+/// What is known of one copy of a cluster's backups.
+package struct CopyObservation: Sendable, Hashable {
+    package var name: String
+    /// Nil until it has been listed.
+    package var snapshots: SnapshotListing?
+    /// Not current while files were lost, or copied out of order, since it was made.
+    package var archives = ArchiveListing()
+    /// The first store's WAL archive at the last time that the copy is known to have had all of it.
+    package var archive: ArchiveObservation?
+    /// Why copying fails, and since when.
+    package var failure: BackupStoreProblem?
+    /// What was not copied because it is damaged in the first store.
+    package var sourceDamage: String?
+
+    package init(name: String) {
+        self.name = name
+    }
+
+    /// What can be restored from the copy alone.
+    /// - Parameter skipped: Why each snapshot is not used although it is intact, by its name.
+    package func catalog(_ status: EtcdClusterStatus, skipped: [String: String] = [:]) -> BackupCatalog {
+        var observed = ObservedCluster()
+        observed.snapshots = self.snapshots
+        observed.archives = self.archives
+        // It stands for what was copied since the listing, so that must show where the copy's archive begins.
+        if let reached = self.archive, self.archives.segments.contains(where: { $0.clusterID == reached.clusterID }) {
+            observed.archive = ArchiveObservation(
+                base: LogPosition(index: 0, term: 0), position: reached.position, clusterID: reached.clusterID,
+                openedAt: reached.openedAt)
+            observed.archive?.completeUntil = reached.completeUntil
+            observed.archive?.runStart = reached.runStart
+        }
+        return BackupCatalog(observed, status, skipped: skipped)
+    }
+}
+
+extension SnapshotListing {
+    /// The names of the snapshots that must stay: those with a pin, and those that are to get one.
+    package func pins(of cluster: EtcdCluster) -> Set<String> { self.pinned.union(PinRequest(in: cluster.metadata).pinned) }
+}

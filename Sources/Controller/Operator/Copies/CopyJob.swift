@@ -1,0 +1,114 @@
+internal import Backups
+internal import ClusterState
+internal import Domain
+internal import Platform
+internal import Resources
+internal import Runtimes
+internal import WALArchive
+
+/// What one turn of the reconciler knows that a copy needs, and the decisions that follow from it. Pure.
+struct CopyJob: Sendable {
+    let cluster: EtcdCluster
+    let paths: ClusterPaths
+    let location: CopyLocation
+    let retention: Retention
+    /// The first store's snapshots that may be copied, oldest first.
+    let snapshots: [SnapshotManifest]
+    let archive: ArchiveObservation?
+    /// Whether the cluster owns its first store. Otherwise the copy is only listed.
+    let mayCopy: Bool
+    /// Whether the copy's retention may remove anything. It pauses whenever that of the first store does.
+    let mayRemove: Bool
+    let owner: SnapshotOwner
+
+    init(_ cluster: EtcdCluster, _ paths: ClusterPaths, _ observed: ObservedCluster, copy place: Int) {
+        let (status, listing, location) = (cluster.status, observed.snapshots, paths.copies[place])
+        let damaged = status.backup.verification?.results(for: []).damagedSnapshots ?? [:]
+        self.cluster = cluster
+        self.paths = paths
+        self.location = location
+        self.retention = cluster.spec.backup.map { $0.copies[place].retention ?? $0.retention } ?? Retention()
+        self.snapshots = SnapshotLineage(cluster, status, listing).own.filter { damaged[$0.name] == nil }
+        self.archive = observed.archive.flatMap { $0.clusterID == status.currentTimeline ? $0 : nil }
+        self.mayCopy = listing != nil && listing?.conflict == nil && status.currentTimeline != nil
+        self.mayRemove =
+            self.mayCopy && observed.storeTrouble == nil && !observed.hasIdentityMismatch && !cluster.spec.paused
+            && status.rollbackID == nil && status.backup.verification?.damage == nil && status.operation?.type != .restore
+            && paths.snapshotOwner.claimsStore
+
+        var owner = paths.snapshotOwner
+        owner.claimsStore = owner.claimsStore && self.mayCopy
+        owner.hasUsedStore = status.backup.copies.contains {
+            $0.name == location.name && $0.store == location.store.path && $0.lastSnapshotTime != nil
+        }
+        // A pin follows its snapshot. An unpin applies to the copy only by the annotation, like any other removal.
+        for name in listing?.pinned ?? [] where owner.pinChanges[name] == nil { owner.pinChanges[name] = true }
+        self.owner = owner
+    }
+
+    /// The paths under which the copy's archives are listed, apart from the first store's.
+    var listingPaths: ClusterPaths {
+        var paths = self.paths
+        paths.backups = self.location.store
+        return paths
+    }
+
+    /// The snapshots that the copy lacks and would keep, in the order in which to copy them.
+    ///
+    /// Timelines are ordered by the chain of manifests, so none is copied after a later one. Within one, the newest comes first.
+    /// Checkpoints come last, because the first store may remove one before it is copied.
+    func missing(from listing: SnapshotListing) -> [SnapshotManifest] {
+        let present = Set((listing.snapshots + listing.others).map(\.name))
+        let copied = Set(listing.snapshots.map(\.labels.clusterID))
+        var timelines: [String] = []
+        for snapshot in self.snapshots where !timelines.contains(snapshot.labels.clusterID) {
+            timelines.append(snapshot.labels.clusterID)
+        }
+        timelines.removeFirst(timelines.lastIndex(where: copied.contains) ?? 0)
+        let absent = self.snapshots.filter {
+            !present.contains($0.name) && listing.damaged["\($0.name).manifest.json"] == nil
+        }
+        // Each store numbers its own manifests, so the timelines that only the copy has are placed before the others.
+        var union = SnapshotLineage(self.cluster, self.cluster.status, listing).own + absent
+        for place in union.indices {
+            union[place].number = Int64(timelines.firstIndex(of: union[place].labels.clusterID) ?? -1)
+        }
+        let pinned = listing.pins(of: self.cluster).union(self.owner.pinChanges.filter(\.value).keys)
+        let kept = Set(self.retention.verdicts(on: union, pinned: pinned).filter(\.isKept).map(\.snapshot.name))
+        let wanted = absent.filter { kept.contains($0.name) || self.cluster.status.rollbackID != nil }.reversed()
+        return timelines.flatMap { id in
+            let own = wanted.filter { $0.labels.clusterID == id }
+            return own.filter { !$0.labels.isCheckpoint } + own.filter(\.labels.isCheckpoint)
+        }
+    }
+
+    /// The snapshots that the copy's retention no longer keeps, oldest first.
+    func expired(in copy: CopyObservation) -> [SnapshotManifest] {
+        guard self.mayRemove, let listing = copy.snapshots, copy.archives.isCurrent else { return [] }
+        var counted = copy
+        counted.snapshots?.snapshots = SnapshotLineage(self.cluster, self.cluster.status, listing).own
+        let verdicts = counted.catalog(self.cluster.status).verdicts(of: self.retention, pinned: listing.pins(of: self.cluster))
+        return verdicts.filter { !$0.isKept }.map(\.snapshot)
+    }
+
+    /// What the WAL in the copy is kept for; nil while none of it may go.
+    func kept(in listing: SnapshotListing, missing: [SnapshotManifest]) -> KeptSnapshots? {
+        guard self.mayRemove else { return nil }
+        var all = listing
+        all.snapshots += missing
+        all.pinned.formUnion(self.owner.pinChanges.filter(\.value).keys)
+        return KeptSnapshots(all, self.cluster, retention: self.retention)
+    }
+
+    /// - Returns: Nil if there is no WAL to copy.
+    func walRequest(_ listing: SnapshotListing, missing: [SnapshotManifest]) -> ArchiveCopier.Request? {
+        guard self.cluster.spec.backup?.archive != nil, self.mayCopy, listing.conflict == nil,
+            let timeline = self.cluster.status.currentTimeline.flatMap({ UInt64($0, radix: 16) })
+        else { return nil }
+        let all = (listing.snapshots + missing).compactMap { UInt64($0.labels.clusterID, radix: 16) }.map { ($0, UInt64(0)) }
+        return ArchiveCopier.Request(
+            timeline: timeline, lastEntry: nil,
+            oldestEntries: self.kept(in: listing, missing: missing)?.oldest ?? Dictionary(all) { $1 },
+            newestEntry: listing.snapshots.last?.lastEntry ?? 0)
+    }
+}

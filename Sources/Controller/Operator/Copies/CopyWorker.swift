@@ -1,0 +1,316 @@
+internal import Backups
+internal import ClusterState
+internal import Domain
+internal import ExternalBackups
+internal import Platform
+internal import Resources
+internal import Runtimes
+internal import Synchronization
+internal import WALArchive
+
+/// Keeps one copy of a cluster's backups up to date. Snapshots and the WAL are copied independently, so that a large snapshot
+/// does not make the copy lag.
+final class CopyWorker: Sendable {
+    /// The schedule and the last result of one of the two activities.
+    private struct Lane<Input: Equatable & Sendable>: Sendable {
+        var isRunning = false
+        var input: Input?
+        /// By the clock's uptime.
+        var dueAt = Duration.zero
+        var failures = 0
+        var problem: BackupStoreProblem?
+
+        /// Whether to run now. A change of the input does not end the delay after a failure.
+        mutating func begin(_ input: Input, at uptime: Duration) -> Bool {
+            guard !self.isRunning, uptime >= self.dueAt || self.failures == 0 && input != self.input else { return false }
+            self.isRunning = true
+            self.input = input
+            return true
+        }
+
+        mutating func end(_ error: BackupError?, isDone: Bool, _ clock: any WallClock) {
+            self.isRunning = false
+            self.failures = error == nil ? 0 : self.failures + 1
+            self.problem = error.map { [since = self.problem?.since] in BackupStoreProblem($0, since: since ?? clock.now()) }
+            let backoff = Backoff(base: .seconds(2), cap: .seconds(30)).longestDelay(after: self.failures)
+            self.dueAt = clock.uptime() + (error != nil ? backoff : isDone ? RemoteListings.lifetime : .seconds(2))
+        }
+    }
+
+    private struct SnapshotInput: Equatable {
+        var snapshots: [String]
+        var owner: SnapshotOwner
+        var retention: Retention
+        var permissions: [Bool]
+        var changes: Int
+        var runStart: TimeMark?
+    }
+
+    private struct State {
+        var job: CopyJob?
+        var updatedAt = Duration.zero
+        var isStopped = false
+        var snapshotLane = Lane<SnapshotInput>()
+        var walLane = Lane<LogPosition?>()
+        var observation: CopyObservation
+        /// Set once the copy is listed and owned.
+        var request: ArchiveCopier.Request?
+        var copier: (writer: StoreWriter, copier: ArchiveCopier)?
+        /// Rises when the listing of the copy's archives is out of date, and what it was for the last one.
+        var changes = 0
+        var listedChanges = 0
+        /// What the WAL was last pruned for, and when.
+        var pruned: (kept: KeptSnapshots, at: Duration)?
+        /// The snapshots that are damaged in the first store, by name, and when that was found.
+        var damaged: [String: (message: String, at: Duration)] = [:]
+    }
+
+    /// Work stops when no turn has come for this long: another controller may be the leader by now.
+    private static let maxJobAge = Duration.seconds(300)
+    private static let retryInterval = Duration.seconds(3600)
+
+    let location: CopyLocation
+    let source: BackupLocation
+    private let openStore: @Sendable (BackupLocation) -> any SnapshotStore
+    private let openFiles: @Sendable (BackupLocation) throws(BackupError) -> any BackupFiles
+    private let holds: BackupStoreHolds
+    private let listings: ArchiveListings
+    private let disk: any Disk
+    private let clock: any WallClock
+    private let state: Mutex<State>
+
+    init(_ location: CopyLocation, of source: BackupLocation, executor: LiveExecutor) {
+        let (disk, buckets) = (executor.disk, executor.buckets)
+        self.location = location
+        self.source = source
+        self.openStore = executor.store
+        self.openFiles = { store throws(BackupError) in try store.files(on: disk, buckets: buckets) }
+        self.holds = executor.archives.holds
+        self.listings = ArchiveListings(disk: disk, clock: executor.clock)
+        self.disk = disk
+        self.clock = executor.clock
+        self.state = Mutex(State(observation: CopyObservation(name: location.name)))
+    }
+
+    var observation: CopyObservation {
+        self.state.withLock { state in
+            var observation = state.observation
+            observation.archives.isCurrent = observation.archives.isCurrent && state.changes == state.listedChanges
+            observation.failure = state.walLane.problem ?? state.snapshotLane.problem
+            observation.sourceDamage =
+                state.job?.snapshots.last.flatMap { state.damaged[$0.name]?.message } ?? observation.sourceDamage
+            return observation
+        }
+    }
+
+    func update(_ job: CopyJob) {
+        let uptime = self.clock.uptime()
+        self.state.withLock { state in
+            state.job = job
+            state.updatedAt = uptime
+            // Nothing was written since, so the copy is as complete as the first store.
+            if let reached = state.observation.archive, reached.clusterID == job.archive?.clusterID,
+                reached.position == job.archive?.position
+            {
+                state.observation.archive = job.archive
+            }
+        }
+    }
+
+    func stop() { self.state.withLock { $0.isStopped = true } }
+
+    private var mayContinue: Bool {
+        let uptime = self.clock.uptime()
+        return self.state.withLock { !$0.isStopped && uptime - $0.updatedAt < Self.maxJobAge }
+    }
+
+    /// Blocks.
+    private func fencedFiles(_ job: CopyJob) throws(BackupError) -> FencedFiles {
+        let files = try self.openFiles(self.location.store)
+        return FencedFiles(files: (files as? PiecedFiles)?.files ?? files, writer: job.owner.writer, isClaimRequired: true)
+    }
+
+    // MARK: The WAL
+
+    /// Copies new WAL, if that is due and not running.
+    func copyWAL() async {
+        let uptime = self.clock.uptime()
+        let started = self.state.withLock { state -> (CopyJob, ArchiveCopier.Request, ArchiveCopier?)? in
+            guard let job = state.job, job.mayCopy, var request = state.request,
+                String(request.timeline, radix: 16) == job.cluster.status.currentTimeline
+            else {
+                if !state.walLane.isRunning { state.walLane = Lane() }
+                return nil
+            }
+            guard state.walLane.begin(job.archive?.position, at: uptime) else { return nil }
+            request.lastEntry = job.archive?.position.index
+            return (job, request, state.copier.take().flatMap { $0.writer == job.owner.writer ? $0.copier : nil })
+        }
+        guard let (job, request, known) = started else { return }
+        do {
+            let isReached = try await blocking { try self.run(known, request, job, uptime: uptime) }
+            self.state.withLock { state in
+                if isReached { state.observation.archive = job.archive }
+                state.walLane.end(nil, isDone: isReached || job.archive == nil, self.clock)
+            }
+        } catch {
+            self.state.withLock { $0.walLane.end(BackupError(wrapping: error), isDone: false, self.clock) }
+        }
+    }
+
+    /// Blocks.
+    private func run(
+        _ known: ArchiveCopier?, _ request: ArchiveCopier.Request, _ job: CopyJob, uptime: Duration
+    ) throws -> Bool {
+        var copier =
+            try known
+            ?? ArchiveCopier(source: self.openFiles(self.source), copy: self.fencedFiles(job)) { [weak self] in
+                self?.mayContinue ?? false
+            }
+        let before = copier.changes
+        defer {
+            self.state.withLock { state in
+                state.copier = (job.owner.writer, copier)
+                state.observation.sourceDamage = copier.sourceDamage
+                if copier.changes != before { state.changes += 1 }
+            }
+        }
+        return try copier.run(request, uptime: uptime)
+    }
+
+    // MARK: Snapshots and retention
+
+    /// Lists the copy, copies snapshots and applies retention, if that is due and not running.
+    func copySnapshots() async {
+        let uptime = self.clock.uptime()
+        let isStarted = self.state.withLock { state in
+            guard let job = state.job else { return false }
+            let input = SnapshotInput(
+                snapshots: job.snapshots.map(\.name), owner: job.owner, retention: job.retention,
+                permissions: [job.mayCopy, job.mayRemove, job.archive == nil], changes: state.changes,
+                runStart: state.observation.archive?.runStart)
+            return state.snapshotLane.begin(input, at: uptime)
+        }
+        guard isStarted else { return }
+        var failure: BackupError?
+        do {
+            while self.mayContinue, let job = self.state.withLock({ $0.job }), try await self.step(job) {}
+        } catch {
+            failure = BackupError(wrapping: error)
+        }
+        self.state.withLock { $0.snapshotLane.end(failure, isDone: $0.observation.archives.isCurrent, self.clock) }
+    }
+
+    /// Lists the copy, and makes one change.
+    /// - Returns: Whether it has changed the snapshots, so that they must be listed again.
+    private func step(_ job: CopyJob) async throws -> Bool {
+        let listing = try await self.list(job)
+        let uptime = self.clock.uptime()
+        let damaged = self.state.withLock { state in
+            state.damaged = state.damaged.filter { uptime - $0.value.at < Self.retryInterval }
+            return state.damaged
+        }
+        let missing = job.missing(from: listing).filter { damaged[$0.name] == nil }
+        self.state.withLock { $0.request = job.walRequest(listing, missing: missing) }
+        let copy = await self.publish(listing, job)
+        guard job.mayCopy, listing.conflict == nil else { return false }
+        if let snapshot = missing.first { return try await self.copy(snapshot, job) }
+        if !listing.snapshots.isEmpty { try await self.copyRecords(job) }
+        if let failure = copy.archives.failure { throw BackupError(.unavailable, failure) }
+        guard !self.holds.isHeld(self.location.store.path) else { return false }
+        let expired = job.expired(in: copy)
+        if !expired.isEmpty { try await self.openStore(self.location.store).claimed(by: job.owner).remove(expired) }
+        var rest = listing
+        rest.snapshots.removeAll(where: Set(expired).contains)
+        if !expired.isEmpty { self.state.withLock { $0.observation.snapshots = rest } }
+        if copy.archives.isCurrent, let kept = job.kept(in: rest, missing: []) { try await self.prune(to: kept, job) }
+        return !expired.isEmpty
+    }
+
+    private func list(_ job: CopyJob) async throws(BackupError) -> SnapshotListing {
+        let store = self.openStore(self.location.store)
+        let listing = try await store.tend(job.owner)
+        // The first store has passed from that cluster to this one, and so does its copy.
+        guard job.mayCopy, case .otherCluster(let uid)? = listing.conflict,
+            job.snapshots.contains(where: { $0.labels.originUID == uid })
+        else { return listing }
+        var successor = job.owner
+        successor.succession = .supersedesAny
+        successor.predecessorUID = uid
+        return try await store.tend(successor)
+    }
+
+    /// Lists the copy's archives if that is due, and makes both listings what turns see.
+    private func publish(_ listing: SnapshotListing, _ job: CopyJob) async -> CopyObservation {
+        let (changes, reached) = self.state.withLock { ($0.changes, $0.observation.archive) }
+        var archives = ArchiveListing()
+        if job.cluster.spec.backup?.archive != nil, job.cluster.status.currentTimeline != nil {
+            // Only what the copy has reached may outdate its listing.
+            let none = LogPosition(index: 0, term: 0)
+            var key = ArchiveObservation(
+                base: none, position: reached?.position ?? none, clusterID: reached?.clusterID ?? "", openedAt: self.clock.now()
+            )
+            key.runStart = reached?.runStart
+            key.completeUntil = reached?.completeUntil
+            key.storeChanges = changes
+            archives = await self.listings.listing(
+                of: job.listingPaths, listing.snapshots, archive: key, damaged: [], waits: true)
+        }
+        self.state.withLock { state in
+            state.observation.snapshots = listing
+            state.observation.archives = archives
+            state.listedChanges = changes
+        }
+        return self.observation
+    }
+
+    /// A snapshot that is damaged or gone is left out for an hour.
+    /// - Returns: Whether to go on.
+    private func copy(_ snapshot: SnapshotManifest, _ job: CopyJob) async throws -> Bool {
+        let source = try await blocking { try self.openFiles(self.source) }
+        guard let store = try await self.openStore(self.location.store).claimed(by: job.owner) as? FileSnapshotStore else {
+            return false
+        }
+        do throws(BackupError) {
+            try await store.copy(snapshot, from: source) { self.mayContinue }
+        } catch {
+            guard error.code == .damaged || error.code == .notFound else { throw error }
+            let uptime = self.clock.uptime()
+            self.state.withLock { $0.damaged[snapshot.name] = (error.message, uptime) }
+        }
+        return true
+    }
+
+    /// Copies what a new controller and a new control plane host need besides the data.
+    private func copyRecords(_ job: CopyJob) async throws {
+        let writer = job.owner.writer
+        let record = try await blocking {
+            let source = try self.openFiles(self.source)
+            if job.cluster.spec.external?.hostFiles.isEmpty == false {
+                try HostFileStore(of: writer.cluster, in: try self.fencedFiles(job))
+                    .copyVersions(from: HostFileStore(of: writer.cluster, in: source))
+            }
+            return try RecordFile.record(of: writer.uid, in: source)
+        }
+        if let record { try await self.openStore(self.location.store).keep(record.bytes, of: writer) }
+    }
+
+    private func prune(to kept: KeptSnapshots, _ job: CopyJob) async throws {
+        let uptime = self.clock.uptime()
+        let last = self.state.withLock { $0.pruned }
+        guard last?.kept != kept || uptime - (last?.at ?? .zero) >= Self.retryInterval,
+            let timeline = job.cluster.status.currentTimeline.flatMap({ UInt64($0, radix: 16) })
+        else { return }
+        try await blocking {
+            let root = ArchiveRoot(of: try self.fencedFiles(job), disk: self.disk).readingPieces
+            try Retirement(root: root, cluster: "\(job.owner.key)/\(job.owner.uid)").run(kept, timeline: timeline) {
+                self.mayContinue && !self.holds.isHeld(self.location.store.path)
+            }
+        }
+        self.state.withLock { state in
+            state.pruned = (kept, uptime)
+            // An archive that began with the cluster's first entry may no longer do so.
+            if state.observation.archives.segments.contains(where: { $0.after == 0 }), last?.kept != kept { state.changes += 1 }
+        }
+    }
+}

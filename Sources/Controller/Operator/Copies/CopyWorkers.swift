@@ -1,0 +1,49 @@
+internal import Backups
+internal import ClusterState
+internal import Resources
+internal import Synchronization
+
+/// The workers of all clusters' copies. A turn of the reconciler starts what is due and never waits for it, so a copy that
+/// is down delays nothing else.
+final class CopyWorkers: Sendable {
+    private let isAwaited: Bool
+    /// By the cluster's uid.
+    private let workers = Mutex<[String: [CopyWorker]]>([:])
+
+    /// - Parameter isAwaited: True to do all work within the turn, as a deterministic simulation must.
+    init(isAwaited: Bool) {
+        self.isAwaited = isAwaited
+    }
+
+    func observe(
+        _ cluster: EtcdCluster, _ paths: ClusterPaths, _ observed: ObservedCluster, executor: LiveExecutor
+    ) async -> [CopyObservation] {
+        let (uid, locations) = (cluster.metadata.uid, cluster.status.isStandby ? [] : paths.copies)
+        let current = self.workers.withLock { workers in
+            let old = workers[uid] ?? []
+            let kept = locations.map { location in
+                old.first { $0.location == location && $0.source == paths.backups }
+                    ?? CopyWorker(location, of: paths.backups, executor: executor)
+            }
+            for worker in old where !kept.contains(where: { $0 === worker }) { worker.stop() }
+            workers[uid] = kept.isEmpty ? nil : kept
+            return kept
+        }
+        for (place, worker) in current.enumerated() {
+            worker.update(CopyJob(cluster, paths, observed, copy: place))
+            guard !self.isAwaited else {
+                await worker.copySnapshots()
+                await worker.copyWAL()
+                await worker.copySnapshots()
+                continue
+            }
+            Task { await worker.copySnapshots() }
+            Task { await worker.copyWAL() }
+        }
+        return current.map(\.observation)
+    }
+
+    func forget(_ uid: String) {
+        for worker in self.workers.withLock({ $0.removeValue(forKey: uid) }) ?? [] { worker.stop() }
+    }
+}
