@@ -9,20 +9,25 @@ extension FileSnapshotStore {
     /// its manifest.
     ///
     /// The manifest is linked into this store's own chain. The other store may skip numbers, or begin again after it was lost.
+    /// What an interrupted copy has left is replaced, and so is a file that is missing or has the wrong size.
     /// - Parameter mayContinue: Asked before each read.
+    /// - Returns: False if the snapshot is here already, or its manifest is damaged or lost, which only retention repairs.
     /// - Throws: ``BackupError/Code/damaged`` if the bytes do not match, and ``BackupError/Code/notFound`` if they are gone.
     package func copy(
         _ manifest: SnapshotManifest, from source: any BackupFiles, while mayContinue: @Sendable () -> Bool
-    ) async throws(BackupError) {
+    ) async throws(BackupError) -> Bool {
         try Self.checkName(manifest.name)
         let (directory, threads, inspect) = (self.directory, self.threads, self.inspect)
         let name = SnapshotDirectory.snapshot(manifest.name)
+        guard try await threads.store.run({ () throws(BackupError) in try directory.lacksFile(of: manifest) }) else {
+            return false
+        }
         guard let file = try await threads.reader.run({ () throws(BackupError) in try source.stat(name) }) else {
             throw BackupError(.notFound, "\(manifest.uri): was removed before it could be copied")
         }
         try await self.requireSpace(for: manifest.storedBytes)
         let writer = try await threads.store.run { () throws(BackupError) in
-            try FileSnapshotWriter(manifest.name, directory, threads, inspect, nil)
+            try FileSnapshotWriter(manifest.name, directory, threads, inspect, nil, isCopy: true)
         }
         do throws(BackupError) {
             var check = StoredBytesCheck(manifest: manifest)
@@ -39,10 +44,23 @@ extension FileSnapshotStore {
             }
             try check.finish()
             try await writer.commit(copyOf: manifest)
+            return true
         } catch {
             await writer.abandon()
             throw error
         }
+    }
+}
+
+extension SnapshotDirectory {
+    /// Whether this store would have an intact snapshot if it were given the file that a manifest describes.
+    fileprivate func lacksFile(of manifest: SnapshotManifest) throws(BackupError) -> Bool {
+        let catalog = try self.catalog()
+        guard let own = catalog.links[manifest.name]?.manifest else {
+            return catalog.damaged[Self.manifest(manifest.name)] == nil
+        }
+        guard own.sha256 == manifest.sha256, own.stored == manifest.stored else { return false }
+        return try self.files.stat(Self.snapshot(manifest.name))?.size != manifest.storedBytes
     }
 }
 

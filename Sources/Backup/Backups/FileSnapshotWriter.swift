@@ -33,9 +33,10 @@ final class FileSnapshotWriter: SnapshotWriter {
     }
 
     /// Removes leftovers and begins the upload. Blocks, like every call here that is not `async`.
+    /// - Parameter isCopy: Whether the bytes come from another store. They then replace whatever has their name here.
     init(
         _ name: String, _ directory: SnapshotDirectory, _ threads: BackupThreads, _ inspect: @escaping SnapshotInspection,
-        _ streaming: SnapshotStreaming?
+        _ streaming: SnapshotStreaming?, isCopy: Bool = false
     ) throws(BackupError) {
         self.name = name
         self.directory = directory
@@ -44,18 +45,20 @@ final class FileSnapshotWriter: SnapshotWriter {
         self.scanner = streaming?.scanner
         let encoder = try SnapshotEncoder(streaming?.encoding ?? .plain)
         let catalog = try directory.catalog()
-        guard !catalog.manifests.contains(name) else {
+        guard isCopy || !catalog.manifests.contains(name) else {
             throw BackupError(.refused, "\(name): a snapshot of this name already exists")
         }
         try directory.sweep(catalog)
-        if catalog.marks[name] != nil, try directory.files.stat(SnapshotDirectory.mark(name)) != nil {
+        if !isCopy, catalog.marks[name] != nil, try directory.files.stat(SnapshotDirectory.mark(name)) != nil {
             throw BackupError(.refused, "\(name): is being written by another writer")
         }
-        if catalog.orphans[name] != nil, try directory.files.stat(SnapshotDirectory.snapshot(name)) != nil {
+        if !isCopy, catalog.orphans[name] != nil, try directory.files.stat(SnapshotDirectory.snapshot(name)) != nil {
             throw BackupError(.refused, "\(directory.path(SnapshotDirectory.snapshot(name))): already exists")
         }
         // An interrupted removal may have left the mark of an earlier snapshot of this name.
-        if catalog.owned.contains(name) { try directory.files.remove([SnapshotDirectory.owner(name)]) }
+        if catalog.owned.contains(name), !catalog.manifests.contains(name) {
+            try directory.files.remove([SnapshotDirectory.owner(name)])
+        }
         let upload = try directory.files.upload(SnapshotDirectory.snapshot(name))
         if let handler = streaming?.onUploadProgress { (upload as? any ObservableUpload)?.onProgress(handler) }
         self.state = Mutex(State(upload: upload, encoder: encoder))
@@ -87,15 +90,27 @@ final class FileSnapshotWriter: SnapshotWriter {
     func commit(copyOf original: SnapshotManifest) async throws(BackupError) {
         var labels = original.labels
         labels.mark(as: labels.originUID)
-        try await self.threads.writer.run { () throws(BackupError) in
-            try self.endingOnFailure { state throws(BackupError) in
+        let (files, mark) = (self.directory.files, SnapshotDirectory.mark(self.name))
+        let isListed = try await self.threads.writer.run { () throws(BackupError) -> Bool in
+            try self.endingOnFailure { state throws(BackupError) -> Bool in
                 guard let upload = state.upload, !state.isComplete else { throw self.ended }
                 state.isComplete = true
+                // Only the store's owner copies, and the bytes that take their place are verified.
+                for left in [SnapshotDirectory.snapshot(self.name), mark] where try files.stat(left) != nil {
+                    try files.remove([left])
+                }
+                let isListed = try files.stat(SnapshotDirectory.manifest(self.name)) != nil
                 try self.publish(upload, ofSize: original.storedBytes, original.labels, &state)
-                guard original.labels.uid != original.labels.originUID else { return }
-                try self.directory.files.put(SnapshotDirectory.owner(self.name), Array(original.labels.uid.utf8), if: .always)
+                if isListed {
+                    state.hasEnded = true
+                    try? files.remove([mark])
+                } else if original.labels.uid != original.labels.originUID {
+                    try files.put(SnapshotDirectory.owner(self.name), Array(original.labels.uid.utf8), if: .always)
+                }
+                return isListed
             }
         }
+        guard !isListed else { return }
         let found = Found(
             sizeBytes: original.sizeBytes, sha256: original.sha256, contents: original.contents, stored: original.stored)
         _ = try await self.list(found, labels)

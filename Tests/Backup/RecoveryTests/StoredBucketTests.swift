@@ -182,6 +182,20 @@ import WALArchive
         #expect(history.unlistedSegmentCount == 0)
     }
 
+    @Test("A store with a pin and a verification record lists both, and restores to the hash that etcd reported")
+    func pinAndVerification() async throws {
+        let directory = try TemporaryDirectory()
+        let bucket = try self.load("bbee0b5", in: directory)
+        let (store, name) = ("\(directory.path)/bucket", "c-20261231t201911z")
+        let record = try #require(try VerificationRecord(of: "c", in: bucket.memory))
+        #expect(record.snapshot == name && record.damage == nil)
+        let listing = try await DirectorySnapshotStore(path: store, disk: RealDisk(), inspect: SnapshotInspector.inspect).list()
+        #expect(listing.pinned == [name] && listing.snapshots.count == 2 && listing.damaged.isEmpty)
+        let reader = DecodingDisk(RealDisk(), keyring: Keyring(remedy: ""), scratch: "\(directory.path)/scratch")
+        let report = try Restore.resolve(RestoreRequest(from: [store], to: "\(directory.path)/out"), disk: reader)
+        #expect(report.revision == 3 && report.hashKV == 185_645_693)
+    }
+
     @Test func theLogInPiecesIsRestoredToItsEnd() throws {
         let disk = RealDisk()
         let directory = try TemporaryDirectory()

@@ -59,7 +59,8 @@ private final class VersionedBucket: S3Transport {
                 continue
             }
             let fields =
-                "<Key>\(version.key)</Key><VersionId>\(id)</VersionId><LastModified>\(Timestamp(seconds: version.second))</LastModified>"
+                "<Key>\(version.key)</Key><VersionId>\(id)</VersionId>"
+                + "<LastModified>\(Timestamp(seconds: version.second))</LastModified>"
             let xml = version.text.map { "<Version>\(fields)<ETag>\($0)</ETag><Size>\($0.count)</Size></Version>" }
             entries.append((version.key, "\(id)", xml ?? "<DeleteMarker>\(fields)</DeleteMarker>"))
         }

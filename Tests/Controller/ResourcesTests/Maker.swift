@@ -32,6 +32,47 @@ struct Maker {
     private mutating func label() -> String {
         self.pick(["a", "orders", "orders-2", "0x9", String(repeating: "n", count: 63)])
     }
+    private mutating func store() -> BackupStoreSpec {
+        var store = BackupStoreSpec()
+        store.directory = self.maybe { DirectoryStoreSpec(path: $0.path()) }
+        if store.directory == nil { store.s3 = self.bucket() }
+        return store
+    }
+    private mutating func retention() -> Retention {
+        var retention = Retention(keepLast: self.pick([1, 10, 100_000]))
+        retention.hourly = self.pick([0, 24])
+        retention.daily = self.pick([0, 7])
+        retention.weekly = self.pick([0, 5])
+        retention.monthly = self.pick([0, 12])
+        retention.yearly = self.pick([0, 3])
+        retention.window = self.maybe { _ in .seconds(14 * 86_400) }
+        return retention
+    }
+    private mutating func copy() -> BackupCopySpec {
+        var copy = BackupCopySpec(name: self.label())
+        copy.store = self.store()
+        copy.retention = self.maybe { $0.retention() }
+        copy.maxLag = self.pick([.seconds(30), .seconds(600)])
+        return copy
+    }
+    private mutating func copyStatus() -> BackupCopyStatus {
+        var copy = BackupCopyStatus(name: self.text(), store: self.text())
+        copy.ready = self.pick([.true, .false, .unknown])
+        copy.reason = self.text()
+        copy.message = self.text()
+        copy.lastSnapshotTime = self.maybe { $0.time() }
+        copy.recoveryWindow = self.maybe { RecoveryWindow(earliest: $0.time(), latest: $0.time()) }
+        copy.recoveryWindow?.byRevision = self.maybe { RevisionWindow(revision: $0.int(), time: $0.time()) }
+        copy.lagSeconds = self.maybe { $0.int() }
+        return copy
+    }
+    private mutating func heartbeat() -> HeartbeatSpec {
+        var heartbeat = HeartbeatSpec()
+        heartbeat.urlFile = self.maybe { $0.path() }
+        if heartbeat.urlFile == nil { heartbeat.urlSecret = SecretNameSpec(name: self.label()) }
+        heartbeat.interval = self.pick([.seconds(60), .seconds(300)])
+        return heartbeat
+    }
     private mutating func bucket() -> S3StoreSpec {
         var store = S3StoreSpec(bucket: self.pick(["abc", "etcd-backups", "a.b-c.d"]))
         store.endpoint = self.maybe { $0.pick(["https://s3.example.com", "http://127.0.0.1:9000", "https://[::1]:1"]) }
@@ -196,8 +237,9 @@ struct Maker {
         if spec.runtime.kubernetes == nil { spec.runtime.ports = self.maybe { _ in MemberPorts() } }
         spec.backup = self.maybe { make in
             var backup = BackupSpec()
-            backup.store.directory = make.maybe { DirectoryStoreSpec(path: $0.path()) }
-            if backup.store.directory == nil { backup.store.s3 = make.maybe { $0.bucket() } }
+            backup.store = make.maybe { $0.store() } ?? BackupStoreSpec()
+            backup.copies = make.maybe { [$0.copy()] } ?? []
+            backup.heartbeat = make.maybe { $0.heartbeat() }
             backup.schedule = make.maybe { $0.pick(["* * * * *", "@daily", "*/30 1,2-4 * JAN-MAR mon"]) }
             backup.timeZone = make.maybe {
                 $0.pick(["UTC", "Europe/Berlin", "Etc/GMT+3", "America/Argentina/Salta"])
@@ -226,12 +268,7 @@ struct Maker {
                 verification.level = make.pick(VerificationSpec.Level.allCases)
                 return verification
             }
-            backup.retention.keepLast = make.pick([1, 10, 100_000])
-            backup.retention.hourly = make.pick([0, 24])
-            backup.retention.daily = make.pick([0, 7])
-            backup.retention.weekly = make.pick([0, 5])
-            backup.retention.monthly = make.pick([0, 12])
-            backup.retention.yearly = make.pick([0, 3])
+            backup.retention = make.retention()
             return backup
         }
         spec.maintenance.compaction = self.maybe { make in
@@ -384,6 +421,7 @@ struct Maker {
         status.backup.lastScheduledTime = self.maybe { $0.time() }
         status.backup.nextScheduledTime = self.maybe { $0.time() }
         status.backup.missedRuns = self.int()
+        status.backup.copies = self.list { $0.copyStatus() }
         status.backup.lastFailure = self.maybe { $0.text() }
         status.backup.failedSnapshots = self.int()
         status.backup.recoveryWindow = self.maybe { RecoveryWindow(earliest: $0.time(), latest: $0.time()) }

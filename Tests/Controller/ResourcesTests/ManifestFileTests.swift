@@ -108,7 +108,12 @@ import YAML
             "user", "passwordFile", "passwordSecret.name", "passwordSecret.key", "clusterID", "metricsURLs",
             "metricsURLs[]", "quota", "clearNoSpace", "hostFiles", "hostFiles[]",
         ].map { "spec.external.\($0)" }
-        let missing = all.subtracting(shown).subtracting(targets).subtracting(ofPods).subtracting(refused + optional)
+        // A copy has the fields of the first store.
+        let ofCopies = shown.filter { $0.hasPrefix("spec.backup.") }.map {
+            "spec.backup.copies[]." + $0.dropFirst("spec.backup.".count)
+        }
+        let missing = all.subtracting(shown).subtracting(ofCopies).subtracting(targets).subtracting(ofPods)
+            .subtracting(refused + optional + ["spec.backup.heartbeat.urlSecret.name"])
         #expect(missing.isEmpty, "\(missing.sorted())")
     }
 

@@ -63,6 +63,7 @@ import YAML
         if field.hasPrefix("spec.backup.store.s3."), !field.hasSuffix(".bucket") { text += "        bucket: backups\n" }
         if field.hasSuffix("clientService.nodePort") { text += margin + "type: NodePort\n" }
         if field.hasSuffix("s3.kmsKeyId") { text += margin + "serverSideEncryption: aws:kms\n" }
+        if field.hasSuffix("heartbeat.interval") { text += margin + "urlFile: url\n" }
         if field.hasSuffix("verification.level") { text += margin + "schedule: 0 5 * * *\n" }
         if field.hasSuffix("asswordSecret.key") || field.hasSuffix("identitySecret.key") {
             text += margin + "name: orders-root\n"
@@ -114,7 +115,7 @@ import YAML
                 "spec.bootstrap.adopt.passwordSecret", "spec.bootstrap.adopt.endpoints", "spec.bootstrap.mode",
                 "spec.tls.clientSecret", "spec.tls.peerSecret", "spec.backup.store.s3.credentialsSecret",
                 "spec.backup.store.s3.caSecret", "spec.external", "spec.external.endpoints", "spec.external.clientSecret",
-                "spec.external.passwordSecret",
+                "spec.external.passwordSecret", "spec.backup.heartbeat", "spec.backup.heartbeat.urlSecret",
                 "spec.backup.encryption", "spec.backup.encryption.recipients", "spec.backup.encryption.identitySecret",
                 // An authority is its own.
                 "spec.bootstrap.adopt.authority.caFile",

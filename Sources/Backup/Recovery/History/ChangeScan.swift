@@ -83,7 +83,7 @@ struct ChangeScan {
         let goal: Replay.Goal = last.map { .index($0) } ?? self.period.lastRevision.map { .revision($0) } ?? .latest
         let reached = try part.replay(from: base, to: goal, watching: self.keys) { replayed in
             guard replayed.revision > self.revision else { return }
-            for event in replayed.events { self.visit(Change(event), at: times.time(of: replayed.index), visit) }
+            for event in replayed.events { self.period.visit(Change(event), at: times.time(of: replayed.index), visit) }
             self.revision = replayed.revision
         }
         self.advance(to: reached.revision)
@@ -102,20 +102,14 @@ struct ChangeScan {
         }
         self.existing = nil
         let last = self.period.end.flatMap(listed.times.lastEntry)
-        try listed.forEachChange(where: { self.keys.contains($0) }) { key, change in
-            guard change.revision > self.revision, change.entry <= last ?? .max else { return }
-            self.visit(Change(key, change, in: path), at: listed.times.time(of: change.entry), visit)
+        // The closures run for each of millions of changes, so they capture only what they need.
+        let (keys, period, visited, times, timeline) = (self.keys, self.period, self.revision, listed.times, path.clusterID)
+        try listed.forEachChange(where: { keys.contains($0) }) { key, change in
+            guard change.revision > visited, change.entry <= last ?? .max else { return }
+            period.visit(Change(key, change, timeline: timeline), at: times.time(of: change.entry), visit)
         }
         self.advance(to: listed.lastRevision)
         self.isFinished = self.isFinished || last != nil
-    }
-
-    private func visit(_ change: Change, at time: Timestamp?, _ visit: (Change) -> Void) {
-        guard change.revision <= self.period.lastRevision ?? .max else { return }
-        var change = change
-        change.time = time?.roundedUp
-        change.precedesPeriod = self.period.follows(revision: change.revision, time: time)
-        visit(change)
     }
 
     private mutating func enter(_ timeline: String?, at revision: Int64) {
@@ -134,5 +128,17 @@ struct ChangeScan {
     private mutating func rememberKeys(of state: PastState) throws(RecoveryError) {
         guard !self.isFinished, state.revision == self.revision else { return }
         self.existing = Set(try state.rows { [keys] in keys.contains($0) }.keys)
+    }
+}
+
+extension HistoryPeriod {
+    /// Dates a change and visits it, unless it is after the period.
+    fileprivate func visit(
+        _ change: consuming HistoryReader.Change, at time: Timestamp?, _ visit: (HistoryReader.Change) -> Void
+    ) {
+        guard change.revision <= self.lastRevision ?? .max else { return }
+        change.time = time?.roundedUp
+        change.precedesPeriod = self.follows(revision: change.revision, time: time)
+        visit(change)
     }
 }

@@ -54,7 +54,7 @@ struct DeletionSearch {
         func follow(_ initial: DeletionTrace) throws(RecoveryError) -> Deletion? {
             var trace = initial
             try listed.forEachChange(where: { keys.contains($0) }) { key, listedChange in
-                var change = HistoryReader.Change(key, listedChange, in: listed.path)
+                var change = HistoryReader.Change(key, listedChange, timeline: listed.path.clusterID)
                 change.time = listed.times.time(of: listedChange.entry)?.roundedUp
                 if seen.insert(key).inserted, change.kind.isDeletion { uncertain = max(uncertain, change.revision) }
                 trace.add(change)

@@ -16,7 +16,7 @@ extension KeyListReader {
             if change.revision <= revision { newest[key] = change }
         }
         let writer = try PartialDatabase(file, disk: disk)
-        try self.readValues(of: newest.map { HistoryReader.Change($0, $1, in: listed.path) }) { writer.add($1) }
+        try self.readValues(of: newest.map { HistoryReader.Change($0, $1, timeline: listed.path.clusterID) }) { writer.add($1) }
         var needsSnapshot = true
         if case .keys(let wanted) = keys { needsSnapshot = wanted.count > newest.count }
         if needsSnapshot, let snapshot = try self.snapshot(of: listed.path) {

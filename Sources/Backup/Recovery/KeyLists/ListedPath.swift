@@ -74,13 +74,13 @@ extension RecoveryPath {
 
 extension HistoryReader.Change {
     /// A change whose value is still in the WAL archive.
-    init(_ key: [UInt8], _ listed: KeyList.Change, in path: RecoveryPath) {
+    init(_ key: [UInt8], _ listed: KeyList.Change, timeline: String) {
         let stored = KeyValue(
             key: key, createRevision: listed.createRevision, modRevision: listed.revision, version: listed.version)
         let isDeleted = listed.kind == .deleted
         self.init(
             event: WatchEvent(type: isDeleted ? .delete : .put, kv: stored), kind: listed.kind, size: listed.size,
-            location: isDeleted ? nil : (path.clusterID, listed.entry))
+            location: isDeleted ? nil : (timeline, listed.entry))
     }
 }
 

@@ -26,7 +26,10 @@ public struct KeyRange: Sendable, Hashable {
         self.end = rangeEnd.isEmpty ? key + [0] : rangeEnd == [0] ? nil : rangeEnd
     }
 
-    public func contains(_ key: some Sequence<UInt8>) -> Bool {
+    public func contains(_ key: some Sequence<UInt8>) -> Bool { self.contains(Array(key)) }
+
+    /// Not generic, because it is called for every key of a history.
+    package func contains(_ key: [UInt8]) -> Bool {
         if key.lexicographicallyPrecedes(self.start) { return false }
         return self.end.map { key.lexicographicallyPrecedes($0) } ?? true
     }

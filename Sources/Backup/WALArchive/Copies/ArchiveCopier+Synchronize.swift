@@ -141,8 +141,8 @@ extension ArchiveCopier {
         return isWhole
     }
 
-    /// Makes the copy's pieces of a segment those of the source, unless it has more. The source's can change, because its writer
-    /// uploads lost pieces again, and cuts them in other places.
+    /// Makes the copy's pieces of a segment those of the source, unless it has more. The source's can change, because its
+    /// writer uploads lost pieces again, and cuts them in other places.
     private mutating func synchronize(
         pieces start: PiecePosition, _ own: ListedArchive, _ theirs: ListedArchive, resized: Set<String>
     ) throws(BackupError) -> PiecePosition {
@@ -165,16 +165,28 @@ extension ArchiveCopier {
         let common = zip(kept, offered).prefix { $0 == $1 }.count
         let (ownEnd, theirEnd) = (kept[kept.count - 1], offered[offered.count - 1])
         guard common == kept.count || common < offered.count && theirEnd.lastEntry >= ownEnd.lastEntry else { return ownEnd }
-        let position = kept[common - 1]
+        var position = kept[common - 1]
         // From the end, so that the rest is a chain at every moment. Pieces after a lost one may only need that one back.
         let stale = common == kept.count ? [] : present.filter { $0 >= position.nextPiece }
+        // The source has lost pieces before, so their replacements are read before the copy gives up its own.
+        var replacements: [(bytes: [UInt8], position: PiecePosition)] = []
+        while !stale.isEmpty, (replacements.last?.position ?? position).lastEntry < ownEnd.lastEntry {
+            guard let next = try (replacements.last?.position ?? position).next(in: self.source), self.mayContinue() else {
+                return ownEnd
+            }
+            replacements.append(next)
+        }
         try self.copy.remove(stale.reversed())
         for name in stale { self.readBack.forget(name) }
         if present.count >= common || self.tail?.path != start.path { self.mayFollowGap = true }
+        for next in replacements {
+            try self.put(position.nextPiece, next.bytes)
+            position = next.position
+        }
         return try self.copyPieces(from: position)
     }
 
-    /// Removes the pieces of whole segments. They stay for ten minutes, for a restore that listed the segment while it was open.
+    /// Removes the pieces of whole segments. They stay for ten minutes, for a restore that listed the open segment.
     private mutating func removeSpentPieces(_ own: ListedArchive) throws(BackupError) {
         guard let newest = own.files.values.map(\.modified).max() else { return }
         let spent = own.files.filter { name, _ in

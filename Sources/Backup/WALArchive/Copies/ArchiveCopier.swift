@@ -124,7 +124,9 @@ package struct ArchiveCopier: Sendable {
         var suffixes: [String] = []
         let replacesLog = theirs.isWhole && !own.isWhole
         if replacesLog { suffixes += ["", ArchiveDirectory.storedSuffix] }
-        if replacesLog || own.isWhole, theirs.times?.count ?? 0 > own.times?.count ?? 0 {
+        // An archive that began again after a loss may have another segment of the same name.
+        let isSame = own.isWhole && own.manifest == theirs.manifest ?? own.manifest
+        if replacesLog || isSame, theirs.times?.count ?? 0 > own.times?.count ?? 0 {
             suffixes.append(ArchiveDirectory.timesSuffix)
         }
         for suffix in suffixes {

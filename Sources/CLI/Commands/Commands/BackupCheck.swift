@@ -84,7 +84,7 @@ struct BackupCheck {
         }
         for copy in report.copies {
             self.add(
-                "\(name), copy \(copy.name)", copy.ready == .true ? "it is up to date" : copy.message,
+                "\(name), copy \(copy.name)", copy.message.isEmpty ? "it is up to date" : copy.message,
                 isGood: copy.ready == .true)
         }
     }
@@ -117,7 +117,9 @@ struct BackupCheck {
         }
     }
 
-    private mutating func addNewestPoint(of source: BackupSource, _ name: String, _ disk: any Disk) throws {
+    private mutating func addNewestPoint(
+        of source: BackupSource, _ name: String, _ disk: any Disk
+    ) throws {
         let reader = CatalogReader(source, disk: disk, comparesManifests: true)
         if let error = reader.unreadableRoots.first { throw error }
         guard let path = reader.catalog.paths(to: .latest).first else {
@@ -129,7 +131,9 @@ struct BackupCheck {
         let marked = path.segments.last { $0.times != nil }
         let times = [path.snapshot?.labels.takenAt, marked?.runs.last?.last.time].compactMap(\.self)
         guard let latest = times.max() else { return self.add(name, "the backups have no timestamps", isGood: false) }
-        var limit = self.maxAge ?? (path.segments.isEmpty ? Self.snapshotAge : Self.archiveAge)
+        // The path of a snapshot that was taken after the archive had stopped has no segments, but its timeline has.
+        let isArchived = reader.contents.segments.contains { $0.clusterID == path.clusterID }
+        var limit = self.maxAge ?? (isArchived ? Self.archiveAge : Self.snapshotAge)
         if let marked {
             let marks = try ArchiveDirectory(marked.directory, disk: disk).times(of: marked.name)
             limit += TimeMark.idleInterval(since: marks.first { $0.index == marks.last?.index }?.time ?? latest, at: latest)

@@ -36,7 +36,7 @@ struct KubernetesRunOptions: ParsableArguments {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "With --kubernetes: let clusters send heartbeats to this origin, such as https://ping.example.com. Can be repeated.",
+            "With --kubernetes: let clusters send heartbeats to this origin, such as https://ping.example. Can be repeated.",
             valueName: "url"))
     var allowHeartbeat: [String] = []
 

@@ -55,7 +55,7 @@ struct CopyJob: Sendable {
 
     /// The snapshots that the copy lacks and would keep, in the order in which to copy them.
     ///
-    /// Timelines are ordered by the chain of manifests, so none is copied after a later one. Within one, the newest comes first.
+    /// Timelines are ordered by the chain of manifests, so none is copied after a later one. Within one, the newest is first.
     /// Checkpoints come last, because the first store may remove one before it is copied.
     func missing(from listing: SnapshotListing) -> [SnapshotManifest] {
         let present = Set((listing.snapshots + listing.others).map(\.name))
@@ -97,7 +97,12 @@ struct CopyJob: Sendable {
         var all = listing
         all.snapshots += missing
         all.pinned.formUnion(self.owner.pinChanges.filter(\.value).keys)
-        return KeptSnapshots(all, self.cluster, retention: self.retention)
+        // Damage was found in the first store's file. This one may be intact, so its WAL stays for as long as usual.
+        var cluster = self.cluster
+        let own = SnapshotLineage(cluster, cluster.status, all).own
+        let kept = Set(self.retention.verdicts(on: own, pinned: all.pinned).filter(\.isKept).map(\.snapshot.name))
+        cluster.status.backup.verification?.proofs.removeAll { $0.result == .damaged && kept.contains($0.snapshot) }
+        return KeptSnapshots(all, cluster, retention: self.retention)
     }
 
     /// - Returns: Nil if there is no WAL to copy.

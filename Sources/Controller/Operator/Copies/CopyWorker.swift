@@ -214,8 +214,22 @@ final class CopyWorker: Sendable {
         self.state.withLock { $0.request = job.walRequest(listing, missing: missing) }
         let copy = await self.publish(listing, job)
         guard job.mayCopy, listing.conflict == nil else { return false }
-        if let snapshot = missing.first { return try await self.copy(snapshot, job) }
-        if !listing.snapshots.isEmpty { try await self.copyRecords(job) }
+        let broken = job.snapshots.filter { listing.damaged["\($0.name).manifest.json"] != nil && damaged[$0.name] == nil }
+        do {
+            for snapshot in missing.prefix(1) + broken where try await self.copy(snapshot, job) { return true }
+            if !listing.snapshots.isEmpty { try await self.copyRecords(job) }
+        } catch {
+            // A copy that is full accepts nothing before retention has made room.
+            if (try? await self.applyRetention(listing, copy, missing: missing, job)) == true { return true }
+            throw error
+        }
+        return try await self.applyRetention(listing, copy, missing: missing, job)
+    }
+
+    /// - Returns: Whether it has removed snapshots.
+    private func applyRetention(
+        _ listing: SnapshotListing, _ copy: CopyObservation, missing: [SnapshotManifest], _ job: CopyJob
+    ) async throws -> Bool {
         if let failure = copy.archives.failure { throw BackupError(.unavailable, failure) }
         guard !self.holds.isHeld(self.location.store.path) else { return false }
         let expired = job.expired(in: copy)
@@ -223,7 +237,7 @@ final class CopyWorker: Sendable {
         var rest = listing
         rest.snapshots.removeAll(where: Set(expired).contains)
         if !expired.isEmpty { self.state.withLock { $0.observation.snapshots = rest } }
-        if copy.archives.isCurrent, let kept = job.kept(in: rest, missing: []) { try await self.prune(to: kept, job) }
+        if copy.archives.isCurrent, let kept = job.kept(in: rest, missing: missing) { try await self.prune(to: kept, job) }
         return !expired.isEmpty
     }
 
@@ -265,20 +279,20 @@ final class CopyWorker: Sendable {
     }
 
     /// A snapshot that is damaged or gone is left out for an hour.
-    /// - Returns: Whether to go on.
+    /// - Returns: Whether the copy must be listed again.
     private func copy(_ snapshot: SnapshotManifest, _ job: CopyJob) async throws -> Bool {
         let source = try await blocking { try self.openFiles(self.source) }
         guard let store = try await self.openStore(self.location.store).claimed(by: job.owner) as? FileSnapshotStore else {
             return false
         }
         do throws(BackupError) {
-            try await store.copy(snapshot, from: source) { self.mayContinue }
+            return try await store.copy(snapshot, from: source) { self.mayContinue }
         } catch {
             guard error.code == .damaged || error.code == .notFound else { throw error }
             let uptime = self.clock.uptime()
             self.state.withLock { $0.damaged[snapshot.name] = (error.message, uptime) }
+            return true
         }
-        return true
     }
 
     /// Copies what a new controller and a new control plane host need besides the data.

@@ -14,7 +14,9 @@ extension Conditions {
     func backupCopiesReady() -> Condition? {
         let copies = self.status.backup.copies
         guard let copy = copies.first(where: { $0.ready == .false }) ?? copies.first(where: { $0.ready != .true }) else {
-            return copies.isEmpty ? nil : self.make(BackupCopyStatus.condition, .true, "UpToDate", "Every copy is up to date.")
+            let message =
+                copies.first { !$0.message.isEmpty }.map { "\($0.name): \($0.message)" } ?? "Every copy is up to date."
+            return copies.isEmpty ? nil : self.make(BackupCopyStatus.condition, .true, "UpToDate", message)
         }
         return self.make(BackupCopyStatus.condition, copy.ready, copy.reason, "\(copy.name): \(copy.message)")
     }

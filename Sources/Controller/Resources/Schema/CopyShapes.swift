@@ -28,11 +28,11 @@ extension BackupCopyStatus: Fielded {
     package static var blank: BackupCopyStatus { BackupCopyStatus(name: "", store: "") }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("name", &self.name, .text, "The copy's name.", .required)
-        list.field("store", &self.store, .text, "Its path or URI, as a restore takes it.")
+        list.field("name", &self.name, .text, "The name of the copy in the spec.", .required)
+        list.field("store", &self.store, .text, "The copy's path or URI, as a restore takes it.")
         list.field("ready", &self.ready, .choice(unknown: .unknown), "Whether it is up to date: True, False or Unknown.")
         list.field("reason", &self.reason, .text, "Why, in one word.")
-        list.field("message", &self.message, .text, "What is wrong.", isOmitted: self.message.isEmpty)
+        list.field("message", &self.message, .text, "What is wrong with the copy.", isOmitted: self.message.isEmpty)
         list.field("lastSnapshotTime", &self.lastSnapshotTime, .timestamp, "When its newest snapshot was taken.")
         list.field(
             "recoveryWindow", &self.recoveryWindow, .object,

@@ -110,9 +110,10 @@ struct BackupCopyTests {
         let row = report.snapshots[1]
         let lost = try #require(row.dependentPoints)
         #expect(report.snapshots[0].isPinned && report.snapshots[2].dependentPoints == nil)
+        world.setPinned(false, pinned)
+        try await world.run(for: .seconds(90))
         world.stored.cluster.metadata.annotations[BackupRemovalRequest.annotation] =
             BackupRemovalRequest.text(for: world.stored.cluster.metadata, removingOnly: row)
-        world.setPinned(false, pinned)
         try await world.run(for: .seconds(90))
         #expect(try Self.snapshots(in: world.bucket) == [names[2]])
         #expect(try Self.snapshots(in: world.copy).contains(row.name) && !Self.snapshots(in: world.copy).contains(pinned))
@@ -135,6 +136,26 @@ struct BackupCopyTests {
         #expect(try world.checkCopy())
     }
 
+    @Test("A snapshot is copied again after an interrupted upload, and after damage in the copy", arguments: [true, false])
+    func repair(isInterrupted: Bool) async throws {
+        let world = try BackupFaultWorld(seed: 6)
+        defer { world.killController() }
+        world.addCopy()
+        world.startController()
+        try await world.run(for: .seconds(60))
+        try await Self.passHours(1, in: world)
+        let names = try Self.snapshots(in: world.copy)
+        let name = try #require(isInterrupted ? names.last : names.first)
+        try world.copy.put("\(name).snapshot", [1, 2, 3], if: .always)
+        if isInterrupted {
+            try world.copy.put(".\(name).manifest.json.tmp", [1], if: .always)
+            try world.copy.remove(["\(name).manifest.json"])
+        }
+        try await world.run(for: .seconds(120))
+        #expect(try world.checkCopy() && world.copyStatus?.message == "" && Self.snapshots(in: world.copy) == names)
+        try world.checkNoDamageWasCopied()
+    }
+
     @Test("Following the WAL takes the same requests with 22,680 older segments as with none")
     func costAtAge() async throws {
         var costs: [Int] = []
@@ -145,17 +166,15 @@ struct BackupCopyTests {
             try await world.run(for: .seconds(60))
             let timeline = try #require(world.status.currentTimeline.flatMap { UInt64($0, radix: 16) })
             let (source, copy) = (MemoryFiles(), MemoryFiles())
-            for number in 0..<age {
-                let digits = String(number, radix: 16)
-                let padded = String(repeating: "0", count: 16 - digits.count) + digits
-                for (files, suffix) in [source, copy].flatMap({ files in ["", ".times", ".manifest.json"].map { (files, $0) } })
-                {
-                    try files.put("archive/1-0000000000000000/\(padded)-\(padded).wal\(suffix)", [1], if: .always)
-                }
-            }
+            let older = (0..<UInt64(age)).flatMap { number in
+                let digits = hexadecimal(number, digits: 16)
+                return ["", ".manifest.json", ".times"].map { "\(PagedFiles.olderFolder)\(digits)-\(digits).wal\($0)" }
+            }.map { BackupFile(name: $0, size: 1, modified: Timestamp(seconds: 0), tag: "") }
             let requests = RequestCounter()
-            var copier = ArchiveCopier(source: PagedFiles(source, requests), copy: PagedFiles(copy, requests)) { true }
-            var request = ArchiveCopier.Request(timeline: timeline, lastEntry: nil, oldestEntries: [:], newestEntry: 0)
+            var copier = ArchiveCopier(source: PagedFiles(source, older, requests), copy: PagedFiles(copy, older, requests)) {
+                true
+            }
+            var request = ArchiveCopier.Request(timeline: timeline, lastEntry: nil, oldestEntries: [1: 0], newestEntry: 0)
             for pass in 0...11 {
                 for file in try world.bucket.list("archive/") {
                     try source.put(file.name, try world.bucket.read(file, at: 0, count: Int(file.size)), if: .always)
@@ -182,11 +201,16 @@ private final class RequestCounter: Sendable {
 
 /// Counts requests as a bucket would, which lists a thousand files in each.
 private struct PagedFiles: BackupFiles, BulkOperations {
+    static let olderFolder = "archive/1-0000000000000000/"
+
     private let files: MemoryFiles
+    /// Those of an earlier timeline, in order. They sort before all others, and each has one byte.
+    private let older: [BackupFile]
     private let counter: RequestCounter
 
-    init(_ files: MemoryFiles, _ counter: RequestCounter) {
+    init(_ files: MemoryFiles, _ older: [BackupFile], _ counter: RequestCounter) {
         self.files = files
+        self.older = older
         self.counter = counter
     }
 
@@ -207,7 +231,9 @@ private struct PagedFiles: BackupFiles, BulkOperations {
     func sweep() {}
 
     func read(_ name: String, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
-        try self.counted().read(name, at: offset, count: count)
+        let files = self.counted()
+        if name.hasPrefix(Self.olderFolder), name.contains(".wal") { return [1] }
+        return try files.read(name, at: offset, count: count)
     }
 
     func put(_ name: String, _ bytes: [UInt8], if condition: PutCondition) throws(BackupError) -> BackupFile {
@@ -215,7 +241,9 @@ private struct PagedFiles: BackupFiles, BulkOperations {
     }
 
     func bulkList(_ prefix: String, after name: String, firstPageOnly: Bool) throws(BackupError) -> ListingPage {
-        let all = try self.files.list(prefix).drop { $0.name <= name }
+        let all = try ((Self.olderFolder.hasPrefix(prefix) ? self.older : []) + self.files.list(prefix)).drop {
+            $0.name <= name
+        }
         let page = Array(all.prefix(firstPageOnly ? 1000 : .max))
         _ = self.counted(max(1, (page.count + 999) / 1000))
         return ListingPage(files: page, isLast: page.count == all.count)

@@ -56,7 +56,8 @@ extension BackupFaultWorld {
             try await self.run(for: .seconds(120))
             guard self.copyStatus?.ready == .false, !wasReady || self.backupReady?.status == .true else {
                 throw BrokenPromise(
-                    "while the copy refuses requests, it is \(self.copyStatus?.reason ?? ""), and the first store is \(self.backupReady?.reason ?? "")"
+                    "while the copy refuses requests, it is \(self.copyStatus?.reason ?? ""), "
+                        + "and the first store is \(self.backupReady?.reason ?? "")"
                 )
             }
             try self.checkCopy()

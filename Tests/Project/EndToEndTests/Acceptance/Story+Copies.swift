@@ -62,8 +62,9 @@ extension Story {
     /// The procedure of docs/copies.md: the members, the controller and the first store are lost under the writer.
     func loseSite() async throws {
         let directory = "\(self.workspace.backups)/offsite"
+        let parent = self.configuration.runtime == .pods ? "." : ".."
         self.backupFields = [
-            "copies: [{name: offsite, store: {directory: {path: \(self.configuration.runtime == .pods ? "." : "..")/backups/offsite}}}]"
+            "copies: [{name: offsite, store: {directory: {path: \(parent)/backups/offsite}}}]"
         ]
         try await self.apply()
         let copy = try await self.waitForCopy()
@@ -85,9 +86,8 @@ extension Story {
         let claimed = max(try #require(copy.latest), last.acknowledgedAt - .seconds(30))
         try #require(revision >= self.clients.ledger.withLock { $0.revision(acknowledgedBy: claimed) })
         let kept = try #require(self.clients.ledger.withLock { $0.writes.last { $0.revision <= revision } })
-        print(
-            "\(self.configuration): the copy lacked the last \((last.acknowledgedAt - kept.acknowledgedAt).nanoseconds / 1_000_000) ms"
-        )
+        let lost = last.acknowledgedAt - kept.acknowledgedAt
+        print("\(self.configuration): the copy lacked the last \(lost.nanoseconds / 1_000_000) ms")
 
         try await self.startSite()
         let waiting = try await self.wait(until: "the cluster waits for a decision") {

@@ -34,8 +34,16 @@ extension BackupRules {
         } else {
             problem = problem ?? (.unknown, "CatchingUp", "It has not been listed yet.")
         }
-        (status.ready, status.reason, status.message) = problem ?? (.true, "UpToDate", "")
+        (status.ready, status.reason, status.message) = problem ?? (.true, "UpToDate", Self.damageNote(on: copy))
         return status
+    }
+
+    /// Damage to an older snapshot does not affect the newest data, but lets the copy grow.
+    private static func damageNote(on copy: CopyObservation) -> String {
+        guard let (file, damage) = copy.snapshots?.damaged.min(by: { $0.key < $1.key }) else { return "" }
+        return
+            "It is up to date, but none of its WAL is removed while \(file) is damaged: \(damage). "
+            + "Move that snapshot's files away."
     }
 
     private func window(of copy: CopyObservation, _ catalog: BackupCatalog, _ old: BackupCopyStatus) -> RecoveryWindow? {
@@ -126,16 +134,19 @@ extension RuleContext {
         let observed = self.input.observed
         let listed = (observed.snapshots?.snapshots ?? []) + (observed.snapshots?.others ?? [])
         guard !listed.contains(where: { $0.labels.cluster == self.name }) else { return nil }
-        if let earlier = observed.snapshots?.earlierBackups,
-            self.cluster.metadata.annotations[EmptyStoreAcceptance.annotation] != earlier.snapshot
-        {
+        let copies = zip(observed.copies, observed.copies.isEmpty ? [] : ClusterPaths(self.cluster).copies)
+        let stores = [(self.storePath, observed.snapshots)] + copies.map { ($1.store.path, $0.snapshots) }
+        // One decision is enough, however many of the stores have earlier versions.
+        let emptied = stores.compactMap { path, listing in listing?.earlierBackups.map { (path, $0) } }
+        let accepted = self.cluster.metadata.annotations[EmptyStoreAcceptance.annotation]
+        if let (path, earlier) = emptied.first, !emptied.contains(where: { $0.1.snapshot == accepted }) {
             return (
-                "the backups in \(self.storePath) were deleted or overwritten, and the bucket has their earlier versions",
+                "the backups in \(path) were deleted or overwritten, and the bucket has their earlier versions",
                 "you decide. To restore them, set spec.bootstrap.restore.from: \(earlier.uri). To start empty, set the "
                     + "annotation \(EmptyStoreAcceptance.annotation) to \"\(earlier.snapshot)\""
             )
         }
-        for (copy, location) in zip(observed.copies, observed.copies.isEmpty ? [] : ClusterPaths(self.cluster).copies) {
+        for (copy, location) in copies {
             if case .otherCluster(let uid)? = copy.snapshots?.conflict {
                 return (
                     "its copy \(copy.name) holds the backups of an earlier \(self.name)",
@@ -144,10 +155,15 @@ extension RuleContext {
                 )
             }
             let isMissing = copy.failure.map { $0.error.code == .unavailable && $0.error.isLasting } ?? false
-            guard copy.snapshots == nil, !isMissing else { continue }
+            var cause = copy.failure?.error.message
+            if case .unknown(let reason)? = copy.snapshots?.conflict {
+                cause = reason
+            } else if copy.snapshots != nil || isMissing {
+                continue
+            }
             return (
                 "its copy \(copy.name) may hold the backups of a lost cluster, and "
-                    + (copy.failure.map { "cannot be read: \($0.error.message)" } ?? "has not been listed yet"),
+                    + (cause.map { "cannot be read: \($0)" } ?? "has not been listed yet"),
                 "the copy can be read, or is removed from the spec until then"
             )
         }
