@@ -85,7 +85,7 @@ struct IdentityOptions: ParsableArguments {
         if files.isEmpty, case .file(let path)? = paths?.identity, existing(path) != nil { files = [path] }
         let identities = try files.map { path throws(CommandError) in try BackupAccess.identities(at: path) }.flatMap(\.self)
         var access = BackupAccess(identities: identities, identityFiles: files, store: paths?.backups.path)
-        access.copies = self.copy == nil ? paths?.copies.map(\.name) ?? [] : []
+        access.copies = self.copy == nil ? paths?.copies ?? [] : []
         return access
     }
 
@@ -107,8 +107,8 @@ struct BackupAccess: Sendable {
     let identityFiles: [String]
     /// The backup store of the spec; nil without one.
     let store: String?
-    /// The names of the spec's copies, unless one of them is being read.
-    var copies: [String] = []
+    /// The spec's copies, unless one of them is being read.
+    var copies: [CopyLocation] = []
     /// This host's disk, with the buckets, on which compressed and encrypted files read as their content.
     let disk: any Disk
 
@@ -147,7 +147,11 @@ struct BackupAccess: Sendable {
 
     /// Where else the backups of a store that cannot be used are: a sentence each. Blocks.
     func alternatives(to source: String?, asksStore: Bool = true) -> [String] {
-        var lines = source == self.store ? self.copies.map { "The spec also has a copy. To read it, add: --copy \($0)" } : []
+        var lines =
+            source == self.store ? self.copies.map { "The spec also has a copy. To read it, add: --copy \($0.name)" } : []
+        if let source, let copy = self.copies.first(where: { "\(source)/".hasPrefix("\($0.store.path)/") }) {
+            lines.append("This is a copy in the spec. To use its endpoint and credentials, add: --copy \(copy.name)")
+        }
         if asksStore, let source, SnapshotLocation.isInBucket(source),
             let history = (try? OfflineStore(source))?.files as? any VersionHistory,
             let earlier = try? history.earlierBackups(in: "")

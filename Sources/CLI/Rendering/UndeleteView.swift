@@ -18,8 +18,8 @@ package enum UndeleteView {
             lines.append("Nothing to restore: no key\(place) from that point in time is missing.")
             if order.target == .latest {
                 lines.append(
-                    "That point in time is the newest snapshot. To find keys written after it and deleted since, "
-                        + "use --before-delete KEY or --to-time 10m.")
+                    (order.from == nil ? "That point in time is the newest snapshot. " : "")
+                        + "To find keys written after it and deleted since, use --before-delete KEY or --to-time 10m.")
             }
         } else {
             let rows: [[TextTable.Cell]] = back.map { key in

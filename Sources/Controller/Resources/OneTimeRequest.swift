@@ -104,7 +104,12 @@ extension EtcdRestore: OneTimeRequest {
         var words = ["quorate restore \(self.spec.clusterRef)"]
         if source.isUndo { words.append("--undo") }
         if let from = source.from { words.append("--from \(Self.quoted(from))") }
-        if let timeline = source.timeline { words.append("--timeline \(Self.quoted(timeline))") }
+        return (words + Self.targetFlags(of: source)).joined(separator: " ")
+    }
+
+    /// The flags that select a source's point in time, each with its value.
+    package static func targetFlags(of source: RestoreSource) -> [String] {
+        var words = source.timeline.map { ["--timeline \(Self.quoted($0))"] } ?? []
         switch source.target {
         case .latest: break
         case .revision(let revision): words.append("--to-revision \(revision)")
@@ -112,7 +117,7 @@ extension EtcdRestore: OneTimeRequest {
         case .beforeDelete(let key): words.append("--before-delete \(Self.quoted(key))")
         }
         if source.allowsDamagedLog { words.append("--allow-damaged-log") }
-        return words.joined(separator: " ")
+        return words
     }
 
     /// A word as a shell takes it.

@@ -66,9 +66,9 @@ struct Maker {
         copy.lagSeconds = self.maybe { $0.int() }
         return copy
     }
-    private mutating func heartbeat() -> HeartbeatSpec {
+    private mutating func heartbeat(isInPods: Bool) -> HeartbeatSpec {
         var heartbeat = HeartbeatSpec()
-        heartbeat.urlFile = self.maybe { $0.path() }
+        heartbeat.urlFile = isInPods ? nil : self.maybe { $0.path() }
         if heartbeat.urlFile == nil { heartbeat.urlSecret = SecretNameSpec(name: self.label()) }
         heartbeat.interval = self.pick([.seconds(60), .seconds(300)])
         return heartbeat
@@ -235,11 +235,12 @@ struct Maker {
             }
         }
         if spec.runtime.kubernetes == nil { spec.runtime.ports = self.maybe { _ in MemberPorts() } }
+        let isInPods = spec.runtime.kubernetes != nil
         spec.backup = self.maybe { make in
             var backup = BackupSpec()
             backup.store = make.maybe { $0.store() } ?? BackupStoreSpec()
             backup.copies = make.maybe { [$0.copy()] } ?? []
-            backup.heartbeat = make.maybe { $0.heartbeat() }
+            backup.heartbeat = make.maybe { $0.heartbeat(isInPods: isInPods) }
             backup.schedule = make.maybe { $0.pick(["* * * * *", "@daily", "*/30 1,2-4 * JAN-MAR mon"]) }
             backup.timeZone = make.maybe {
                 $0.pick(["UTC", "Europe/Berlin", "Etc/GMT+3", "America/Argentina/Salta"])
@@ -286,7 +287,7 @@ struct Maker {
         spec.recovery.quorumLossWaitFor = self.span()
         spec.recovery.memberLossReplaceAfter = self.span()
         spec.recovery.keepRemoved = self.maybe { $0.pick([.seconds(3600), .seconds(7 * 86_400), .seconds(100_000)]) }
-        let (isInPods, hasBackup) = (spec.runtime.kubernetes != nil, spec.backup != nil)
+        let hasBackup = spec.backup != nil
         spec.bootstrap = self.maybe { make in
             var bootstrap = BootstrapSpec()
             bootstrap.adopt = make.maybe { $0.adoption(isInPods: isInPods) }

@@ -2352,10 +2352,10 @@ spec:
                       properties:
                         name:
                           type: string
-                          description: "The copy's name."
+                          description: The name of the copy in the spec.
                         store:
                           type: string
-                          description: Its path or URI, as a restore takes it.
+                          description: "The copy's path or URI, as a restore takes it."
                         ready:
                           type: string
                           description: "Whether it is up to date: True, False or Unknown."
@@ -2364,7 +2364,7 @@ spec:
                           description: Why, in one word.
                         message:
                           type: string
-                          description: What is wrong.
+                          description: What is wrong with the copy.
                         lastSnapshotTime:
                           type: string
                           format: date-time

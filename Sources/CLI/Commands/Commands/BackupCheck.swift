@@ -55,11 +55,10 @@ struct BackupCheck {
     mutating func add(_ cluster: EtcdCluster, _ report: BackupReport) {
         let (name, status) = (cluster.metadata.name, cluster.status)
         guard let spec = cluster.spec.backup else { return self.add(name, "it has no spec.backup", isGood: false) }
-        guard !report.isStoreUnreadable, !report.isOutOfDate else {
-            return self.add(name, report.notes.first ?? "the backup store cannot be read", isGood: false)
-        }
         let isArchived = spec.archive != nil
-        if let latest = (report.stored ?? report.window)?.latest {
+        if report.isStoreUnreadable || report.isOutOfDate {
+            self.add(name, report.notes.first ?? "the backup store cannot be read", isGood: false)
+        } else if let latest = (report.stored ?? report.window)?.latest {
             // Nothing was written since the snapshot.
             let isIdle =
                 !isArchived && report.snapshots.last?.revision ?? 0 >= max(status.revision, 1)
@@ -113,7 +112,8 @@ struct BackupCheck {
                 }
             }
         } catch {
-            self.add(path, "it cannot be read: \(error)", isGood: false)
+            let advice = access.alternatives(to: path, asksStore: false).map { ". \($0)" }.joined()
+            self.add(path, "it cannot be read: \(error)\(advice)", isGood: false)
         }
     }
 

@@ -21,9 +21,9 @@ struct Rehearse: AsyncParsableCommand {
             """)
 
     @Argument(
-        help: "A backup store: a directory, or a file:// or s3:// URI.", completion: .directory,
+        help: "A backup store: a directory, or a file:// or s3:// URI. The default is that of --spec.", completion: .directory,
         transform: { try Files.local($0) })
-    var store: String
+    var store: String?
 
     @OptionGroup(title: "Restore target") var moment: RestoreTargetOptions
 
@@ -43,6 +43,7 @@ struct Rehearse: AsyncParsableCommand {
     @OptionGroup var keyring: IdentityOptions
 
     func validate() throws {
+        if self.store == nil, self.keyring.spec == nil { throw ValidationError("Give a backup store, or --spec.") }
         if let etcdVersion, EtcdLevel(validating: etcdVersion).map({ $0 >= EtcdLevel(3, 4) && $0.major == 3 }) != true {
             throw ValidationError("--etcd-version must be 3.4 or later, such as 3.5, not \"\(etcdVersion)\".")
         }
@@ -53,11 +54,12 @@ struct Rehearse: AsyncParsableCommand {
         try await RequestCancellation.onSignal {
             let engine = EngineChoice(
                 type: command.etcdVersion == nil ? .native : .etcd, version: command.etcdVersion ?? "3.5", binaryDirectory: nil)
+            let access = try command.keyring.open()
             let rehearsal = Rehearsal(
-                store: command.store, cluster: command.sourceCluster, timeline: command.moment.timeline,
+                store: command.store ?? access.store ?? "", cluster: command.sourceCluster, timeline: command.moment.timeline,
                 target: command.moment.target,
                 allowsDamagedLog: command.moment.allowDamagedLog,
-                engine: engine, backups: try command.keyring.backupDisk())
+                engine: engine, backups: access.disk)
             let report = try await rehearsal.run()
             let output = Output.standard()
             if command.json { output.print(report.node) } else { output.print(report.lines(style: output.terminal.style)) }

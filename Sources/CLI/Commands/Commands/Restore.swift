@@ -116,12 +116,18 @@ struct Restore: ControllerCommand {
 
     func run(in context: Context) async throws {
         // A word is a snapshot's name, unless a file has it.
-        if let name = self.from.first, !name.contains("/"), (try? RealDisk().stat(name)) == nil,
-            let row = try await context.client.backups(of: self.cluster).snapshot(named: name)
-        {
-            var command = self
-            command.from = [row.uri]
-            return try await command.run(in: context)
+        if let name = self.from.first, !name.contains("/"), (try? RealDisk().stat(name)) == nil {
+            let report = try await context.client.backups(of: self.cluster)
+            if let row = report.snapshot(named: name) {
+                var command = self
+                command.from = [row.uri]
+                return try await command.run(in: context)
+            }
+            if !self.server.meansOperator, !report.isStoreUnreadable, name.hasPrefix("\(self.cluster)-"), !name.contains(".") {
+                let copies = report.copies.map { "\nThe copy \($0.name) may have it: --from \($0.store)/\(name).snapshot" }
+                let list = "To list them:  quorate backups \(self.cluster)"
+                throw CommandError(.failed, "\(self.cluster) has no snapshot \(name). \(list)\(copies.joined())")
+            }
         }
         if self.server.meansOperator, let name = self.from.first, !name.contains(":/") {
             throw CommandError(.usage, "\(self.cluster) has no snapshot \(name). \(Self.localFileRefusal)")

@@ -28,33 +28,40 @@ struct VerifyCommand: ParsableCommand {
     @Argument(
         help: "A snapshot, a database, a data directory, a directory of *.wal files or a backup store, as a path or URI.",
         completion: .file(), transform: { try Files.local($0) })
-    var path: String
+    var path: String?
 
     @Flag(name: .long, help: "Print the result as JSON.")
     var json = false
 
     @OptionGroup var keyring: IdentityOptions
 
+    func validate() throws {
+        if self.path == nil, self.keyring.spec == nil { throw ValidationError("Give a path or URI, or --spec.") }
+    }
+
     func run() throws {
         let access = try self.keyring.open()
-        try access.namingAlternatives(to: self.path) { try self.run(Output.standard(), disk: access.disk) }
+        var command = self
+        command.path = self.path.map(access.path) ?? access.store
+        try access.namingAlternatives(to: command.path) { try command.run(Output.standard(), disk: access.disk) }
     }
 
     func run(_ output: Output, disk: any Disk) throws(CommandError) {
-        let store = try output.run { _ throws(RecoveryError) in try BackupSource(store: self.path, disk: disk) }
-        if let store { return try self.verify(store, output, disk) }
+        let path = self.path ?? ""
+        let store = try output.run { _ throws(RecoveryError) in try BackupSource(store: path, disk: disk) }
+        if let store { return try self.verify(store, at: path, output, disk) }
         let verdict = try output.run { progress throws(RecoveryError) in
-            try Verify.run(self.path, disk: disk, progress: progress)
+            try Verify.run(path, disk: disk, progress: progress)
         }
         if self.json {
             output.print(verdict.node)
         } else {
-            output.print(VerifyView.lines(verdict, of: self.path, style: output.terminal.style))
+            output.print(VerifyView.lines(verdict, of: path, style: output.terminal.style))
         }
         if !verdict.isSound { throw .quietly(.failed) }
     }
 
-    private func verify(_ store: BackupSource, _ output: Output, _ disk: any Disk) throws(CommandError) {
+    private func verify(_ store: BackupSource, at path: String, _ output: Output, _ disk: any Disk) throws(CommandError) {
         let scratch: DrillDirectory
         do { scratch = try DrillDirectory.make(on: RealDisk()) } catch { throw CommandError(.failed, "\(error)") }
         defer { try? scratch.remove(on: RealDisk()) }
@@ -64,7 +71,7 @@ struct VerifyCommand: ParsableCommand {
         if self.json {
             output.print(StoreVerificationView.node(result))
         } else {
-            output.print(StoreVerificationView.lines(result, of: self.path, style: output.terminal.style))
+            output.print(StoreVerificationView.lines(result, of: path, style: output.terminal.style))
         }
         if !result.problems.isEmpty { throw .quietly(.failed) }
         if !self.keyring.identity.isEmpty, let first = result.unopened.first { throw CommandError(.failed, first) }

@@ -61,23 +61,12 @@ extension Story {
 
     /// The procedure of docs/copies.md: the members, the controller and the first store are lost under the writer.
     func loseSite() async throws {
-        let directory = "\(self.workspace.backups)/offsite"
-        let parent = self.configuration.runtime == .pods ? "." : ".."
-        self.backupFields = [
-            "copies: [{name: offsite, store: {directory: {path: \(parent)/backups/offsite}}}]"
-        ]
-        try await self.apply()
+        let directory = try await self.addCopy()
         let copy = try await self.waitForCopy()
         try await self.workspace.run(["quorate", "check", directory])
         let last = try await self.clients.nextWrite()
         try await self.deployment.stop()
-        try Files.remove(self.workspace.site)
-        try await self.removeSpools()
-        if let bucket {
-            try await bucket.edit { try await self.workspace.run(["find", $0, "-type", "f", "-delete"]) }
-        } else {
-            try Files.remove(self.storeDirectory)
-        }
+        try await self.removeSiteAndStore()
 
         let text = try await self.workspace.run([
             "quorate", "rehearse", directory, "--json", "--identity", self.workspace.identityFile,
@@ -100,6 +89,28 @@ extension Story {
         let start = try #require(try await self.cluster().status.lastRestore?.startRevision)
         self.clients.ledger.withLock { $0.discard(after: revision, through: start) }
         _ = try await self.waitForCopy()
+    }
+
+    /// - Returns: Its directory, once it is up to date.
+    func addCopy() async throws -> String {
+        let directory = "\(self.workspace.backups)/offsite"
+        let parent = self.configuration.runtime == .pods ? "." : ".."
+        self.backupFields = [
+            "copies: [{name: offsite, store: {directory: {path: \(parent)/backups/offsite}}}]"
+        ]
+        try await self.apply()
+        _ = try await self.waitForCopy()
+        return directory
+    }
+
+    func removeSiteAndStore() async throws {
+        try Files.remove(self.workspace.site)
+        try await self.removeSpools()
+        if let bucket {
+            try await bucket.edit { try await self.workspace.run(["find", $0, "-type", "f", "-delete"]) }
+        } else {
+            try Files.remove(self.storeDirectory)
+        }
     }
 
     private func waitForCopy() async throws -> BackupCopyStatus {

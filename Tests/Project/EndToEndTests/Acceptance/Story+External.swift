@@ -26,6 +26,7 @@ extension Story {
             "shorten retention": self.shortenRetention,
             "delete and apply again": self.deleteAndApply,
             "lose everything but the store": { try await self.rebuildSite(owner) },
+            "lose the site and its store": { try await self.rebuildSiteFromCopy(owner) },
             "delete many keys": self.deleteManyKeys,
             "abort an adoption": self.abortAdoption,
             "give the quota": { try await self.giveQuota(owner) },
@@ -134,6 +135,29 @@ extension Story {
         try await owner.restore(from: "latest.db")
         try await self.install()
         try self.discardWrites(after: report)
+    }
+
+    /// The procedure of docs/copies.md. Afterwards, the copy restores the new cluster without a choice of timeline.
+    private func rebuildSiteFromCopy(_ owner: ExternalDeployment) async throws {
+        let directory = try await self.addCopy()
+        let read = [directory, "--identity", self.workspace.identityFile]
+        self.supersedes = try await self.cluster().metadata.uid
+        try await owner.stop()
+        try await self.removeSiteAndStore()
+        let text = try await self.workspace.run(
+            ["quorate", "restore-files", "--json", "--snapshot-file", "copied.db", "--from"] + read)
+        try await owner.restore(from: "copied.db")
+        try await self.install()
+        try self.discardWrites(after: try Node.read(json: Array(text.drop { $0 != "{" }.utf8)))
+        let cluster = try await self.wait(until: "the rollback is reported") { $0.condition("RollbackDetected") != nil }
+        try await self.quorate("backups", Workspace.cluster, "--accept-rollback", try #require(cluster.status.rollbackID))
+        try await self.wait(until: "the copy has a snapshot that records the acceptance") {
+            $0.status.rollbackID == nil
+                && $0.status.backup.copies.first?.lastSnapshotTime == $0.status.backup.lastSnapshot?.takenAt
+        }
+        try await self.workspace.run(["quorate", "rehearse"] + read)
+        self.backupFields = []
+        try await self.apply()
     }
 
     private func waitForTimeline(after earlier: String?) async throws {

@@ -34,8 +34,8 @@ package enum BackupAccount {
     }
 
     private static func command(_ builder: DecisionBuilder, to time: Timestamp? = nil) -> String {
-        guard builder.spec.external == nil else { return builder.restoreFilesCommand(to: time) }
         let source = RestoreSource(target: time.map { .time($0) } ?? .latest)
+        guard builder.spec.external == nil else { return builder.restoreFilesCommand(for: source) }
         var restore = EtcdRestore(metadata: ObjectMeta(name: ""), spec: EtcdRestoreSpec(clusterRef: builder.name))
         restore.spec.source = source
         return restore.planCommand

@@ -17,13 +17,24 @@ extension RuleContext {
     /// An external cluster's last rollback. It counts as accepted only once a manifest says so.
     fileprivate var storedRollback: Rollback? {
         guard self.mode.conditions.contains(.rollbackDetected) else { return nil }
-        // A restore from the store sees the backups of a superseded cluster too.
-        let observed = self.input.observed
-        let superseded = (observed.snapshots?.others ?? []).filter { $0.labels.uid == self.spec.backup?.supersedes }
-        guard !superseded.isEmpty else { return self.catalog.lastRollback(detected: self.status.rollbackID) }
-        let snapshots = (superseded + (observed.snapshots?.snapshots ?? [])).oldestFirst
-        let catalog = BackupCatalog(StoreContents(snapshots: snapshots, segments: observed.archives.segments))
-        return catalog.lastRollback(detected: self.status.rollbackID)
+        let (observed, detected) = (self.input.observed, self.status.rollbackID)
+        let catalog = self.catalogWithSuperseded(observed.snapshots, observed.archives) ?? self.catalog
+        let rollback = catalog.lastRollback(detected: detected)
+        if let rollback, rollback.isAccepted || !rollback.earlierTimelines.isEmpty { return rollback }
+        // After the loss of a site, only a copy has the earlier backups.
+        let copied = observed.copies.compactMap {
+            self.catalogWithSuperseded($0.snapshots, $0.archives)?.lastRollback(detected: detected)
+        }
+        return copied.first { $0.id == rollback?.id ?? $0.id } ?? rollback
+    }
+
+    /// What a restore from a store sees; nil if that has no backups of the superseded cluster.
+    private func catalogWithSuperseded(_ listing: SnapshotListing?, _ archives: ArchiveListing) -> BackupCatalog? {
+        guard let listing, let uid = self.spec.backup?.supersedes else { return nil }
+        let superseded = listing.others.filter { $0.labels.uid == uid }
+        guard !superseded.isEmpty else { return nil }
+        return BackupCatalog(
+            StoreContents(snapshots: (superseded + listing.snapshots).oldestFirst, segments: archives.segments))
     }
 
     private var requestedAcceptance: String? { self.cluster.metadata.annotations[RollbackAcceptance.annotation] }

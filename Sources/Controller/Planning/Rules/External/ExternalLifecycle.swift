@@ -124,19 +124,22 @@ extension RuleContext {
     }
 
     /// The command that restores an external cluster's backups into a snapshot file.
-    func restoreFilesCommand(to time: Timestamp? = nil) -> String {
+    func restoreFilesCommand(for source: RestoreSource) -> String {
         // After a rollback, only the user knows which timeline has the data that they want.
         let needsTimeline = !self.heldTimelines.isEmpty || self.hasUnrecordedAcceptance
-        let target = time.map { " --to-time \($0)" } ?? (needsTimeline ? " --timeline TIMELINE" : "")
-        var options = [("--from", self.storePath)]
-        if case .s3(let bucket) = ClusterPaths(self.cluster).backups {
+        let flags = EtcdRestore.targetFlags(of: source).map { " \($0)" }.joined()
+        let target = flags.isEmpty && needsTimeline && source.from == nil ? " --timeline TIMELINE" : flags
+        let (paths, from) = (ClusterPaths(self.cluster), source.from ?? self.storePath)
+        var options = [("--from", from)]
+        let store = ([paths.backups] + paths.copies.map(\.store)).first { "\(from)/".hasPrefix("\($0.path)/") }
+        if case .s3(let bucket)? = store {
             let access = [
                 ("--s3-endpoint", bucket.endpoint), ("--s3-cacert", bucket.caFile ?? ""),
                 ("--s3-credentials", bucket.credentialsFile ?? ""),
             ]
             options += access.filter { !$0.1.isEmpty }
         }
-        if case .file(let path)? = ClusterPaths(self.cluster).identity {
+        if case .file(let path)? = paths.identity {
             options.append(("--identity", path))
         } else if self.spec.backup?.encryption != nil {
             options.append(("--identity", "KEY_FILE"))
