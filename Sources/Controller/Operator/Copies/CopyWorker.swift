@@ -323,8 +323,18 @@ final class CopyWorker: Sendable {
         }
         self.state.withLock { state in
             state.pruned = (kept, uptime)
-            // An archive that began with the cluster's first entry may no longer do so.
-            if state.observation.archives.segments.contains(where: { $0.after == 0 }), last?.kept != kept { state.changes += 1 }
+            // The listing must not show WAL that is gone after the cluster's first entry, or after a pinned snapshot.
+            let pinned = (state.observation.snapshots?.snapshots ?? []).filter { snapshot in
+                UInt64(snapshot.labels.clusterID, radix: 16).flatMap { kept.oldest[$0] }.map { snapshot.lastEntry < $0 } ?? true
+            }
+            let isStale = state.observation.archives.segments.contains { segment in
+                segment.after == 0 && last?.kept != kept
+                    || pinned.contains {
+                        $0.labels.clusterID == segment.clusterID && segment.after <= $0.lastEntry
+                            && $0.lastEntry <= segment.last
+                    }
+            }
+            if isStale { state.changes += 1 }
         }
     }
 }

@@ -65,6 +65,7 @@ struct BackupCopyTests {
         try world.checkCopy()
         try await world.idle(for: .seconds(3600))
         try await world.run(for: .seconds(90))
+        _ = try world.checkStatus()
         let isReady = try world.checkCopy()
         if !isReady { print("seed \(seed) ends without a ready copy:\n\(world.trace.joined(separator: "\n"))") }
         return isReady || world.backupReady?.status != .true
