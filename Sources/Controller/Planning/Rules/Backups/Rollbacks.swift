@@ -20,12 +20,14 @@ extension RuleContext {
         let (observed, detected) = (self.input.observed, self.status.rollbackID)
         let catalog = self.catalogWithSuperseded(observed.snapshots, observed.archives) ?? self.catalog
         let rollback = catalog.lastRollback(detected: detected)
-        if let rollback, rollback.isAccepted || !rollback.earlierTimelines.isEmpty { return rollback }
+        guard rollback?.earlierTimelines.isEmpty ?? true else { return rollback }
         // After the loss of a site, only a copy has the earlier backups.
         let copied = observed.copies.compactMap {
             self.catalogWithSuperseded($0.snapshots, $0.archives)?.lastRollback(detected: detected)
         }
-        return copied.first { $0.id == rollback?.id ?? $0.id } ?? rollback
+        guard let last = copied.first(where: { !$0.earlierTimelines.isEmpty }) else { return rollback }
+        // An acceptance reaches the first store first.
+        return rollback?.id == last.id && rollback?.isAccepted == true ? rollback : last
     }
 
     /// What a restore from a store sees; nil if that has no backups of the superseded cluster.
