@@ -157,6 +157,7 @@ extension Story {
         }
         try await self.workspace.run(["quorate", "rehearse"] + read)
         self.backupFields = []
+        self.supersedes = nil
         try await self.apply()
     }
 
