@@ -57,6 +57,10 @@ struct ClusterMetricsTests {
         cluster.status.backup.recoveryWindow = RecoveryWindow(
             earliest: Timestamp(seconds: 300), latest: Timestamp(seconds: 600))
         cluster.status.backup.recoveryWindow?.byRevision = RevisionWindow(revision: 1, time: Timestamp(seconds: 200))
+        var copy = BackupCopyStatus(name: "offsite", store: secret)
+        (copy.ready, copy.message, copy.lagSeconds) = (.true, secret, 9)
+        copy.recoveryWindow = cluster.status.backup.recoveryWindow
+        cluster.status.backup.copies = [copy]
         cluster.status.backup.verification = VerificationStatus()
         cluster.status.backup.verification?.proofs = [
             SnapshotVerification(
