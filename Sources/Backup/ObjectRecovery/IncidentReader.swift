@@ -71,7 +71,15 @@ struct IncidentReader {
         guard changes.isOrdered else {
             throw RecoveryError(.refused, "", "the cluster was rolled back in this period; give a period before or after that")
         }
-        if request.firstRevision == nil, let undated = changes.lastUndated {
+        // Helm records and deleted dependents can come back, whatever the filter says.
+        let uncertain = changes.outcomes.compactMap { key, outcome -> Int64? in
+            guard let undated = outcome.undated, !key.resource.isMaintained,
+                filter.mayMatch(key) || key.helmRecord != nil
+                    || outcome.deletion != nil && (filter.isInNamespace(key) || key.resource == .volumes)
+            else { return nil }
+            return request.period.uncertainRevision(among: undated, dated: changes.dated)
+        }
+        if request.firstRevision == nil, let undated = uncertain.max() {
             throw RecoveryError(
                 .refused, "",
                 "the WAL archive has no time for revision \(undated), so it may be outside the period. Give --since-revision "
@@ -231,7 +239,7 @@ struct IncidentReader {
         guard content.labels != nil else {
             let namespace = self.layout.key(.namespaces, name: key.namespace)
             guard !self.incident.deleted.contains(namespace), let written = self.changes.helmWrites[key],
-                let began = self.changes.first?.time, began - written <= Self.helmMarkAge
+                let began = self.changes.firstTime, began - written <= Self.helmMarkAge
             else { return nil }
             return try previous(stored)
         }

@@ -1,6 +1,6 @@
 internal import KubernetesStorage
 internal import Platform
-internal import Recovery
+package import Recovery
 
 /// The changes of a period, reduced to one outcome for each Kubernetes object.
 struct PeriodChanges {
@@ -18,14 +18,17 @@ struct PeriodChanges {
         var isNew: Bool
         /// Where its last deletion began.
         var deletion: Point?
+        /// The first and the last of its changes that have no time.
+        var undated: ClosedRange<Int64>?
     }
 
     private(set) var outcomes: [(key: StorageKey, outcome: Outcome)] = []
     /// The first change and the last revision of any key; nil if the period has none.
     private(set) var first: Point?
     private(set) var lastRevision: Int64?
-    /// The last revision that has no time, and so may be outside a period that is given by time.
-    private(set) var lastUndated: Int64?
+    /// The first and the last change that have a time.
+    private(set) var dated: ClosedRange<Int64>?
+    private(set) var firstTime: Timestamp?
     /// When each record of a Helm release was last written before the period.
     private(set) var helmWrites: [StorageKey: Timestamp] = [:]
     private(set) var hasSeenKeys = false
@@ -75,11 +78,23 @@ struct PeriodChanges {
         guard !change.precedesPeriod else { return }
         if change.revision < self.first?.revision ?? .max { self.first = Point(revision: change.revision, time: change.time) }
         self.lastRevision = max(self.lastRevision ?? 0, change.revision)
-        if change.time == nil { self.lastUndated = max(self.lastUndated ?? 0, change.revision) }
+        guard let time = change.time else { return }
+        if change.revision < self.dated?.lowerBound ?? .max { self.firstTime = time }
+        self.dated = Self.range(self.dated, with: change.revision)
+    }
+
+    private static func range(_ range: ClosedRange<Int64>?, with revision: Int64) -> ClosedRange<Int64> {
+        min(range?.lowerBound ?? revision, revision)...max(range?.upperBound ?? revision, revision)
     }
 
     private static func add(_ change: HistoryReader.Change, to outcome: inout Outcome?) {
         let (kind, point) = (ObjectChangeKind(change.kind), Point(revision: change.revision, time: change.time))
+        defer {
+            if change.time == nil {
+                let undated = Self.range(outcome?.undated, with: change.revision)
+                outcome?.undated = undated
+            }
+        }
         guard let earlier = outcome else {
             outcome = Outcome(
                 change: kind, last: point, isNew: kind == .created, deletion: change.kind.isDeletion ? point : nil)
@@ -94,6 +109,15 @@ struct PeriodChanges {
         } else {
             outcome?.last = point
         }
+    }
+}
+
+extension HistoryPeriod {
+    /// One of the revisions without a time that may be outside this period. A revision is known to be inside if changes with a
+    /// time in the period precede it and, where the period has an end, follow it.
+    package func uncertainRevision(among undated: ClosedRange<Int64>, dated: ClosedRange<Int64>?) -> Int64? {
+        guard let dated, undated.lowerBound > dated.lowerBound else { return undated.lowerBound }
+        return self.end != nil && undated.upperBound > dated.upperBound ? undated.upperBound : nil
     }
 }
 

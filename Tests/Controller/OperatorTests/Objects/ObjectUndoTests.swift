@@ -101,6 +101,16 @@ struct ObjectUndoTests {
         }
     }
 
+    @Test("A change without a time is in a period if changes with a time enclose it")
+    func undatedChanges() {
+        let open = HistoryPeriod(start: Timestamp(seconds: 1))
+        let closed = HistoryPeriod(start: Timestamp(seconds: 1), end: Timestamp(seconds: 9))
+        let undated: [ClosedRange<Int64>] = [5...15, 12...15, 15...25]
+        #expect(undated.map { open.uncertainRevision(among: $0, dated: 10...20) } == [5, nil, nil])
+        #expect(undated.map { closed.uncertainRevision(among: $0, dated: 10...20) } == [5, nil, 25])
+        #expect(open.uncertainRevision(among: 12...15, dated: nil) == 12)
+    }
+
     @Test("The command that `changes` prints undoes a Helm uninstall, with the mark before it", arguments: [false, true])
     func helm(keepsHistory: Bool) async throws {
         try await ObjectCluster.run { cluster in
