@@ -101,7 +101,8 @@ let all: [any Benchmark.Type] = [
     PutBenchmark.self, WatchBenchmark.self, CreateBenchmark.self, ResyncBenchmark.self, SnapshotBenchmark.self,
     ReplayBenchmark.self, BoltBenchmark.self, ArchiveBenchmark.self, ServeBenchmark.self, ServeSecureBenchmark.self,
     ServeThreeBenchmark.self, ListBenchmark.self, FanoutBenchmark.self, OneBenchmark.self, GrowthBenchmark.self,
-    CeilingBenchmark.self, MillionBenchmark.self, KubernetesBenchmark.self, SlowDatabaseBenchmark.self, TxnRangesBenchmark.self,
+    ResumeBenchmark.self, CeilingBenchmark.self, MillionBenchmark.self, KubernetesBenchmark.self, SlowDatabaseBenchmark.self,
+    TxnRangesBenchmark.self,
     IdleBenchmark.self,
 ]
 

@@ -12,7 +12,7 @@ public enum PlantedBug: String, Sendable, Hashable, CaseIterable {
     // Slow disks
     case pausesLeasesOnSlowDisk, transfersToEquallySlowMember
     // The member
-    case readsLocally, repeatsRequestIDs
+    case readsLocally, repeatsRequestIDs, ignoresInputWhileApplying, runsTimersBeforeInput
     // The store
     case compactsTooMuch, membersDiffer, forgetsDeletions, deletesWithoutPrevious
     // Watches

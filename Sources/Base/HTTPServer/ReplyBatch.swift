@@ -15,6 +15,8 @@ public struct ReplyBatch: Sendable {
             case message(StreamCall)
             /// So many messages on a stream, made as the client takes them.
             case messages(StreamCall, count: Int, any ByteSource)
+            /// The same, and then the end of the stream.
+            case lastMessages(count: Int, any ByteSource)
             /// The end, with this status.
             case finish(GRPCStatus)
             /// The stream's handler takes messages again.
@@ -34,7 +36,7 @@ public struct ReplyBatch: Sendable {
             switch self.kind {
             case .message(let stream): stream.arrived(self.count)
             case .messages(let stream, _, let source): stream.arrived(source.left)
-            case .reply, .longReply, .finish, .resume: break
+            case .reply, .longReply, .lastMessages, .finish, .resume: break
             }
         }
 
@@ -43,7 +45,7 @@ public struct ReplyBatch: Sendable {
             self.arrive()
             switch self.kind {
             case .message(let stream), .messages(let stream, _, _): _ = stream.waiting(0)
-            case .reply, .longReply, .finish, .resume: break
+            case .reply, .longReply, .lastMessages, .finish, .resume: break
             }
         }
     }
@@ -80,6 +82,12 @@ public struct ReplyBatch: Sendable {
     public mutating func messages(_ call: StreamCall, count: Int, from source: any ByteSource) {
         call.handedOver(source.left)
         self.append(call.id, .messages(call, count: count, source)) { _ in }
+    }
+
+    /// Sends `count` messages likewise, and ends the stream after them. As with ``reply(_:from:)``, the source may be of any
+    /// size, and goes away when the client stops reading.
+    package mutating func finish(_ call: CallID, messages count: Int, from source: any ByteSource) {
+        self.append(call, .lastMessages(count: count, source)) { _ in }
     }
 
     /// Sends a message on a stream.

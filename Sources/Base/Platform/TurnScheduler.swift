@@ -14,8 +14,6 @@ package final class TurnScheduler<Message: Sendable>: @unchecked Sendable {
         case busy
         /// Another turn at once, with any messages that are waiting.
         case turn
-        /// Another turn at once, without messages.
-        case emptyTurn
         /// No more turns. Messages that are waiting stay in the mailbox.
         case stop
     }
@@ -66,7 +64,7 @@ package final class TurnScheduler<Message: Sendable>: @unchecked Sendable {
     }
 
     private func takeOwnTurn() -> Demand {
-        if self.demand != .stop, let messages = self.demand == .emptyTurn ? [] : self.mailbox.receive(blocking: false) {
+        if self.demand != .stop, let messages = self.mailbox.receive(blocking: false) {
             self.takeTurn(messages)
         } else {
             self.demand = .stop

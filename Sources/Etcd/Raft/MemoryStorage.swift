@@ -8,6 +8,8 @@ public final class MemoryStorage: RaftStorage {
     /// Bytes of the entries' data.
     public private(set) var bytes = 0
     private var log: [RaftEntry] = []
+    /// For each entry of `log`, the bytes of all entries that were appended up to and with it.
+    private var totals: [Int] = []
     /// Entries at the log's front that are gone.
     private var head = 0
     private var before: (index: UInt64, term: UInt64)
@@ -18,6 +20,22 @@ public final class MemoryStorage: RaftStorage {
         self.before = (snapshot.metadata.index, snapshot.metadata.term)
         self.log = entries
         self.bytes = Self.bytes(of: entries)
+        self.addTotals(entries[...])
+    }
+
+    private func addTotals(_ entries: ArraySlice<RaftEntry>) {
+        var total = self.totals.last ?? 0
+        for entry in entries {
+            total += entry.data.count
+            self.totals.append(total)
+        }
+    }
+
+    /// Bytes of the entries after `index`.
+    package func bytes(after index: UInt64) -> Int {
+        guard index > self.before.index else { return self.bytes }
+        guard index < self.lastIndex, let total = self.totals.last else { return 0 }
+        return total - self.totals[self.position(index)]
     }
 
     private static func bytes(of entries: some Sequence<RaftEntry>) -> Int {
@@ -55,6 +73,8 @@ public final class MemoryStorage: RaftStorage {
         self.bytes += Self.bytes(of: entries) - Self.bytes(of: self.log[replaced])
         self.log.removeSubrange(replaced)
         self.log.append(contentsOf: entries)
+        self.totals.removeSubrange(replaced)
+        self.addTotals(entries)
     }
 
     /// Begins anew at a snapshot.
@@ -62,6 +82,7 @@ public final class MemoryStorage: RaftStorage {
         self.latestSnapshot = snapshot
         self.before = (snapshot.metadata.index, snapshot.metadata.term)
         self.log = []
+        self.totals = []
         self.head = 0
         self.bytes = 0
     }
@@ -85,6 +106,7 @@ public final class MemoryStorage: RaftStorage {
         self.head = end
         if self.head * 2 > self.log.count {
             self.log.removeSubrange(..<self.head)
+            self.totals.removeSubrange(..<self.head)
             self.head = 0
         }
     }

@@ -24,14 +24,51 @@ public struct LongRange: Sendable {
     /// - Parameter snapshot: Taken when the range was. The reader keeps it.
     /// - Parameter pause: Called after every few hundred rows that were found.
     public func reader(of snapshot: BoltReadTransaction, pause: () -> Void = {}) throws(StoreError) -> LongRangeReader {
+        let (rows, more) = try self.rows(in: snapshot, pause)
+        return LongRangeReader(
+            head: RangeResponse(header: self.header).encoded(), rows: rows,
+            tail: RangeResponse(more: more, count: Int64(self.selection.count)).encoded())
+    }
+
+    /// The same rows as the messages of `KV.RangeStream`, each with its gRPC prefix. Only the last has the header, `more` and
+    /// `count`.
+    /// - Parameter chunkBytes: The most bytes of rows in a message, unless it has only one.
+    package func chunks(
+        of snapshot: BoltReadTransaction, chunkBytes: Int, pause: () -> Void = {}
+    ) throws(StoreError) -> (reader: LongRangeReader, count: Int) {
+        let (rows, more) = try self.rows(in: snapshot, pause)
+        let tail = RangeResponse(header: self.header, more: more, count: Int64(self.selection.count)).encoded()
+        var chunks = [(row: 0, bytes: 0)]
+        for (row, place) in rows.places.enumerated() {
+            let count = rows.encodedCount(at: place)
+            if row > 0, chunks[chunks.count - 1].bytes + count > chunkBytes { chunks.append((row, 0)) }
+            chunks[chunks.count - 1].bytes += count
+        }
+        chunks[chunks.count - 1].bytes += tail.count
+        let separators = chunks.dropFirst().map { (row: $0.row, bytes: Self.prefix(ofChunk: $0.bytes)) }
+        let head = Self.prefix(ofChunk: chunks[0].bytes)
+        return (LongRangeReader(head: head, rows: rows, tail: tail, separators: separators), chunks.count)
+    }
+
+    /// The gRPC prefix, and the tag and length of `RangeStreamResponse`'s only field.
+    package static func prefix(ofChunk bytes: Int) -> [UInt8] {
+        var (field, rest) = ([0x0A] as [UInt8], bytes)
+        while rest >= 0x80 {
+            field.append(UInt8(truncatingIfNeeded: rest) | 0x80)
+            rest >>= 7
+        }
+        field.append(UInt8(rest))
+        let length = field.count + bytes
+        return [0] + [24, 16, 8, 0].map { (shift: Int) in UInt8(truncatingIfNeeded: length >> shift) } + field
+    }
+
+    private func rows(in snapshot: BoltReadTransaction, _ pause: () -> Void) throws(StoreError) -> (RangeRows, more: Bool) {
         var rows = try self.find(in: snapshot, pause)
         if self.request.rearranges || self.request.keysOnly { try self.arrange(&rows) }
         let more = rows.places.count > self.request.maxKeys
         if more { rows.places.removeSubrange(self.request.maxKeys...) }
         try rows.checkUndisturbed()
-        return LongRangeReader(
-            head: RangeResponse(header: self.header).encoded(), rows: rows,
-            tail: RangeResponse(more: more, count: Int64(self.selection.count)).encoded())
+        return (rows, more)
     }
 
     /// The answer as a client would decode it.

@@ -7,7 +7,7 @@ public struct SharedWatchResponse: Sendable {
     public var watchIDs: [Int64]
 }
 
-/// The events that synced watches have not taken yet. Watches that were told the same share one list, which they know by its
+/// The events that watches have not taken yet. Watches that were told the same share one list, which they know by its
 /// number: an event costs a watch the change of that number, and each list is encoded once.
 struct SharedEvents: Sendable {
     /// A shorter list, and one more event.
@@ -23,6 +23,9 @@ struct SharedEvents: Sendable {
     /// The first two are empty: for watches without and with previous values, which never share an event.
     private var lists = [List(), List()]
 
+    /// Bytes of keys and values in all lists, where a list does not count what it continues.
+    private(set) var bytes = 0
+
     /// Lists have numbers below this.
     var count: Int { self.lists.count }
 
@@ -37,6 +40,7 @@ struct SharedEvents: Sendable {
         let list = watcher.pending ?? (watcher.prevKv ? 1 : 0)
         if self.lists[self.lists[list].longer].event != event {
             let first = self.lists[list].firstRevision ?? self.events[event].kv.modRevision
+            self.bytes += self.events[event].bytes
             self.lists[list].longer = self.lists.count
             self.lists.append(List(shorter: list, event: event, firstRevision: first))
         }
@@ -55,4 +59,8 @@ struct SharedEvents: Sendable {
         events.reverse()
         return events
     }
+}
+
+extension WatchEvent {
+    fileprivate var bytes: Int { self.kv.key.count + self.kv.value.count + (self.prevKv?.value.count ?? 0) }
 }

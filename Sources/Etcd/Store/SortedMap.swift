@@ -105,14 +105,14 @@ struct SortedMap<Key: Comparable, Value> {
     /// Changes a share of the values in place, in order from `start` on, and drops those for which `body` returns false.
     ///
     /// - Returns: Where to go on; nil when all were seen.
-    mutating func filterSome(from start: Key?, _ body: (inout Value) -> Bool) -> Key? {
+    mutating func filterSome(from start: Key?, _ body: (Key, inout Value) -> Bool) -> Key? {
         let place = start.flatMap { self.chunk(for: $0) } ?? 0
         guard place < self.chunks.count else { return nil }
         var chunk = Chunk(keys: [], values: [])
         swap(&chunk, &self.chunks[place])
         let first = start.map { Self.lowerBound(chunk.keys, $0) } ?? 0
         var end = first
-        for slot in first..<chunk.keys.count where body(&chunk.values[slot]) {
+        for slot in first..<chunk.keys.count where body(chunk.keys[slot], &chunk.values[slot]) {
             if end != slot {
                 chunk.keys.swapAt(end, slot)
                 chunk.values.swapAt(end, slot)

@@ -23,6 +23,7 @@ extension Store {
         let revision = request.revision
         guard revision > self.compactRevision else { throw .compacted }
         guard revision <= self.revision else { throw .futureRevision }
+        self.hub.beginCompaction(at: revision, after: self.compactRevision)
         self.compactRevision = revision
         try self.backend.put(Meta.scheduledCompactRevision, RowID.start(of: revision), in: .meta)
         var compaction = Compaction(revision: revision)
@@ -81,13 +82,14 @@ extension Store {
         var (seen, dropped) = (0, compaction.dropped)
         compaction.dropped = []
         repeat {
-            compaction.next = self.index.filterSome(from: compaction.next) { history in
-                seen += 1
+            compaction.next = self.index.filterSome(from: compaction.next) { key, history in
+                seen += 1 + self.hub.compact(key, history, at: revision) / Self.watchesPerRow
                 let bound = planted(.compactsTooMuch) ? revision + 5 : revision
                 return history.compact(at: bound, dropped: &dropped)
             }
             compaction.isIndexDone = compaction.next == nil
         } while !compaction.isIndexDone && seen < limit && dropped.count < Compaction.batch
+        if compaction.isIndexDone { self.hub.endCompaction(at: revision) }
         if compaction.isIndexDone || dropped.count >= Compaction.batch { dropped.sort { $0.precedes($1) } }
         compaction.dropped = dropped
     }

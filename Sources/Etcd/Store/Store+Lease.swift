@@ -107,9 +107,9 @@ extension Store {
         return LeaseKeepAliveResponse(header: self.header, id: lease.id, ttl: lease.ttl)
     }
 
-    /// Gives a lease that has not expired its full TTL again, without counting a renewal.
-    package mutating func extendLease(_ id: Int64, uptime: Duration) {
-        guard let lease = self.leases[id], lease.deadline > uptime.inNanoseconds else { return }
+    /// Gives a lease its full TTL from `uptime` if it had not expired at `arrival`, without counting a renewal.
+    package mutating func extendLease(_ id: Int64, arrival: Duration, uptime: Duration) {
+        guard let lease = self.leases[id], lease.deadline > arrival.inNanoseconds else { return }
         self.setDeadline(of: lease, to: Self.deadline(lease.ttl, from: uptime))
     }
 

@@ -29,7 +29,7 @@ extension Store {
         guard revision >= self.compactRevision else { throw .compacted }
         let range = KeyRange(key: request.key, rangeEnd: request.rangeEnd)
         // etcd cuts before it sorts unless an order is asked for, even by another target than the key.
-        let isPlain = !request.isFiltered && request.sortOrder == .none
+        let isPlain = !request.isFiltered && (request.sortOrder == .none || !request.rearranges)
         let wanted = request.countOnly ? 0 : isPlain && request.maxKeys < .max ? request.maxKeys + 1 : .max
         return self.select(range, at: revision, limit: wanted)
     }

@@ -14,6 +14,8 @@ public struct StoreCounts: Sendable, Hashable {
     public internal(set) var leasesRenewed: UInt64 = 0
     /// Rows that compactions removed.
     public internal(set) var rowsCompacted: UInt64 = 0
+    /// Rows that were read for watches that were behind.
+    package internal(set) var historyRows: UInt64 = 0
     /// Not since it was opened, but as it is: keys that are there.
     public internal(set) var keys: Int64 = 0
 

@@ -20,10 +20,15 @@ struct Watcher: Sendable {
     var state = State.behind
     /// Everything before this revision was told, or is not wanted.
     var cursor: Int64
-    /// Events of changes just made, not yet taken: a list of ``SharedEvents``. Only while synced.
+    /// Events that were not taken yet: a list of ``SharedEvents``. Only while synced, or during a scan of history.
     var pending: Int?
+    /// Whether the running compaction has passed its cursor, and has not dropped an event of it so far.
+    var isOvertaken = false
+    /// Whether it is in the hub's queue of single keys.
     var isQueued = false
-    /// The list of the watches of its range, and where it stands among those that are synced.
+    /// Its position in ``WatchHub/scanning``, while it is there.
+    var scanPlace: Int?
+    /// The list of the watches of its range, and its position among those there in its state.
     var list = 0
     var place = 0
 
@@ -44,11 +49,23 @@ struct WatchHub: Sendable {
     /// Looked up, never iterated: its order is no one's.
     private var slotByID: [Int64: Int] = [:]
     private var nextID: Int64 = 1
-    /// The watches of one range: how many there are, and those that are synced.
+    /// The watches of one range.
     private struct List {
         let range: KeyRange
-        var count = 0
         var synced: [Int] = []
+        var behind: [Int] = []
+        var paused: [Int] = []
+
+        subscript(state: Watcher.State) -> [Int] {
+            get { state == .synced ? self.synced : state == .behind ? self.behind : self.paused }
+            _modify {
+                switch state {
+                case .synced: yield &self.synced
+                case .behind: yield &self.behind
+                case .paused: yield &self.paused
+                }
+            }
+        }
     }
     private var lists: [List] = []
     private var freeLists: [Int] = []
@@ -58,12 +75,24 @@ struct WatchHub: Sendable {
     /// The lists of those other ranges.
     private var ranges = IntervalTree()
     private var events = SharedEvents()
-    /// Synced watches that have something pending, in the order in which they got it.
+    /// Watches that have something pending, in the order in which they got it.
     private(set) var told: [Int] = []
-    /// Watches behind, in the order in which they are served.
+    /// The watches of ranges that are behind, in no order. They share scans of the history.
+    private(set) var scanning: [Int] = []
+    /// The watches of single keys that are behind, in the order in which they are served from the key index.
     private var queue: [Int64] = []
     private var queueHead = 0
     private(set) var count = 0
+    /// How many watches are overtaken, and a revision that none of their cursors precedes; see ``Watcher/isOvertaken``.
+    private var overtaken = 0
+    private var oldestOvertaken: Int64 = 0
+    /// Where the last scan began that was not for the watches furthest behind.
+    var sweep = Int64.max
+    /// Rows written since history was last read.
+    var newRows = 0
+
+    /// Bytes of the pending events, counted once for each response that has them.
+    var pendingBytes: Int { self.events.bytes }
 
     var queued: Int {
         self.queue.count - self.queueHead
@@ -96,7 +125,6 @@ struct WatchHub: Sendable {
     mutating func insert(_ watcher: Watcher, of range: KeyRange) -> Int {
         var watcher = watcher
         watcher.list = (range.isSingle ? self.listByKey[range.start] : self.listByRange[range]) ?? self.makeList(range)
-        self.lists[watcher.list].count += 1
         let slot: Int
         if let reused = self.free.popLast() {
             slot = reused
@@ -107,6 +135,7 @@ struct WatchHub: Sendable {
         }
         self.slotByID[watcher.id] = slot
         self.count += 1
+        self.register(slot)
         return slot
     }
 
@@ -123,8 +152,7 @@ struct WatchHub: Sendable {
     }
 
     private mutating func leave(_ list: Int) {
-        self.lists[list].count -= 1
-        guard self.lists[list].count == 0 else { return }
+        guard self.lists[list].synced.isEmpty, self.lists[list].behind.isEmpty, self.lists[list].paused.isEmpty else { return }
         let range = self.lists[list].range
         if range.isSingle {
             self.listByKey[range.start] = nil
@@ -132,14 +160,15 @@ struct WatchHub: Sendable {
             self.listByRange[range] = nil
             self.ranges.remove(range, list)
         }
-        self.lists[list].synced = []
+        self.lists[list] = List(range: range)
         self.freeLists.append(list)
     }
 
     mutating func remove(_ slot: Int) {
         guard let watcher = self.slots[slot] else { return }
-        if watcher.state == .synced { self.unregister(slot) }
+        self.unregister(slot)
         self.leave(watcher.list)
+        if watcher.isOvertaken { self.overtaken -= 1 }
         self.slotByID[watcher.id] = nil
         self.slots[slot] = nil
         self.free.append(slot)
@@ -149,16 +178,12 @@ struct WatchHub: Sendable {
     /// Moves a watch from one state to another. Who leaves `synced` is rewound first.
     mutating func setState(of slot: Int, to state: Watcher.State) {
         guard let former = self.slots[slot]?.state, former != state else { return }
-        if former == .synced { self.unregister(slot) }
+        self.unregister(slot)
         self.slots[slot]?.state = state
-        switch state {
-        case .synced: self.register(slot)
-        case .behind: self.enqueue(slot)
-        case .paused: break
-        }
+        self.register(slot)
     }
 
-    /// Puts a watch behind at the end of the queue.
+    /// Puts a watch of a single key at the end of the queue.
     mutating func enqueue(_ slot: Int) {
         guard let watcher = self.slots[slot], !watcher.isQueued else { return }
         self.slots[slot]?.isQueued = true
@@ -186,6 +211,13 @@ struct WatchHub: Sendable {
     func matches(_ key: Key) -> [Int] {
         var slots = self.listByKey[key].map { self.lists[$0].synced } ?? []
         self.ranges.forEach(holding: key) { slots += self.lists[$0].synced }
+        return slots
+    }
+
+    /// The watches of ranges with this key that are behind.
+    func scanning(_ key: Key) -> [Int] {
+        var slots: [Int] = []
+        self.ranges.forEach(holding: key) { slots += self.lists[$0].behind }
         return slots
     }
 
@@ -221,10 +253,14 @@ struct WatchHub: Sendable {
 
     /// Leaves nothing to what was just changed: every synced watch reads on from what it was told last.
     mutating func fallBehind(after revision: Int64) {
-        for slot in self.slots.indices where self.slots[slot]?.state == .synced {
+        for slot in self.slots.indices {
+            // No compaction of the new store tells what these have missed.
+            self.slots[slot]?.isOvertaken = false
+            guard self.slots[slot]?.state == .synced else { continue }
             self.rewind(slot, at: revision)
             self.setState(of: slot, to: .behind)
         }
+        self.overtaken = 0
         self.told = []
         self.events = SharedEvents()
     }
@@ -251,16 +287,74 @@ struct WatchHub: Sendable {
 
     private mutating func register(_ slot: Int) {
         guard let watcher = self.slots[slot] else { return }
-        let place = self.lists[watcher.list].synced.count
-        self.slots[slot]?.place = place
-        self.lists[watcher.list].synced.append(slot)
+        self.slots[slot]?.place = self.lists[watcher.list][watcher.state].count
+        self.lists[watcher.list][watcher.state].append(slot)
+        guard watcher.state == .behind else { return }
+        guard !self.lists[watcher.list].range.isSingle else { return self.enqueue(slot) }
+        self.slots[slot]?.scanPlace = self.scanning.count
+        self.scanning.append(slot)
     }
 
-    /// The last watch of the range takes the place of the one that leaves: ten thousand leave one range in as many steps.
     private mutating func unregister(_ slot: Int) {
         guard let watcher = self.slots[slot] else { return }
-        guard let last = self.lists[watcher.list].synced.popLast(), last != slot else { return }
-        self.lists[watcher.list].synced[watcher.place] = last
-        self.slots[last]?.place = watcher.place
+        let moved = self.lists[watcher.list][watcher.state].fillFromEnd(watcher.place)
+        if let moved { self.slots[moved]?.place = watcher.place }
+        guard let place = watcher.scanPlace else { return }
+        self.slots[slot]?.scanPlace = nil
+        if let moved = self.scanning.fillFromEnd(place) { self.slots[moved]?.scanPlace = place }
+    }
+}
+
+// A compaction cancels a watch only if it drops one of the watch's events. The compaction visits every key anyway, so it finds
+// that out on its way, and the watches that it has overtaken wait until then.
+extension WatchHub {
+    /// Marks the watches that have not got to `revision`, except those that are lost to the `previous` compaction.
+    mutating func beginCompaction(at revision: Int64, after previous: Int64) {
+        for slot in self.slots.indices {
+            guard let watcher = self.slots[slot], watcher.state != .synced, !watcher.isOvertaken,
+                (previous..<revision).contains(watcher.cursor)
+            else { continue }
+            self.slots[slot]?.isOvertaken = true
+            self.oldestOvertaken = self.overtaken == 0 ? watcher.cursor : min(self.oldestOvertaken, watcher.cursor)
+            self.overtaken += 1
+        }
+    }
+
+    /// Leaves the overtaken watches that want a row of this key to be canceled. Rows of the compacted revision count too: their
+    /// previous values are dropped.
+    /// - Returns: How many watches were visited.
+    mutating func compact(_ key: Key, _ history: History, at revision: Int64) -> Int {
+        guard self.overtaken > 0, history.latest.main >= self.oldestOvertaken else { return 0 }
+        var slots = self.listByKey[key].map { self.lists[$0].behind + self.lists[$0].paused } ?? []
+        self.ranges.forEach(holding: key) { slots += self.lists[$0].behind + self.lists[$0].paused }
+        for slot in slots {
+            guard let watcher = self.slots[slot], watcher.isOvertaken, history.latest.main >= watcher.cursor,
+                history.rows(from: watcher.cursor).lazy.prefix(while: { $0.main <= revision }).contains(where: watcher.wants)
+            else { continue }
+            self.slots[slot]?.isOvertaken = false
+            self.overtaken -= 1
+        }
+        return slots.count
+    }
+
+    /// Lets the watches that have missed nothing continue from the compacted revision.
+    mutating func endCompaction(at revision: Int64) {
+        guard self.overtaken > 0 else { return }
+        self.overtaken = 0
+        for slot in self.slots.indices where self.slots[slot]?.isOvertaken == true {
+            self.slots[slot]?.isOvertaken = false
+            self.slots[slot]?.cursor = revision
+        }
+    }
+}
+
+extension [Int] {
+    /// Removes an element in constant time, by moving the last one to its place.
+    /// - Returns: The element that was moved, if any.
+    fileprivate mutating func fillFromEnd(_ place: Int) -> Int? {
+        let last = self.removeLast()
+        guard place < self.count else { return nil }
+        self[place] = last
+        return last
     }
 }

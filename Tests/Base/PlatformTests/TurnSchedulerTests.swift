@@ -27,16 +27,16 @@ struct TurnSchedulerTests {
         let (received, violations) = await Self.onThread {
             var random = SeededRandom(seed: seed)
             var received: [Int] = []
-            var (demand, violations) = (Scheduler.Demand.idle, 0)
+            var violations = 0
             let isInTurn = Atomic(false)
             scheduler.run { messages in
-                if isInTurn.exchange(true, ordering: .relaxed) || demand == .emptyTurn && !messages.isEmpty { violations += 1 }
+                if isInTurn.exchange(true, ordering: .relaxed) { violations += 1 }
                 defer { isInTurn.store(false, ordering: .relaxed) }
                 for message in messages where message >= 0 {
                     received.append(message)
                     if message / senders % 2 == 1 { acknowledgements[message % senders].send(()) }
                 }
-                demand = [.idle, .idle, .idle, .busy, .turn, .emptyTurn][Int.random(in: 0..<6, using: &random)]
+                let demand: Scheduler.Demand = [.idle, .idle, .idle, .busy, .turn][Int.random(in: 0..<5, using: &random)]
                 return received.count == senders * count ? .stop : demand
             }
             return (received, violations)

@@ -89,6 +89,8 @@ final class CoreCluster {
     /// Heartbeats that each message takes, besides the one to the next step.
     var delay = 0
     private var sent: [(at: Duration, from: Int, message: RaftMessage)] = []
+    /// While this is set, entries that a turn leaves to be applied wait for the next step.
+    var takesOneTurnPerStep = false
     /// Who neither sends nor hears.
     var cutOff: Set<Int> = []
     private var lastCall = 0
@@ -223,7 +225,7 @@ final class CoreCluster {
             repeat {
                 try self.turn(number, events)
                 events = machine.runDiskThreads(step: Int(self.uptime / Self.heartbeat))
-            } while !events.isEmpty || machine.core.isApplying
+            } while !events.isEmpty || machine.core.isApplying && !self.takesOneTurnPerStep
             guard !self.holdsTransfers else { continue }
             for (from, transfer) in self.transfers { try self.deliver(transfer, from: from) }
             self.transfers = []

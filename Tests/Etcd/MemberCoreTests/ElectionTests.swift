@@ -71,15 +71,15 @@ struct ElectionTests {
     func handedOver() throws {
         let cluster = try CoreCluster(3)
         #expect(try cluster.run { cluster.leader != nil })
-        for _ in 0..<5 {
+        for round in 0..<5 {
             let leader = try #require(cluster.leader)
             let done = cluster.resign(leader)
             let calls = (0..<9).map { cluster.call($0 % 3, Self.put("\($0)")) }
             let begin = cluster.uptime
             #expect(try cluster.run { (calls + [done]).allSatisfy { cluster.answers[$0] != nil } })
             #expect((calls + [done]).allSatisfy { Self.succeeded(cluster.answers[$0]) })
-            // Ten messages on their way after each other.
-            #expect(cluster.leader != leader && cluster.uptime - begin < .milliseconds(1200))
+            // Nine steps, each for one message. The first leader is so new that its successor must first receive its entries.
+            #expect(cluster.leader != leader && cluster.uptime - begin <= .milliseconds(round == 0 ? 1200 : 900))
         }
         // Alone, there is nobody to hand over to.
         let alone = try CoreCluster(1)

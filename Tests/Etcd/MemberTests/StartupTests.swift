@@ -96,16 +96,32 @@ struct StartupTests {
         try await first.stop()
     }
 
-    @Test("Readiness is reported once, after both conditions", arguments: [false, true])
-    func readiness(isReversed: Bool) {
+    @Test("Readiness is reported once, after all conditions", arguments: Readiness.Condition.allCases)
+    func readiness(last: Readiness.Condition) {
         let count = Mutex(0)
         let readiness = Readiness { count.withLock { $0 += 1 } }
-        let (first, second): (Readiness.Condition, Readiness.Condition) =
-            isReversed ? (.listening, .published) : (.published, .listening)
-        for _ in 0..<2 { readiness.reach(first) }
+        for condition in Readiness.Condition.allCases where condition != last {
+            for _ in 0..<2 { readiness.reach(condition) }
+        }
         #expect(count.withLock(\.self) == 0)
-        for _ in 0..<2 { readiness.reach(second) }
+        for _ in 0..<2 { readiness.reach(last) }
         #expect(count.withLock(\.self) == 1)
+    }
+
+    @Test("A hash can be asked for again after its revision was compacted")
+    func hashAfterCompaction() async throws {
+        let directory = try TemporaryDirectory()
+        let settings = try MemberConfiguration.cluster(of: 1, in: directory.path)[0]
+        let member = try await self.start(settings)
+        for _ in 0..<5 { _ = try await self.put(settings) }
+        let client = try RemoteMember(settings.listenClientURLs[0])
+        let before = try await client.call(Methods.hashKV, HashKVRequest(revision: 4))
+        _ = try await client.call(Methods.compact, CompactionRequest(revision: 4, physical: true))
+        let after = try await client.call(Methods.hashKV, HashKVRequest(revision: 4))
+        #expect(after.hash == before.hash && after.compactRevision == before.compactRevision)
+        #expect(try await client.call(Methods.hashKV, HashKVRequest()).compactRevision == 4)
+        await client.close()
+        try await member.stop()
     }
 
     @Test("After a crash every client port accepts connections when the member reports that it is ready")

@@ -26,7 +26,7 @@ import Testing
             if step % 1500 == 700 {
                 var next: Int?
                 repeat {
-                    next = map.filterSome(from: next) { value in
+                    next = map.filterSome(from: next) { _, value in
                         value += 1
                         return value % 3 != 0
                     }

@@ -12,6 +12,8 @@ private struct Receiver {
     var events: [WatchEvent] = []
     /// Everything up to here was told, by the last header.
     var told: Int64
+    /// Whether its first revision was compacted when it was created.
+    var isLate = false
     var canceledAt: Int64?
     var isPaused = false
 }
@@ -51,6 +53,8 @@ private struct Receiver {
             if let compacted = receiver.canceledAt {
                 canceled += 1
                 #expect(receiver.told + 1 < compacted, "seed \(seed): watch \(id) was canceled without need")
+                let hasMissed = wanted.contains { $0.kv.modRevision > receiver.told && $0.kv.modRevision <= compacted }
+                #expect(hasMissed || receiver.isLate, "seed \(seed): watch \(id) was canceled, and had missed nothing")
                 Self.compare(receiver.events, wanted.filter { $0.kv.modRevision <= receiver.told }, model, seed, id)
             } else {
                 complete += 1
@@ -79,7 +83,8 @@ private struct Receiver {
         }
         #expect(receivers[response.watchID] == nil)
         let start = request.startRevision == 0 ? store.revision + 1 : request.startRevision
-        receivers[response.watchID] = Receiver(request: request, start: start, told: start - 1)
+        receivers[response.watchID] = Receiver(
+            request: request, start: start, told: start - 1, isLate: start < store.compactRevision)
     }
 
     private static func pauseAndResume(

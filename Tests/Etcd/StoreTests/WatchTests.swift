@@ -98,7 +98,8 @@ import Testing
         try bench.apply(.compaction(CompactionRequest(revision: 3)))
         #expect(bench.store.hasWatchResponses == false)
         bench.store.resumeWatch(id)
-        let responses = try bench.store.nextWatchResponses()
+        var responses: [WatchResponse] = []
+        while bench.store.hasWatchResponses { responses += try bench.store.nextWatchResponses() }
         #expect(responses.count == 1 && responses[0].canceled && responses[0].compactRevision == 3)
         #expect(responses[0].watchID == id && bench.store.watchCount == 0)
     }
@@ -127,5 +128,57 @@ import Testing
         let events = try bench.store.nextWatchResponses().flatMap(\.events)
         #expect(events.map(\.kv.modRevision) == [4, 5])
         #expect(events.first?.type == .delete && events.first?.prevKv == nil)
+    }
+
+    private func watchPrefixes(_ count: Int, of bench: inout Bench, from revision: (Int) -> Int64) -> [Int64] {
+        (0..<count).map { number in
+            let request = WatchCreateRequest(
+                key: self.key("/\(number)/"), rangeEnd: self.key("/\(number)0"), startRevision: revision(number))
+            return bench.store.createWatch(request).watchID
+        }
+    }
+
+    @Test("Watches of many ranges share their scans, also from different revisions", arguments: [0, 40] as [Int64])
+    func sharedScan(spread: Int64) throws {
+        var bench = Bench()
+        for number in 0..<10_000 { try bench.put("/\(number % 200)/k") }
+        let ids = self.watchPrefixes(200, of: &bench) { 2 + Int64($0) * spread }
+        var revisions: [Int64: [Int64]] = [:]
+        while bench.store.hasWatchResponses {
+            let before = bench.store.counts.historyRows
+            for response in try bench.store.nextWatchResponses() {
+                revisions[response.watchID, default: []] += response.events.map(\.kv.modRevision)
+            }
+            let rows = bench.store.counts.historyRows - before
+            #expect(rows < 5000)
+        }
+        for (number, id) in zip(Int64(0)..., ids) {
+            #expect(revisions[id] == stride(from: 2 + number, through: 10_001, by: 200).filter { $0 >= 2 + number * spread })
+        }
+        let rows = bench.store.counts.historyRows
+        #expect(rows <= (spread == 0 ? 10_000 : 20_000))
+    }
+
+    @Test("A compaction cancels only the watches that missed an event", arguments: [false, true], [false, true])
+    func compactionOvertakes(isPaused: Bool, isCompactionFirst: Bool) throws {
+        var bench = Bench()
+        try bench.put("/1/k")
+        var ids = self.watchPrefixes(2, of: &bench) { _ in 2 }
+        ids += ["/0/k", "/1/k"].map { bench.store.createWatch(WatchCreateRequest(key: self.key($0), startRevision: 2)).watchID }
+        if isPaused { for id in ids { bench.store.pauseWatch(id) } }
+        try bench.delete("/1/k")
+        for revision in [5, 8] as [Int64] {
+            for _ in 0..<3 { try bench.put("/other") }
+            try bench.apply(.compaction(CompactionRequest(revision: revision)))
+        }
+        if isCompactionFirst { try bench.store.finishCompaction() }
+        try bench.put("/0/k")
+        bench.store.resumeWatches(ids)
+        var responses: [WatchResponse] = []
+        while bench.store.hasWatchResponses { responses += try bench.store.nextWatchResponses() }
+        #expect(responses.filter(\.canceled).map(\.watchID).sorted() == [ids[1], ids[3]])
+        let events = responses.filter { !$0.canceled }
+        #expect(events.map(\.watchID).sorted() == [ids[0], ids[2]])
+        #expect(events.flatMap(\.events).map(\.kv.modRevision) == [10, 10])
     }
 }

@@ -159,6 +159,9 @@ final class InnerCall: LoopConnection {
             self.finish(.ok)
         case (.message, .streaming): self.tell(bytes())
         case (.messages(_, _, var source), .streaming): self.tell(&source)
+        case (.lastMessages(_, var source), .streaming):
+            self.tell(&source)
+            if self.phase == .streaming { self.finish(.ok) }
         case (.finish(let status), .answering), (.finish(let status), .streaming): self.finish(status)
         case (.resume, .streaming) where self.isHeld:
             self.isHeld = false

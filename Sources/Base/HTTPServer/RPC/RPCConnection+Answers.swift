@@ -16,6 +16,10 @@ extension RPCConnection {
             self.reply(slot, key, from: source)
         case .message: self.message(slot, key, Self.body(entry, arena))
         case .messages(_, let count, let source): self.messages(slot, key, count: count, from: source)
+        case .lastMessages(let count, let source):
+            guard self.calls[slot].phase == .streaming else { return }
+            self.beginReplying(slot, key, messages: count)
+            self.http2.send(key, head: self.takeHead(slot), source: source)
         case .finish(let status): self.finish(slot, key, status)
         case .resume:
             guard self.calls[slot].isHeld else { return }
@@ -47,12 +51,17 @@ extension RPCConnection {
     private mutating func reply(_ slot: Int, _ key: StreamKey, from source: any ByteSource) {
         guard source.left > 0 else { return self.reply(slot, key, ByteBuffer()) }
         guard let length = UInt32(exactly: source.left) else { return self.finish(slot, key, Self.tooLarge(source.left)) }
+        self.beginReplying(slot, key, messages: 1)
+        self.http2.send(key, head: self.takeHead(slot), lead: (0, length), body: ByteBuffer(), source: source)
+    }
+
+    /// From now on the call ends when its queue is empty.
+    private mutating func beginReplying(_ slot: Int, _ key: StreamKey, messages: Int) {
         self.calls[slot].phase = .replying
         self.calls[slot].takenAt = self.http2.now
         self.replyCount += 1
-        self.counter.sends(self.calls[slot].route)
+        self.counter.sends(self.calls[slot].route, count: messages)
         self.http2.reportDraining(key)
-        self.http2.send(key, head: self.takeHead(slot), lead: (0, length), body: ByteBuffer(), source: source)
     }
 
     /// Ends the replies in parts whose clients have long taken nothing: what their writers hold is needed.

@@ -9,6 +9,8 @@ internal import MemberCore
 enum MemberMessage: Sendable {
     /// Who asks is told while requests need a user.
     case call(CallID, ClientRequest, Credentials?)
+    /// A call of `KV.RangeStream`, or why it is refused.
+    case rangeStream(CallID, Result<RangeRequest, GRPCStatus>, Credentials?)
     case watchOpened(StreamID, StreamCall)
     case watch(StreamID, WatchRequest)
     case keepAliveOpened(StreamID, StreamCall)

@@ -43,7 +43,8 @@ public final class MemberServer: Sendable {
     ///
     /// - Parameters:
     ///   - log: Told what someone should know of while the member runs, such as who leads and who is refused. From any thread.
-    ///   - onServing: Called once, when the cluster knows this member and all its URLs accept connections. From any thread.
+    ///   - onServing: Called once, when the member has caught up with a quorum that knows it, and all its URLs accept
+    ///     connections. From any thread.
     ///   - onEnd: Told once, when the member ends by itself: the reason. The process should end with it.
     /// - Throws: ``MemberError``.
     public static func start(
@@ -58,8 +59,9 @@ public final class MemberServer: Sendable {
         let meter = DiskMeter(clock) { mailbox.send(.noted($0)) }
         let place = MemberDirectory(configuration, disk)
         let metered = MeteredDisk(disk: disk, meter: meter, log: place.log, database: place.database)
+        let readiness = Readiness(onReady: onServing)
         let services = MemberServices(
-            scheduler: scheduler, peers: PeerMeter(heartbeatInterval: configuration.heartbeatInterval))
+            scheduler: scheduler, peers: PeerMeter(heartbeatInterval: configuration.heartbeatInterval), readiness: readiness)
         let ownCalls = InProcessClient()
         var http = MemberHTTP(mailbox: mailbox, meter: meter, peers: services.peers, access: HTTPAccessRules(configuration))
         if configuration.hasGateway {
@@ -70,9 +72,8 @@ public final class MemberServer: Sendable {
         http.isElsewhere = !configuration.listenClientHTTPURLs.isEmpty
         var methods = ConcurrencyServices(ownCalls, leader: services.leader).added(to: services.methods)
         if configuration.level >= .v37 {
-            methods = RangeStreams(calls: ownCalls, chunkBytes: configuration.maximumRequestBytes).added(to: methods)
+            methods.serverStream(RangeStream.path) { RangeStream($0, services) }
         }
-        let readiness = Readiness(onReady: onServing)
         let server = HTTPServer(
             configuration: try HTTPServerConfiguration(
                 member: configuration, urls: configuration.listenClientURLs, security: security),

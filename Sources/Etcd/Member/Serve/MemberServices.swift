@@ -9,13 +9,15 @@ internal import MemberCore
 struct MemberServices: Sendable {
     let scheduler: MemberScheduler
     let peers: PeerMeter
+    let readiness: Readiness
     /// Whether the member knows who leads.
     let leader = ServingState()
     /// Whether requests need a user. Who asks is looked for only then.
     let users = ServingState()
     private let streams = StreamNumbers()
 
-    init(scheduler: MemberScheduler, peers: PeerMeter) {
+    init(scheduler: MemberScheduler, peers: PeerMeter, readiness: Readiness) {
+        self.readiness = readiness
         self.scheduler = scheduler
         self.peers = peers
     }

@@ -147,11 +147,11 @@ extension MemberThread {
 
     /// Asks all others for their releases: as the leader every 4 s, and otherwise when one has connected.
     mutating func requestVersions(_ uptime: Duration) {
-        if !self.core.isLeader { self.askedVersions = nil }
-        let isDue = self.core.isLeader && (self.askedVersions.map { uptime - $0 >= .seconds(4) } ?? true)
+        if !self.core.isSettledLeader { self.askedVersions = nil }
+        let isDue = self.core.isSettledLeader && (self.askedVersions.map { uptime - $0 >= .seconds(4) } ?? true)
         guard isDue || self.hasNewContact, self.core.store.members.count > 1 else { return }
         self.hasNewContact = false
-        self.askedVersions = self.core.isLeader ? uptime : nil
+        self.askedVersions = self.core.isSettledLeader ? uptime : nil
         let others = self.core.store.members.map(\.id).filter { $0 != self.core.identity.memberID }
         self.transport.releases(of: others, timeout: .seconds(5)).whenSuccess { [mailbox] in mailbox.send(.versions($0)) }
     }

@@ -46,6 +46,9 @@ struct MemberThread: ~Copyable {
     private var stopping: [@Sendable (MemberError?) -> Void] = []
     /// Whether clients are let in: once the cluster knows this member by its name and client URLs, as etcd does.
     private var isOpen = false
+    /// Nil once it has been told that the member has rejoined its cluster.
+    private var readiness: Readiness?
+    private let pastHashes = PastHashes()
 
     init(
         _ core: consuming MemberCore, _ services: MemberServices, _ server: HTTPServer,
@@ -58,6 +61,7 @@ struct MemberThread: ~Copyable {
         self.mailbox = services.scheduler.mailbox
         self.leader = services.leader
         self.users = services.users
+        self.readiness = services.readiness
         self.server = server
         self.transport = transport
         self.clock = clock
@@ -107,7 +111,6 @@ struct MemberThread: ~Copyable {
     }
 
     private var demand: MemberScheduler.Demand {
-        if self.core.isApplying || self.core.hasDeferredCommit { return .emptyTurn }
         if self.core.hasWork { return .turn }
         return self.waiters.count <= MemberCore.shortTurnLimit && self.core.hasShortBacklog ? .idle : .busy
     }
@@ -119,18 +122,20 @@ struct MemberThread: ~Copyable {
         for message in messages { try self.handle(message, &events, &batch) }
         let (uptime, transport, disk) = (self.clock.uptime(), self.transport, self.disk)
         self.endLeaderless(uptime, &events, &batch)
+        let isShort = messages.isShortTurn && !self.core.hasDeferredCommit
         let effects = try self.core.turn(
-            events, uptime: uptime, now: self.clock.now(), isShort: messages.isShortTurn, send: transport.send,
+            events, uptime: uptime, now: self.clock.now(), isShort: isShort, send: transport.send,
             write: disk.write)
         if let sync = effects.databaseSync { disk.run(sync) }
         self.eventLogger.write(self.core, effects, uptime)
         self.leader.show(self.core.leader != 0)
         self.users.show(self.core.isAuthEnabled)
         if effects.hasNewMembers { transport.update(self.core) }
-        if !self.isOpen, self.core.isPublished {
+        if !self.isOpen, self.core.hasReplayed, self.core.isPublished {
             self.isOpen = true
             self.server.open()
         }
+        if self.core.hasRejoined { self.readiness.take()?.reach(.rejoined) }
         for transfer in effects.snapshots { transport.send(transfer) }
         for forward in effects.forwards { self.forward(forward) }
         for check in effects.passwordChecks { self.check(check) }
@@ -151,6 +156,9 @@ struct MemberThread: ~Copyable {
         case .call(let id, .hashKV(let request), let who) where !self.core.isLearner: self.hash(request, for: id, who, &batch)
         case .call(let id, .auth(let call), let who) where call.hasPasswordToHash: self.hash(call, for: id, who)
         case .call(let id, let request, let who): events.append(.call(self.waiters.add(.call(id)), request, who))
+        case .rangeStream(let id, .success(let request), let who):
+            events.append(.call(self.waiters.add(.rangeStream(id)), .range(request), who))
+        case .rangeStream(let id, .failure(let status), _): batch.finish(id, status)
         case .hashed(let id, let call, let who): events.append(.call(self.waiters.add(.call(id)), .auth(call), who))
         case .passwordChecked(let check, let isRight?): events.append(.passwordChecked(check, isRight: isRight))
         case .passwordChecked(let check, nil): self.respond(check.caller, .failure(.tooManyRequests), &batch)
@@ -253,13 +261,19 @@ struct MemberThread: ~Copyable {
         switch (self.waiters.remove(caller), answer) {
         case (nil, _): break
         case (.call(let id), .success(.longRange(let range, let snapshot))):
-            self.read(range, snapshot, for: id, &batch)
-        case (.call(let id), .success(.longTxn(let txn, let snapshot))): self.read(txn, snapshot, for: id, &batch)
+            self.read(range, &batch) { $0.reply(id, range, from: snapshot) }
+        case (.call(let id), .success(.longTxn(let txn, let snapshot))):
+            self.read(txn, &batch) { $0.reply(id, txn, from: snapshot) }
+        case (.rangeStream(let id), .success(.longRange(let range, let snapshot))):
+            let chunkBytes = self.core.configuration.maximumRequestBytes
+            self.read(range, &batch) { $0.stream(id, range, from: snapshot, chunkBytes: chunkBytes) }
+        case (.rangeStream(let id), .success(let response)): batch.stream(id, response)
         case (.call(let id), .success(let response)):
             response.encode(into: &self.writer)
             batch.reply(id, self.writer.bytes)
             self.writer.removeAll()
-        case (.call(let id), .failure(let error)): batch.finish(id, GRPCStatus(error))
+        case (.call(let id), .failure(let error)), (.rangeStream(let id), .failure(let error)):
+            batch.finish(id, GRPCStatus(error))
         case (.closure(let respond), _): respond(answer)
         case (.probe(let number), .success): self.health.completeRead(number, failure: nil)
         case (.probe(let number), .failure(let error)): self.health.completeRead(number, failure: error.message)
@@ -273,12 +287,12 @@ struct MemberThread: ~Copyable {
 
     /// Has another thread find many rows: heartbeats do not wait for them.
     private func read(
-        _ range: some LongAnswer, _ snapshot: BoltReadTransaction, for call: CallID, _ batch: inout ReplyBatch
+        _ range: some LongAnswer, _ batch: inout ReplyBatch, reply: @escaping @Sendable (inout ReplyBatch) -> Void
     ) {
-        guard !range.isQuickToFind else { return batch.reply(call, range, from: snapshot) }
+        guard !range.isQuickToFind else { return reply(&batch) }
         self.reading.send { [server] in
             var batch = ReplyBatch()
-            batch.reply(call, range, from: snapshot)
+            reply(&batch)
             server.send(batch)
         }
     }
@@ -323,11 +337,20 @@ struct MemberThread: ~Copyable {
         _ request: HashKVRequest, for call: CallID, _ who: Credentials?, _ batch: inout ReplyBatch
     ) {
         if let refusal = self.core.refusal(ofRootWork: who) { return batch.finish(call, GRPCStatus(refusal)) }
-        let (server, level) = (self.server, self.core.configuration.level)
+        let (server, level, pastHashes) = (self.server, self.core.configuration.level, self.pastHashes)
+        // The newest revision is always hashed again: that is how damage to an idle member is found.
+        if request.revision <= min(self.core.store.compactRevision, self.core.store.revision - 1),
+            var past = pastHashes[request.revision]
+        {
+            past.header = self.core.store.header
+            return batch.reply(call, past.said(by: level).encoded())
+        }
         self.hash(request) { answer in
             var batch = ReplyBatch()
             switch answer {
-            case .success(let response): batch.reply(call, response.said(by: level).encoded())
+            case .success(let response):
+                pastHashes.add(response)
+                batch.reply(call, response.said(by: level).encoded())
             case .failure(let error): batch.finish(call, GRPCStatus(error))
             }
             server.send(batch)

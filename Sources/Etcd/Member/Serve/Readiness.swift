@@ -1,11 +1,13 @@
 internal import Synchronization
 
-/// Reports once that a member is ready to serve clients. Its conditions are reached by different threads, in either order: a
+/// Reports once that a member is ready to serve clients. Its conditions are reached by different threads, in any order: a
 /// restarted member can find itself published in its own data before its ports are bound.
 final class Readiness: Sendable {
     enum Condition: CaseIterable {
         /// The cluster knows the member by its name and client URLs.
         case published
+        /// It has reached a quorum and caught up with it.
+        case rejoined
         /// Every listener is bound.
         case listening
     }

@@ -4,6 +4,7 @@ internal import MemberCore
 /// Who waits for an answer of a member's core.
 enum Waiter {
     case call(CallID)
+    case rangeStream(CallID)
     /// A peer, or one who asks over HTTP/1.
     case closure(@Sendable (MemberCore.Response) -> Void)
     /// A read of a probe, by its number.

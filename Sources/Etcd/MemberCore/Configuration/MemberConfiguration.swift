@@ -16,7 +16,7 @@ public struct MemberConfiguration: Sendable, Hashable {
     public var snapshotCatchUpEntries: UInt64 = 5000
     /// And their bytes, at most.
     public var snapshotCatchUpBytes = 64 << 20
-    /// Bytes of entries that may wait for the WAL before the member takes no more.
+    /// Bytes of entries that may wait for the WAL, or to be applied, before the member takes no more.
     public var maximumQueuedLogBytes = 32 << 20
     /// Bytes of rows that may wait for a sync of the database before the member takes no more entries.
     public var maximumUnsyncedBytes = 256 << 20

@@ -1,5 +1,6 @@
 internal import EtcdWire
 internal import Raft
+internal import Store
 
 /// What a member does when its WAL or its database is slow.
 extension MemberCore {
@@ -9,11 +10,12 @@ extension MemberCore {
     /// few times: a write may wait for the previous one, and take several syncs if it begins a segment or records a snapshot.
     private static let slownessFactor = 8
 
-    /// Whether so much waits for the disk that the member takes no more entries. A leader postpones proposals. A follower
-    /// drops appends, and its leader sends them again.
+    /// Whether so much waits for the disk, or to be applied, that the member takes no more entries. A leader postpones
+    /// proposals. A follower drops appends, and its leader sends them again.
     var isBacklogged: Bool {
         self.files.log.bytes >= self.configuration.maximumQueuedLogBytes
             || self.files.unsyncedBytes >= self.configuration.maximumUnsyncedBytes
+            || self.storage.bytes(after: self.store.appliedIndex) >= self.configuration.maximumQueuedLogBytes && self.isApplying
     }
 
     /// Whether the election timeout is suspended, because the member waits for its WAL. A vote must be synced by the candidate

@@ -36,8 +36,8 @@ extension MemberCore {
             }
             if !self.isLeader, self.leader != 0 { return self.effects.forwards.append(.keepAlive(stream, request)) }
             // The response waits for this member's WAL, and followers can commit a revocation without it.
-            let leaseTime = self.leaseTime
-            self.withStore { $0.extendLease(request.id, uptime: leaseTime) }
+            let (arrival, leaseTime) = (self.previousLeaseTime, self.leaseTime)
+            self.withStore { $0.extendLease(request.id, arrival: arrival, uptime: leaseTime) }
             self.reads.add(.keepAlive(stream, request), until: self.uptime + self.requestTimeout)
         case .passwordChecked(let check, let isRight): self.continueLogin(check, isRight: isRight)
         case .message(let message): self.step(message)
@@ -244,6 +244,7 @@ extension MemberCore {
             case .call(let caller, let request, let who): self.respond(caller, self.response(to: request, who))
             case .permission(let caller, let txn, let who): self.proposeIfPermitted(caller, txn, by: who)
             case .quota(let check): self.quotaChecks.append(check)
+            case .rejoin: self.rejoining = .done
             case .keepAlive(let stream, let request):
                 let (answer, uptime) = (self.isLeader, self.leaseTime)
                 guard answer else {
@@ -261,6 +262,7 @@ extension MemberCore {
         switch read {
         case .call(let caller, _, _), .permission(let caller, _, _): self.respond(caller, .failure(error))
         case .quota(let check): self.respond(check.caller, .failure(error))
+        case .rejoin: self.rejoining = .due
         case .keepAlive(let stream, _): self.effects.keepAlives.append((stream, .failure(error)))
         }
     }

@@ -15,7 +15,7 @@ extension MemberCore {
     ///
     /// - Returns: Whether there was something to tell the cluster.
     @discardableResult mutating func agreeOnVersion(_ others: [UInt64: String?]) -> Bool {
-        guard self.isLeader else { return false }
+        guard self.isSettledLeader else { return false }
         let (level, target) = (self.configuration.level, self.downgradeTarget)
         if let target, ClusterVersion.isReached(target, own: level.server, others: others) {
             self.propose(.downgradeInfoSet(DowngradeInfoSetRequest(enabled: false, ver: "")))

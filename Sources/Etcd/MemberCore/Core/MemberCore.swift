@@ -136,6 +136,11 @@ package struct MemberCore: ~Copyable {
     var uptime: Duration
     /// The clock of leases. It stops while the member's thread is suspended, because no renewal can be received then.
     private(set) var leaseTime: Duration
+    /// ``leaseTime`` in the previous turn. An event of this turn may have waited since then.
+    private(set) var previousLeaseTime: Duration
+    /// The commit index that the member found on its disk.
+    private let recoveredCommit: UInt64
+    var rejoining = Rejoining.due
     var now = Timestamp(seconds: 0)
     private var lastTick: Duration
     /// When this member last told the cluster its name, or the cluster its version.
@@ -143,6 +148,8 @@ package struct MemberCore: ~Copyable {
     /// Whether the cluster's version may be another than that of this member's rows.
     var isStorageDue = true
     private var wasLeader = false
+    /// The last term in which this member led, and applied an entry of its own.
+    private var settledTerm: UInt64?
     /// Who led when someone last did.
     private var lastLeader: UInt64 = 0
     var counts = MemberCounts()
@@ -168,6 +175,7 @@ package struct MemberCore: ~Copyable {
         self.files = parts.files
         self.storage = parts.storage
         self.lastSlowEntry = parts.raft.lastIndex
+        self.recoveredCommit = parts.raft.committed
         self.raft = parts.raft
         self.store = parts.store
         let start = planted(.repeatsRequestIDs) ? 0 : parts.firstRequestID
@@ -179,6 +187,7 @@ package struct MemberCore: ~Copyable {
         self.compactor = AutoCompactor(configuration.autoCompaction, uptime: uptime)
         self.uptime = uptime
         self.leaseTime = uptime
+        self.previousLeaseTime = uptime
         self.lastTick = uptime
         self.files.recordLoaded(self.store)
     }
@@ -186,13 +195,18 @@ package struct MemberCore: ~Copyable {
     /// Whether requests need a user. While they do not, nobody need be looked for: events may come without credentials.
     package var isAuthEnabled: Bool { self.store.isAuthEnabled }
     package var isLeader: Bool { self.raft.role == .leader }
+    /// Whether it leads, and has applied all entries of earlier leaders. Until then its leases and versions may be out of date.
+    package var isSettledLeader: Bool { self.isLeader && self.settledTerm == self.raft.term }
     /// Who leads; 0 for no one.
     package var leader: UInt64 { self.raft.leader }
 
     /// Carries out the writes that a turn hands out, on one other thread.
     package var logWriter: LogWriter { self.files.writer }
 
-    /// Takes what has happened, and does all that follows from it.
+    /// Takes what has happened, and does a bounded share of what follows from it; see ``hasWork``.
+    ///
+    /// Every turn must be given all events that are waiting. Timers run after them, so no lease expires and no election begins
+    /// for want of a message that has arrived.
     ///
     /// - Parameters:
     ///   - uptime: Time since some fixed point, never less than before.
@@ -209,24 +223,26 @@ package struct MemberCore: ~Copyable {
         // Turns follow each other within a heartbeat. After a suspend, renewals are still waiting to be read.
         let grace = self.configuration.electionTimeout / 2
         let pausedSince = planted(.pausesLeasesOnSlowDisk) ? self.files.log.waitingSince ?? self.uptime : self.uptime
+        let before = self.leaseTime
         self.leaseTime += max(.zero, min(uptime, pausedSince + grace) - self.uptime)
+        self.previousLeaseTime = planted(.runsTimersBeforeInput) ? self.leaseTime : before
         self.uptime = uptime
         self.now = now
         let puts = self.store.counts.puts
-        let hasTicked = self.advanceTime()
         self.resumeTardy()
         for event in events {
             self.handle(event)
             if let failure { throw failure }
         }
+        let hasTicked = self.advanceTime()
         try self.completeWrites(send, write)
         if hasTicked { self.transferLeadershipIfDiskIsSlow() }
-        if hasTicked, self.isLeader, self.wasLeader { self.checkpointLeases() }
+        if hasTicked, self.isSettledLeader { self.checkpointLeases() }
         // Just before it is proposed: a leader that is none any more would hand it to the new one, which has renewed the lease.
-        // Nor by one so new that it has not renewed any yet.
-        if hasTicked, self.isLeader, self.wasLeader { self.revokeExpired() }
+        if hasTicked, self.isSettledLeader { self.revokeExpired() }
         self.campaignIfDue()
         self.proposeBatch()
+        self.rejoin()
         self.requestReadIndex()
         try self.processReady(send, write)
         self.respondToReads()
@@ -239,9 +255,12 @@ package struct MemberCore: ~Copyable {
         return effects
     }
 
-    /// Whether the last turn left committed entries to apply; see ``MemberConfiguration/appliedBytesPerTurn``. Turns without
-    /// events should follow until it is false, so that entries do not arrive faster than they are applied.
+    /// Whether the last turn left committed entries to apply; see ``MemberConfiguration/appliedBytesPerTurn``.
     package var isApplying: Bool { self.raft.committed > self.store.appliedIndex && self.raft.hasReady }
+
+    /// Whether the member has applied what its WAL had committed when it started. Until then it would serve older data than it
+    /// did before.
+    package var hasReplayed: Bool { self.store.appliedIndex >= self.recoveredCommit }
 
     /// The most requests, or entries, that a short turn handles.
     package static var shortTurnLimit: Int { 4 }
@@ -256,7 +275,7 @@ package struct MemberCore: ~Copyable {
     /// Whether there is something left to do while nothing happens.
     package var hasWork: Bool {
         self.store.hasWatchResponses || self.store.isCompacting || self.raft.hasReady || self.files.isSyncDue
-            || !self.batch.isEmpty || !self.ownBatch.isEmpty
+            || self.hasDeferredCommit || !self.batch.isEmpty || !self.ownBatch.isEmpty
             || !self.pendingAuth.isEmpty && self.pendingAuth.isDue(applied: self.store.appliedIndex)
     }
 
@@ -265,14 +284,11 @@ package struct MemberCore: ~Copyable {
     /// - Returns: Whether a tick has passed.
     private mutating func advanceTime() -> Bool {
         let interval = self.configuration.heartbeatInterval
-        var ticks = 0
-        // A member that was asleep does not catch up by more than one election.
-        while self.uptime - self.lastTick >= interval {
-            self.lastTick = ticks < 10 ? self.lastTick + interval : self.uptime
-            if !self.isElectionTimerPaused { self.raft.tick() }
-            ticks += 1
-        }
-        guard ticks > 0 else { return false }
+        let elapsed = self.uptime - self.lastTick
+        guard elapsed >= interval else { return false }
+        // Missed ticks are dropped. The member was busy or suspended then, so its peers' silence proves nothing.
+        self.lastTick = elapsed < interval * 2 ? self.lastTick + interval : self.uptime
+        if !self.isElectionTimerPaused { self.raft.tick() }
         self.proposals.expire(at: self.uptime) {
             self.effects.answers.append(($0, .failure(.timedOut)))
             self.logins[$0] = nil
@@ -315,12 +331,15 @@ package struct MemberCore: ~Copyable {
             self.lastLeader = self.leader
             self.leaderChanged()
         }
+        if self.isLeader, !self.isSettledLeader, self.store.appliedTerm == self.raft.term {
+            self.settledTerm = self.raft.term
+            self.store.renewLeases(uptime: self.leaseTime + self.configuration.electionTimeout)
+        }
         guard self.isLeader != self.wasLeader else { return }
         self.wasLeader = self.isLeader
         self.revoking = [:]
         self.checkpointIndex = 0
         self.followerLags = self.isLeader ? FollowerLags(since: self.uptime, self.configuration) : nil
-        if self.isLeader { self.store.renewLeases(uptime: self.leaseTime + self.configuration.electionTimeout) }
     }
 
     /// Messages go out as they are, but for snapshots: with those goes the database as it is now.

@@ -11,13 +11,15 @@ struct Reads {
         case keepAlive(StreamID, LeaseKeepAliveRequest)
         /// A write that seems to exceed the quota.
         case quota(QuotaCheck)
+        /// The member's own, after it has started; see ``MemberCore/hasRejoined``.
+        case rejoin
 
         /// Whether handling it may scan a range or commit the database.
         fileprivate var isSlow: Bool {
             switch self {
             case .call(_, let request, _): !request.usesSingleKeys
             case .quota: true
-            case .permission, .keepAlive: false
+            case .permission, .keepAlive, .rejoin: false
             }
         }
     }

@@ -1,13 +1,15 @@
 internal import EtcdWire
 internal import MemberCore
 internal import Platform
+internal import Raft
 internal import Store
 
 /// Clients that hold leases: they are granted them, hang two keys on each, keep them alive for a while, and revoke some.
 ///
 /// What a lease promises is looked after by the true clock, which no member has: theirs go faster or slower by up to
 /// ``drift``. A lease never ends before its time since the last renewal that was acknowledged was asked for, whoever led
-/// meanwhile; it ends soon after once all is well; and its keys go with it, in one revision.
+/// meanwhile; it ends soon after once all is well; and its keys go with it, in one revision. A renewal that reaches the leader
+/// in time counts too, however busy that is, for as long as there is no election.
 struct MemberLeases {
     /// By which part of it a member's clock may gain or lose.
     static let drift = 0.02
@@ -19,6 +21,10 @@ struct MemberLeases {
         let keptUntil: Duration
         /// It must not end before.
         var promised: Duration?
+        /// Nor before this, unless a later term begins: a renewal reached the leader of this term while the lease was alive.
+        var renewed: (until: Duration, term: UInt64)?
+        /// Whether its client renews it only just before it ends.
+        let isRenewedLate: Bool
         /// Whether someone asked for its end; when that comes is then open.
         var isRevoked = false
         var hasKeys = false
@@ -39,24 +45,44 @@ struct MemberLeases {
     /// What each member held when it was last looked at, in which of its runs.
     private var held: [Int: (run: UInt64, leases: Set<Int64>)] = [:]
 
-    init(seed: UInt64) {
+    /// The highest term that any member has had.
+    private var term: UInt64 = 0
+    /// How many more times the leader is sent a burst of writes.
+    private var bursts: Int
+
+    init(seed: UInt64, bursts: Int) {
+        self.bursts = bursts
         self.random = SeededRandom(seed: seed)
     }
 
     mutating func act(on cluster: inout SimulatedCluster) {
         let open = self.leases.count { !$0.isRevoked && ($0.promised ?? cluster.now) >= cluster.now }
         if open < 6, self.random.chance(0.02) { self.grant(cluster) }
+        if self.bursts > 0, self.random.chance(0.001) { self.writeBurst(cluster) }
         for index in self.leases.indices where self.leases[index].promised != nil {
             let lease = self.leases[index]
             if !lease.hasKeys, self.random.chance(0.05) {
                 self.leases[index].hasKeys = true
                 self.ask(cluster, .txn(TxnRequest(success: ["a", "b"].map { .put(Self.put($0, lease.id)) })), .other)
             }
-            if lease.keptUntil > cluster.now, self.random.chance(0.02) { self.renew(lease.id, cluster) }
+            let isDue = !lease.isRenewedLate || (lease.promised ?? .zero) - cluster.now < .milliseconds(150)
+            if lease.keptUntil > cluster.now, isDue, self.random.chance(lease.isRenewedLate ? 0.1 : 0.02) {
+                self.renew(lease.id, cluster)
+            }
             if !lease.isRevoked, self.random.chance(0.0003) {
                 self.leases[index].isRevoked = true
                 self.ask(cluster, .leaseRevoke(LeaseRevokeRequest(id: lease.id)), .other)
             }
+        }
+    }
+
+    /// Keeps a leader busy with applying entries, for seconds if it is slow.
+    private mutating func writeBurst(_ cluster: SimulatedCluster) {
+        guard let leader = cluster.members.first(where: { member in member.withCore { $0.isLeader } == true }) else { return }
+        self.bursts -= 1
+        for _ in 0..<300 {
+            self.nextCall += 1
+            leader.events.append(.call(self.nextCall, .put(PutRequest(key: Array("y".utf8), value: Array(0..<40)))))
         }
     }
 
@@ -68,7 +94,7 @@ struct MemberLeases {
         let id = Int64(self.leases.count + 1)
         let ttl = Int64.random(in: 1...4, using: &self.random)
         let kept = cluster.now + .milliseconds(Int.random(in: 0...8000, using: &self.random))
-        self.leases.append(Lease(id: id, ttl: ttl, keptUntil: kept))
+        self.leases.append(Lease(id: id, ttl: ttl, keptUntil: kept, isRenewedLate: self.random.chance(0.3)))
         self.ask(cluster, .leaseGrant(LeaseGrantRequest(ttl: ttl, id: id)), .grant(id, cluster.now))
     }
 
@@ -87,11 +113,17 @@ struct MemberLeases {
         let stream = StreamID(raw: self.nextStream)
         self.renewals[stream] = (lease, cluster.now)
         member.events.append(.keepAlive(stream, LeaseKeepAliveRequest(id: lease)))
+        let index = Int(lease) - 1
+        guard member.withCore({ $0.raft.term }) == self.term, cluster.now < self.earliestEnd(of: self.leases[index]) else {
+            return
+        }
+        self.leases[index].renewed = (self.end(of: self.leases[index], renewedAt: cluster.now), self.term)
     }
 
     // MARK: What came of it
 
     mutating func take(from cluster: inout SimulatedCluster) {
+        for member in cluster.members { self.term = max(self.term, member.withCore { $0.raft.term } ?? 0) }
         for (_, call, answer) in cluster.answers {
             guard case .grant(let id, let asked)? = self.calls.removeValue(forKey: call), case .success = answer else {
                 continue
@@ -117,13 +149,23 @@ struct MemberLeases {
 
     private mutating func promise(_ id: Int64, _ asked: Duration) {
         let index = Int(id) - 1
-        let until = asked + .nanoseconds(Int64(Double(self.leases[index].ttl) * 1e9 * (1 - Self.drift)))
+        let until = self.end(of: self.leases[index], renewedAt: asked)
         self.leases[index].promised = max(self.leases[index].promised ?? .zero, until)
+    }
+
+    /// By the fastest clock.
+    private func end(of lease: Lease, renewedAt time: Duration) -> Duration {
+        time + .nanoseconds(Int64(Double(lease.ttl) * 1e9 * (1 - Self.drift)))
+    }
+
+    private func earliestEnd(of lease: Lease) -> Duration {
+        max(lease.promised ?? .zero, lease.renewed.flatMap { $0.term == self.term ? $0.until : nil } ?? .zero)
     }
 
     private func noteEnd(of id: Int64, _ cluster: inout SimulatedCluster, _ who: String) {
         let lease = self.leases[Int(id) - 1]
-        guard !lease.isRevoked, let promised = lease.promised, cluster.now < promised else { return }
+        let promised = self.earliestEnd(of: lease)
+        guard !lease.isRevoked, cluster.now < promised else { return }
         cluster.violate("\(who) that lease \(id) of \(lease.ttl) s has ended, \(promised - cluster.now) before its time")
     }
 

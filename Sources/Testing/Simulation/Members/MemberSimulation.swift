@@ -1,7 +1,8 @@
 internal import Platform
 
 /// A cluster of whole members from a seed: consensus, log, database, store and watches as they ship, on simulated disks and a
-/// simulated network, with clients, crashes, partitions, pauses and slow disks. The same seed gives the same run.
+/// simulated network, with clients, crashes, partitions, pauses, slow disks and slow processors. The same seed gives the same
+/// run.
 ///
 /// It has three parts: chaos, in which whatever is promised must hold; then everything is mended, and the cluster has to
 /// answer; then all members must be alike, and what clients saw and what watches told must fit what is stored.
@@ -86,7 +87,7 @@ public struct MemberSimulation {
         self.faults = MemberFaults(seed: options.seed ^ 0xFA17)
         self.clients = MemberClients(options)
         if options.changesReleases { self.releases = MemberReleases() }
-        if options.holdsLeases { self.leases = MemberLeases(seed: options.seed ^ 0x1EA5) }
+        if options.holdsLeases { self.leases = MemberLeases(seed: options.seed ^ 0x1EA5, bursts: options.hasSlowDisks ? 0 : 3) }
     }
 
     /// Runs one simulation to its end.

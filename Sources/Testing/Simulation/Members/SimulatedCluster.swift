@@ -68,6 +68,8 @@ struct SimulatedCluster {
                 [0, 10, 40].randomElement(using: &random) ?? 0, [0, 50, 500].randomElement(using: &random) ?? 0
             )
         }
+        var speeds = SeededRandom(seed: options.seed ^ 0xC9C9)
+        for member in self.members { member.workTime = .microseconds([0, 200, 2000].randomElement(using: &speeds) ?? 0) }
         if options.hasSlowDisks {
             // From a fifth of the election timeout to a little more than all of it.
             let (syncTime, isOnAll) = (Duration.milliseconds(Int.random(in: 100...550, using: &random)), random.chance(0.7))
@@ -334,6 +336,7 @@ struct SimulatedCluster {
         self.network.mend()
         for member in self.members {
             member.pausedUntil = .zero
+            member.workTime = .zero
             member.diskThreads?.stallLog(until: .zero)
             member.diskThreads?.stallDatabase(until: .zero)
             // A failure that is still on its way to the member would stop it later, on a disk that works.

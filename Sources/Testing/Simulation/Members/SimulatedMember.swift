@@ -29,6 +29,8 @@ final class SimulatedMember {
     var syncTime = Duration.zero
     /// Until when it does nothing, as if the machine were stuck.
     var pausedUntil: Duration = .zero
+    /// How long it takes to apply an entry, or to read ten rows of history. It reads no events meanwhile.
+    var workTime = Duration.zero
     /// How fast its clock goes.
     var clockRate = 1.0
     /// When a crashed one comes back.
@@ -170,6 +172,11 @@ final class SimulatedMember {
             events.append(.defragmented(Result { () throws(StoreError) in try running.step.run() }))
         }
         events += self.diskThreads?.advance(to: now, syncTime: self.syncTime) ?? []
+        if planted(.ignoresInputWhileApplying), self.withCore({ $0.isApplying }) == true { swap(&events, &self.events) }
+        let before = self.work
+        defer {
+            self.pausedUntil = max(self.pausedUntil, now + self.workTime * min(max(0, self.work - before), Self.maximumWork))
+        }
         let effects = try self.core!.turn(
             events, uptime: self.uptime(at: now), now: Timestamp(seconds: 1_800_000_000) + now, send: send,
             write: { self.diskThreads?.add($0) })
@@ -177,6 +184,11 @@ final class SimulatedMember {
         if let step = effects.defragmentation { self.defragmentation = (step, now + .milliseconds(100)) }
         return effects
     }
+
+    /// The work that it has done, in units of ``workTime``.
+    private var work: Int { self.withCore { Int($0.store.appliedIndex + $0.store.counts.historyRows / 10) } ?? 0 }
+    /// Installing a snapshot skips any number of entries.
+    private static let maximumWork = 300
 
     /// What its disk would hold of its log had it lost power now.
     func durableLog() -> DurableLog {
