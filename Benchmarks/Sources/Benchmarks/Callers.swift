@@ -13,11 +13,7 @@ final class Callers: Sendable {
     /// - Parameters:
     ///   - least: Bytes that each answer must have.
     ///   - calls: After so many a client stops by itself.
-    ///   - pause: Seconds between two calls of a client.
-    init(
-        _ count: Int, port: Int, _ method: String, _ request: some WireMessage, least: Int = 1, calls: Int = .max,
-        pause: Double = 0
-    ) {
+    init(_ count: Int, port: Int, _ method: String, _ request: some WireMessage, least: Int = 1, calls: Int = .max) {
         self.count = count
         let message = request.encoded()
         for _ in 0..<count {
@@ -27,7 +23,6 @@ final class Callers: Sendable {
                     var latencies: [Double] = []
                     repeat {
                         latencies.append(try ContinuousClock().measure { try connection.call(message, least: least) }.seconds)
-                        if pause > 0 { Thread.sleep(forTimeInterval: pause) }
                     } while latencies.count < calls && !self.isStopped.load(ordering: .relaxed)
                     return latencies
                 }

@@ -80,7 +80,9 @@ struct KeptConnections: Sendable {
             }
             self.send(request, on: connection, isNew: false, url)
         }
-        while let peer = self.peers.value[url], peer.dialing < peer.waiting.count, peer.count < Self.limit { self.dial(url) }
+        // Counted first: without a route, a connection fails before `dial` returns, and would be missing again.
+        let missing = self.peers.value[url].map { min($0.waiting.count - $0.dialing, Self.limit - $0.count) } ?? 0
+        for _ in 0..<max(0, missing) where self.peers.value[url]?.waiting.isEmpty == false { self.dial(url) }
     }
 
     private func removeIdle(_ url: String) -> Connection? {
