@@ -13,7 +13,11 @@ final class Callers: Sendable {
     /// - Parameters:
     ///   - least: Bytes that each answer must have.
     ///   - calls: After so many a client stops by itself.
-    init(_ count: Int, port: Int, _ method: String, _ request: some WireMessage, least: Int = 1, calls: Int = .max) {
+    ///   - interval: Makes calls due at a fixed rate, and times each from then. So a stall counts for each call it delays.
+    init(
+        _ count: Int, port: Int, _ method: String, _ request: some WireMessage, least: Int = 1, calls: Int = .max,
+        interval: Duration? = nil
+    ) {
         self.count = count
         let message = request.encoded()
         for _ in 0..<count {
@@ -21,8 +25,12 @@ final class Callers: Sendable {
                 let result = Result {
                     let connection = try RawConnection(port: port, method: method)
                     var latencies: [Double] = []
+                    let start = ContinuousClock.now
                     repeat {
-                        latencies.append(try ContinuousClock().measure { try connection.call(message, least: least) }.seconds)
+                        let due = interval.map { start + $0 * latencies.count } ?? .now
+                        if interval != nil, due > .now { Thread.sleep(forTimeInterval: (due - .now).seconds) }
+                        try connection.call(message, least: least)
+                        latencies.append((ContinuousClock.now - due).seconds)
                     } while latencies.count < calls && !self.isStopped.load(ordering: .relaxed)
                     return latencies
                 }

@@ -10,10 +10,13 @@ enum ResumeBenchmark: Benchmark {
         let columns = ["s", "CPU s", "read p99 ms", "put p99 ms", "longest ms"]
         var table = Table(
             title: "Prefix watches resume, one member",
-            columns: [""] + ["quorate", settings.etcdName].flatMap { name in ["\(name) \(columns[0])"] + columns.dropFirst() },
+            columns: [""]
+                + EtcdServer.Engine.allCases.map(settings.name).flatMap { name in
+                    ["\(name) \(columns[0])"] + columns.dropFirst()
+                },
             notes: [
                 "Medians of \(settings.rounds) rounds in turns, until the last event has arrived. Every change has one watch.",
-                "Meanwhile one client reads and one puts, each with a pause of a millisecond. CPU time includes them.",
+                "Meanwhile a read and a put are due every 5 ms, and are timed from then. CPU time includes them.",
             ])
         for (watches, changes) in [(500, 10_000), (5000, 100_000)] {
             let title = "\(watches) watches, \(changes) changes"
@@ -40,8 +43,8 @@ enum ResumeBenchmark: Benchmark {
             WatchCreateRequest(key: EtcdServer.key($0 * keys), rangeEnd: EtcdServer.key(($0 + 1) * keys), startRevision: 2)
         }
         let probes = [
-            Callers(1, port: server.port, "KV/Range", RangeRequest(key: PutRequest.small.key), pause: 0.001),
-            Callers(1, port: server.port, "KV/Put", PutRequest.small, pause: 0.001),
+            Callers(1, port: server.port, "KV/Range", RangeRequest(key: PutRequest.small.key), interval: .milliseconds(5)),
+            Callers(1, port: server.port, "KV/Put", PutRequest.small, interval: .milliseconds(5)),
         ]
         let (reader, cpu, start) = (WatchReader(), server.cpuSeconds, ContinuousClock.now)
         let share = watches / self.connections

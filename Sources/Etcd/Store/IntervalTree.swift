@@ -28,19 +28,25 @@ struct IntervalTree: Sendable {
         self.root = self.remove(range, member, under: self.root)
     }
 
-    /// Calls `body` for each member whose range holds the key.
-    func forEach(holding key: Key, _ body: (Int) -> Void) {
-        self.forEach(holding: key, under: self.root, body)
+    /// The members whose ranges hold the key.
+    func members(holding key: Key) -> [Int] {
+        var members: [Int] = []
+        Self.collect(key, under: self.root, self.nodes, &members)
+        return members
     }
 
-    private func forEach(holding key: Key, under index: Int, _ body: (Int) -> Void) {
-        guard index >= 0, self.nodes[index].isOpen || key < self.nodes[index].furthest else { return }
-        self.forEach(holding: key, under: self.nodes[index].left, body)
-        guard self.nodes[index].range.start <= key else { return }
-        if self.nodes[index].range.contains(key) {
-            for member in self.nodes[index].members { body(member) }
+    /// Takes no closure: the optimiser copies what one captures at every level.
+    private static func collect(_ key: Key, under top: Int, _ nodes: [Node], _ members: inout [Int]) {
+        var index = top
+        while index >= 0, nodes[index].isOpen || key < nodes[index].furthest {
+            guard nodes[index].range.start <= key else {
+                index = nodes[index].left
+                continue
+            }
+            self.collect(key, under: nodes[index].left, nodes, &members)
+            if nodes[index].range.end.map({ key < $0 }) ?? true { members += nodes[index].members }
+            index = nodes[index].right
         }
-        self.forEach(holding: key, under: self.nodes[index].right, body)
     }
 
     private mutating func insert(_ range: KeyRange, _ member: Int, under index: Int) -> Int {

@@ -3,7 +3,7 @@ internal import EtcdWire
 /// Reading history for the watches that are behind. All requests wait meanwhile, so one call does little.
 extension Store {
     /// Work in one call, in rows read. An event costs more than a row that nobody wants.
-    private static let (minimumWork, workPerEvent) = (2000, 8)
+    private static let (minimumWork, workPerEvent) = (1000, 8)
     /// Watches that are visited in the time that a row or a key takes.
     static let watchesPerRow = 16
     /// Bytes of events after which a response ends, and how many such responses one call makes for single keys.
@@ -16,10 +16,10 @@ extension Store {
         defer { self.hub.newRows = 0 }
         guard self.slowWatchCount > 0 else { return }
         // History must be read faster than it is written, and a scan must outweigh the passes over the watches that it needs.
-        let work = Self.minimumWork + 2 * Self.workPerEvent * min(self.hub.newRows, 2000) + self.hub.scanning.count / 8
+        let work = Self.minimumWork + 2 * Self.workPerEvent * min(self.hub.newRows, 2000) + self.hub.scanning.count / 16
         let keysWait = try self.catchUpKeys(limit: limit, work: work, &responses)
         let rangesWait = try self.catchUpRanges(work: work, &responses)
-        if keysWait || rangesWait { try self.compactionStep(limit: Self.minimumWork / 2) }
+        if keysWait || rangesWait { try self.compactionStep(limit: Self.minimumWork) }
     }
 
     private mutating func cancelCompacted(_ slot: Int, _ watcher: Watcher, _ responses: inout [SharedWatchResponse]) {
@@ -89,7 +89,7 @@ extension Store {
             let name = Key(fields.key)
             var slots = self.hub.scanning(name)
             work -= 1 + slots.count / Self.watchesPerRow
-            slots.removeAll { slot in self.hub[slot].map { $0.cursor < start || !$0.wants(id) } ?? true }
+            self.hub.keep(&slots, wanting: id, from: start)
             guard !slots.isEmpty, self.isKept(id, of: name) else { return true }
             try self.deliver(Row(id: id, kv: try self.decode([UInt8](bytesOf: value), of: id)), to: slots)
             work -= Self.workPerEvent

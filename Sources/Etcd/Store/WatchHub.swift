@@ -210,15 +210,21 @@ struct WatchHub: Sendable {
     /// The synced watches of a key.
     func matches(_ key: Key) -> [Int] {
         var slots = self.listByKey[key].map { self.lists[$0].synced } ?? []
-        self.ranges.forEach(holding: key) { slots += self.lists[$0].synced }
+        for list in self.ranges.members(holding: key) { slots += self.lists[list].synced }
         return slots
     }
 
     /// The watches of ranges with this key that are behind.
     func scanning(_ key: Key) -> [Int] {
         var slots: [Int] = []
-        self.ranges.forEach(holding: key) { slots += self.lists[$0].behind }
+        for list in self.ranges.members(holding: key) { slots += self.lists[list].behind }
         return slots
+    }
+
+    /// Removes the watches that do not want a row, and those whose cursors precede `revision`.
+    func keep(_ slots: inout [Int], wanting row: RowID, from revision: Int64) {
+        let watchers = self.slots
+        slots.removeAll { slot in watchers[slot].map { $0.cursor < revision || !$0.wants(row) } ?? true }
     }
 
     /// Gives an event to those of the watches that want its row, and want it with or without the previous value.
@@ -326,7 +332,7 @@ extension WatchHub {
     mutating func compact(_ key: Key, _ history: History, at revision: Int64) -> Int {
         guard self.overtaken > 0, history.latest.main >= self.oldestOvertaken else { return 0 }
         var slots = self.listByKey[key].map { self.lists[$0].behind + self.lists[$0].paused } ?? []
-        self.ranges.forEach(holding: key) { slots += self.lists[$0].behind + self.lists[$0].paused }
+        for list in self.ranges.members(holding: key) { slots += self.lists[list].behind + self.lists[list].paused }
         for slot in slots {
             guard let watcher = self.slots[slot], watcher.isOvertaken, history.latest.main >= watcher.cursor,
                 history.rows(from: watcher.cursor).lazy.prefix(while: { $0.main <= revision }).contains(where: watcher.wants)

@@ -72,7 +72,7 @@ import Testing
             }
             let key = Key(text())
             var found: Set<Int> = []
-            tree.forEach(holding: key) { #expect(found.insert($0).inserted, "seed \(seed)") }
+            for member in tree.members(holding: key) { #expect(found.insert(member).inserted, "seed \(seed)") }
             #expect(found == Set(all.filter { $0.range.contains(key) }.map(\.member)), "seed \(seed), step \(step)")
         }
     }
