@@ -120,6 +120,8 @@ final class HashCaller {
                 }
             case 4 where flags & 1 == 0: try self.socket.send(Self.frame(4, flags: 1, stream: 0, []))
             case 6 where flags & 1 == 0: try self.socket.send(Self.frame(6, flags: 1, stream: 0, payload))
+            // grpc-go may reset the previous stream after its response, if it had not read the end of the request by then.
+            case 3 where Array(head[5...]) != Self.bigEndian(self.stream): break
             case 3, 7: throw TestSupportError("HashKV: the member ended the stream, frame \(type)")
             default: break
             }

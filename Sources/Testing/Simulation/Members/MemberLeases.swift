@@ -114,6 +114,10 @@ struct MemberLeases {
         self.renewals[stream] = (lease, cluster.now)
         member.events.append(.keepAlive(stream, LeaseKeepAliveRequest(id: lease)))
         let index = Int(lease) - 1
+        // The lease then runs out while the renewal is unread.
+        if self.leases[index].isRenewedLate, member.pausedUntil <= cluster.now, self.random.chance(0.1) {
+            member.pausedUntil = cluster.now + .milliseconds(300)
+        }
         guard member.withCore({ $0.raft.term }) == self.term, cluster.now < self.earliestEnd(of: self.leases[index]) else {
             return
         }

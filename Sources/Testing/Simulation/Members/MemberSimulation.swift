@@ -40,7 +40,8 @@ public struct MemberSimulation {
             var random = SeededRandom(seed: seed)
             self.members = random.chance(0.2) ? 1 : random.chance(0.25) ? 5 : 3
             self.hasSlowDisks = random.chance(0.25)
-            self.holdsLeases = random.chance(self.hasSlowDisks ? 0.5 : 0.1)
+            // A single member has no election that would give its leases their time again.
+            self.holdsLeases = random.chance(self.hasSlowDisks || self.members == 1 ? 0.5 : 0.1)
         }
     }
 

@@ -45,6 +45,9 @@ struct SimulatedCluster {
         let snapshotCount = UInt64.random(in: 5...100, using: &random)
         let catchUp = UInt64.random(in: 1...20, using: &random)
         let hasSmallBuffers = random.chance(0.3)
+        var speeds = SeededRandom(seed: options.seed ^ 0xC9C9)
+        // A burst of writes then takes seconds to apply, while leases must be renewed.
+        let hasShortTurns = options.holdsLeases && speeds.chance(0.7)
         let names = (0..<options.members).map { "member-\($0)" }
         for number in 0..<options.members {
             var configuration = MemberConfiguration()
@@ -56,7 +59,7 @@ struct SimulatedCluster {
             configuration.snapshotCatchUpEntries = catchUp
             configuration.segmentBytes = 32 << 10
             if hasSmallBuffers { (configuration.maximumQueuedLogBytes, configuration.maximumUnsyncedBytes) = (200, 2000) }
-            if hasSmallBuffers { configuration.appliedBytesPerTurn = 100 }
+            if hasSmallBuffers || hasShortTurns { configuration.appliedBytesPerTurn = 100 }
             configuration.initialAdvertisePeerURLs = ["http://\(names[number]):2380"]
             configuration.advertiseClientURLs = ["http://\(names[number]):2379"]
             configuration.initialCluster = names.map { .init(name: $0, peerURLs: ["http://\($0):2380"]) }
@@ -68,7 +71,6 @@ struct SimulatedCluster {
                 [0, 10, 40].randomElement(using: &random) ?? 0, [0, 50, 500].randomElement(using: &random) ?? 0
             )
         }
-        var speeds = SeededRandom(seed: options.seed ^ 0xC9C9)
         for member in self.members { member.workTime = .microseconds([0, 200, 2000].randomElement(using: &speeds) ?? 0) }
         if options.hasSlowDisks {
             // From a fifth of the election timeout to a little more than all of it.
