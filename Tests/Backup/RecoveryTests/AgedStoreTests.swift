@@ -210,15 +210,15 @@ struct AgedStoreTests {
             try store.bucket.memory.remove(try store.bucket.memory.list(lost).map(\.name))
         }
         let source = BackupSource(snapshots: Self.snapshots, archiveRoots: ["s3://memory/archive"])
-        var verified = CatalogReader(source, disk: store.connect().disk)
-        try verified.verify(verified.contents.segments)
-        let exact = try #require(verified.catalog.timelines.first)
-        #expect(exact.windows.count == (hasGap ? 2 : 1) && exact.windows.last?.upperBound == store.now)
-
         var contents = StoreContents(snapshots: [])
         let requests = store.bucket.cost {
             contents = CatalogReader(source, disk: store.connect().disk, comparesManifests: true).contents
         }
+        // Afterwards, because a verification reads ahead on threads that may outlive it, and their requests would be counted.
+        var verified = CatalogReader(source, disk: store.connect().disk)
+        try verified.verify(verified.contents.segments)
+        let exact = try #require(verified.catalog.timelines.first)
+        #expect(exact.windows.count == (hasGap ? 2 : 1) && exact.windows.last?.upperBound == store.now)
         let listed = BackupCatalog(contents)
         #expect(
             listed.timelines.first?.windows == exact.windows
