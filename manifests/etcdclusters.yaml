@@ -1203,6 +1203,42 @@ spec:
                         description: The key in the Secret that holds the password.
                         default: password
                     description: "On Kubernetes, instead of a file: a Secret in the cluster's namespace."
+                  jwt:
+                    type: object
+                    required:
+                    - secretName
+                    properties:
+                      secretName:
+                        type: string
+                        description: "A Secret in the cluster's namespace with the private key."
+                      secretKey:
+                        type: string
+                        description: The key in the Secret that holds the private key.
+                        default: jwt-token.pem
+                      signMethod:
+                        type: string
+                        enum:
+                        - RS256
+                        - RS384
+                        - RS512
+                        - PS256
+                        - PS384
+                        - PS512
+                        - ES256
+                        - ES384
+                        - ES512
+                        - HS256
+                        - HS384
+                        - HS512
+                        - EdDSA
+                        description: The algorithm that signs tokens.
+                        default: RS256
+                      ttl:
+                        type: string
+                        pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
+                        description: How long a token is valid.
+                        default: 5m
+                    description: "On Kubernetes: members issue JSON Web Tokens instead of simple tokens."
                 description: "Enables etcd's authentication, and has the controller authenticate as root. Without it, you manage users yourself."
               backup:
                 type: object
@@ -2804,7 +2840,7 @@ spec:
         - rule: "has(self.spec.runtime.kubernetes) || !has(oldSelf.spec.runtime.kubernetes) || !has(oldSelf.status) || !has(oldSelf.status.token)"
           message: "spec.runtime cannot be changed once the cluster has members: create another cluster from a snapshot"
         - rule: has(self.spec.external) == has(oldSelf.spec.external)
-          message: spec.external cannot be added or removed
+          message: "spec.external cannot be added or removed: create an EtcdCluster with another name"
         - rule: "!has(oldSelf.status) || !has(oldSelf.status.token) || !(has(self.spec.runtime.kubernetes) && has(self.spec.runtime.kubernetes.storage) && has(self.spec.runtime.kubernetes.storage.size) && type(self.spec.runtime.kubernetes.storage.size) == string && self.spec.runtime.kubernetes.storage.size.matches('^[0-9]{1,9}Gi$')) || !(has(oldSelf.spec.runtime.kubernetes) && has(oldSelf.spec.runtime.kubernetes.storage) && has(oldSelf.spec.runtime.kubernetes.storage.size) && type(oldSelf.spec.runtime.kubernetes.storage.size) == string && oldSelf.spec.runtime.kubernetes.storage.size.matches('^[0-9]{1,9}Gi$')) || int(self.spec.runtime.kubernetes.storage.size.substring(0, size(self.spec.runtime.kubernetes.storage.size) - 2)) >= int(oldSelf.spec.runtime.kubernetes.storage.size.substring(0, size(oldSelf.spec.runtime.kubernetes.storage.size) - 2))"
           message: "spec.runtime.kubernetes.storage.size cannot be reduced: PVCs can only grow"
         - rule: "has(self.status) && has(self.status.conditions) || !(has(self.spec.runtime.kubernetes) && has(self.spec.runtime.ports))"

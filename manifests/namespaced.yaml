@@ -104,8 +104,8 @@ metadata:
     app.kubernetes.io/name: quorate
 spec:
   replicas: 1
-  # The next one waits until this one has given up the lease. Members go on meanwhile.
   strategy:
+    # The backup volume can be mounted on only one node at a time.
     type: Recreate
   selector:
     matchLabels:

@@ -1,3 +1,4 @@
+internal import Planning
 internal import Domain
 internal import EtcdWire
 internal import Rendering
@@ -178,8 +179,10 @@ package struct AdoptionFinding: Sendable, Hashable {
                     "It has v2 keys. Backups do not contain them, and neither native members nor etcd 3.6 serve them.",
                     "Move their clients to the v3 API before you restore or upgrade the cluster."))
         }
-        let dropped = AdoptedSettings(old).dropped.filter { $0 != "enable-v2" || !old.hasV2Keys }
-            .map { "--\($0)" }.joined(separator: ", ")
+        let dropped = AdoptedSettings(old.members.compactMap(\.process?.settings)).dropped.filter {
+            $0 != "enable-v2" || !old.hasV2Keys
+        }
+        .map { "--\($0)" }.joined(separator: ", ")
         if !dropped.isEmpty {
             let who = request.isInPlace ? "Their future replacements" : "The new members"
             found.append(

@@ -1,3 +1,4 @@
+internal import Planning
 package import Domain
 internal import EtcdWire
 package import Resources
@@ -64,7 +65,7 @@ package struct AdoptionRequest: Sendable, Hashable {
         case nil: break
         }
         spec.storage.quota = Self.quota(for: old, least: spec.storage.quota)
-        let settings = AdoptedSettings(old)
+        let settings = AdoptedSettings(old.members.compactMap(\.process?.settings))
         spec.options = settings.options
         if old.hasV2Keys, spec.engine.type == .etcd { spec.options.extraArgs.append("--enable-v2=true") }
         spec.maintenance.compaction = settings.compaction

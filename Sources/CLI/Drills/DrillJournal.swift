@@ -62,9 +62,11 @@ final class DrillJournal: Sendable {
                 let members = self.cluster.status.members.filter { !$0.endpoint.isEmpty }
                 let before = self.clients.elapsed
                 let states = await self.ask(members)
+                let after = self.clients.elapsed
+                let present = await self.withoutPlannedAbsences(states)
                 // What was asked while the drill ended says nothing.
                 guard !Task.isCancelled else { break }
-                self.record(states, from: before, to: self.clients.elapsed)
+                self.record(present, from: before, to: after)
                 try? await self.clock.sleep(for: Self.interval)
             }
             group.cancelAll()
@@ -94,6 +96,18 @@ final class DrillJournal: Sendable {
                 }
             }
             return await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
+        }
+    }
+
+    /// Leaves out the members that do not serve because they have not joined yet, or are being removed.
+    private func withoutPlannedAbsences(_ states: [String: MemberTimeline.State]) async -> [String: MemberTimeline.State] {
+        let last = self.state.withLock { $0.members.compactMapValues(\.spans.last?.state) }
+        // A member that was down already is removed because of that.
+        let absent = states.filter { [.down, .leaderless].contains($1) && last[$0] != .down }
+        // The status that is known may be older than the removal.
+        guard !absent.isEmpty, let members = try? await self.stage.cluster().status.members else { return states }
+        return states.filter { name, _ in
+            absent[name] == nil || members.contains { $0.name == name && [.ready, .unhealthy].contains($0.state) }
         }
     }
 

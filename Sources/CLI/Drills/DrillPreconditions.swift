@@ -32,6 +32,20 @@ extension EtcdDrillSpec {
         }
     }
 
+    /// Fails a drill that is meant to test the backups of a cluster that has none. Any other one may use an empty copy.
+    package func checkWithoutSnapshot(of cluster: EtcdCluster) throws(DrillError) {
+        let restores = self.steps.contains(.restore) || self.steps.contains(.quorumLoss)
+        // A spec that has never run has no cluster ID.
+        let shouldHaveBackups = cluster.spec.backup != nil && cluster.status.clusterID != nil
+        guard cluster.spec.external != nil || restores && shouldHaveBackups else { return }
+        let name = cluster.metadata.name
+        let cause = cluster.status.conditions.first { $0.type == "BackupReady" }.map { " BackupReady says: \($0.message)" }
+        throw DrillError(
+            .failed,
+            "\(name) has no snapshot, so there is no backup to test. Take one: quorate snapshot \(name) --wait\(cause.map { ".\($0)" } ?? "")"
+        )
+    }
+
     /// Refuses a drill that would scale to more members than there are hosts for.
     /// - Parameter schedulable: The names of the hosts that accept a new member.
     package func checkHosts(_ schedulable: [String], for cluster: EtcdCluster, isLive: Bool) throws(DrillError) {

@@ -34,7 +34,8 @@ extension DrillReport {
                     .mapping(["key": .string(write.key), "revision": .int(write.revision), "time": seconds(write.time)])
                 }),
             "violations": .sequence(self.violations.map { .string($0) }),
-            "notes": .sequence(self.notes.map { .string($0) }),
+            "notes": .sequence((self.notes + self.leftovers).map { .string($0) }),
+            "subject": self.subject.map { .string($0) } ?? .null,
         ])
     }
 }

@@ -26,6 +26,10 @@ public struct DrillReport: Sendable, Hashable {
     public var violations: [String] = []
     /// Where the drill differs from the cluster's spec, and anything else that its reader should know.
     public var notes: [String] = []
+    /// Which data the copy had, as the end of the verdict: `on an empty copy`. Nil for a live drill.
+    package var subject: String?
+    /// What the drill created and could not remove, in sentences.
+    package var leftovers: [String] = []
 
     public init(
         cluster: String, engine: String, replicas: Int, isCopy: Bool, source: String, startedAt: Timestamp, duration: Duration
@@ -53,8 +57,12 @@ extension DrillReport {
         }
         let strange = self.violations.isEmpty ? [] : ["clients observed a violation of etcd's guarantees"]
         let reasons = missed + strange
-        guard reasons.isEmpty else { return "Failed: \(reasons.joined(separator: "; "))." }
-        return self.steps.isEmpty ? "No step was run." : "Passed: every step met its objectives."
+        let subject = self.subject.map { " \($0)" } ?? ""
+        let verdict =
+            !reasons.isEmpty
+            ? "Failed\(subject): \(reasons.joined(separator: "; "))."
+            : self.steps.isEmpty ? "No step was run." : "Passed\(subject): every step met its objectives."
+        return ([verdict] + self.leftovers).joined(separator: " ")
     }
 }
 

@@ -40,9 +40,15 @@ package enum DrillView {
                 [style.paint("The clients observed a violation of etcd's guarantees:", .red)]
                 + report.violations.map { "  \($0)" } + [""]
         }
-        lines += report.notes.isEmpty ? [] : report.notes + [""]
+        let failures = report.load.failures.reduce(0, +)
+        if failures > 0 {
+            let total = failures + report.load.writes.reduce(0, +) + report.load.reads.reduce(0, +)
+            lines += ["\(failures) of \(total) requests failed or timed out. The report shows when.", ""]
+        }
+        let notes = report.notes + report.leftovers.map { style.paint($0, .red) }
+        lines += notes.isEmpty ? [] : notes + [""]
         let verdict = report.isPassed ? style.paint("Passed", .green) : style.paint("Failed", .red)
-        return lines + ["\(verdict) in \(Self.seconds(report.duration))."]
+        return lines + ["\(verdict) in \(Self.seconds(report.duration))\(report.subject.map { ", \($0)" } ?? "")."]
     }
 
     private static func objectives(_ step: DrillStepReport) -> TextTable {

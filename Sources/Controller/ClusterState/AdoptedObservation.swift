@@ -10,6 +10,8 @@ public struct AdoptedObservation: Sendable, Hashable {
     public var alarms: [AlarmMember] = []
     /// Addresses that are connected to old members and to no new one; nil where nobody looked, or no machine told.
     public var clientsLeft: [String]?
+    /// Whether a login yields a JWT or a simple token; nil without a login, and once the adoption has begun.
+    package var issuesJWTs: Bool?
     /// Why it is not known, or not wholly: a sentence without its full stop.
     public var failure: String?
 

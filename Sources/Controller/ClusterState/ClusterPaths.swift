@@ -73,7 +73,8 @@ public struct ClusterPaths: Sendable, Hashable {
         self.cluster.ports = spec.runtime.ports
         self.cluster.usesHosts = spec.runtime.hosts != nil
         self.cluster.pods = spec.runtime.kubernetes.map { PodConfiguration($0) }
-        let secrets = [spec.tls?.client, spec.tls?.peer].compactMap { $0?.secret?.name }
+        let secrets = [spec.tls?.client?.secret?.name, spec.tls?.peer?.secret?.name, spec.auth?.jwt?.secretName].compactMap(
+            \.self)
         if !secrets.isEmpty { self.cluster.pods?.certificateSecrets = Set(secrets).sorted() }
         let encryption = spec.backup?.encryption
         self.encoding = Encoding(

@@ -5,6 +5,8 @@ package struct MemberMove: Sendable, Hashable {
         case storageClass = "StorageClass"
         /// The loss of the member's zone or node would lose quorum.
         case spread = "Spread"
+        /// No node that has the member's volume would take its next pod.
+        case stranded = "Stranded"
     }
 
     /// The label of Kubernetes nodes that names their zone.

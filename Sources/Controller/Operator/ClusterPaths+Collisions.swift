@@ -82,18 +82,24 @@ extension ClusterPaths {
     /// Why this cluster cannot adopt another one: a controller takes care of that already, and would put its members back.
     public func adoptionCollision(with other: EtcdCluster) -> Collision? {
         guard let adopted = self.adopted else { return nil }
-        let key = ClusterPaths(other).cluster.key
+        let (key, maintenance) = (ClusterPaths(other).cluster.key, other.spec.maintenance)
+        // An external cluster that only takes backups changes nothing, and protects the data during the adoption.
+        guard other.mode.runsMembers || maintenance.compaction != nil || maintenance.defragmentation != nil else { return nil }
+        let remedy =
+            other.mode.runsMembers
+            ? "release that cluster first, or change its spec instead"
+            : "remove its spec.maintenance, so that it only takes backups"
         let ids = [other.status.clusterID, other.adoptee?.clusterID].compactMap { $0.flatMap { UInt64($0, radix: 16) } }
         if let id = adopted.clusterID, let number = UInt64(id, radix: 16), ids.contains(number) {
             return Collision(
                 field: "spec.bootstrap.adopt.clusterID",
-                message: "\(id) is already managed as \(key): release that cluster first, or change its spec instead")
+                message: "\(id) is already managed as \(key): \(remedy)")
         }
         let members = Set(other.status.members.map { String($0.endpoint.address) })
         guard let endpoint = adopted.endpoints.first(where: { members.contains(String($0.address)) }) else { return nil }
         return Collision(
             field: "spec.bootstrap.adopt.endpoints",
-            message: "\(endpoint) is a member of \(key): release that cluster first, or change its spec instead")
+            message: "\(endpoint) is a member of \(key): \(remedy)")
     }
 
     private static func relation(of path: String, to other: String) -> String? {

@@ -6,7 +6,7 @@ internal import Resources
 package struct NamedSecret: Sendable {
     /// On a Secret: which clusters may adopt an etcd with it; names, with commas between them. Whoever writes a cluster's spec
     /// says where it is shown, and need not be one who may read it.
-    static let permission = "quorate.dev/adopted-by"
+    package static let permission = "quorate.dev/adopted-by"
 
     var namespace: String
     var name: String

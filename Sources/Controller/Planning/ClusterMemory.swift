@@ -24,6 +24,7 @@ public struct ClusterMemory: Sendable, Hashable {
     /// The last failure of each action, by ``Action/retryID``.
     public var failures: [ActionID: Failure] = [:]
     var history = ActionHistory()
+    var progress = OperationProgress()
     /// The result of the last verification job, until the status holds it.
     public var verificationResult: VerificationResult?
     /// When the status was last written.

@@ -141,6 +141,7 @@ extension ObservedCluster {
         self.engineRefusal = start.engineRefusal
         self.hosts = start.hosts
         self.volumes = start.volumes
+        if self.found.isEmpty { self.found = start.found.filter { $0.pod != nil } }
         for (index, process) in self.processes.enumerated() {
             let same = start.processes.first { $0.place.name == process.place.name && $0.pid == process.pid }
             self.processes[index].isPodOutdated = same?.isPodOutdated

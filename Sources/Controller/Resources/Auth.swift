@@ -4,6 +4,8 @@ public struct AuthSpec: Sendable, Hashable {
     public var rootPasswordFile: String?
     /// On Kubernetes.
     public var rootPasswordSecret: SecretKeySpec?
+    /// Nil for etcd's simple tokens.
+    package var jwt: JWTSpec?
 
     public init(rootPasswordFile: String? = nil, rootPasswordSecret: SecretKeySpec? = nil) {
         self.rootPasswordFile = rootPasswordFile
@@ -14,6 +16,34 @@ public struct AuthSpec: Sendable, Hashable {
     public var place: String {
         self.rootPasswordSecret.map { "the key \($0.key) of the Secret \($0.name)" } ?? self.rootPasswordFile ?? "spec.auth"
     }
+}
+
+/// How members in pods sign and verify JSON Web Tokens: etcd's `--auth-token jwt`.
+package struct JWTSpec: Sendable, Hashable {
+    package enum SignMethod: String, Sendable, Hashable, CaseIterable {
+        case rs256 = "RS256"
+        case rs384 = "RS384"
+        case rs512 = "RS512"
+        case ps256 = "PS256"
+        case ps384 = "PS384"
+        case ps512 = "PS512"
+        case es256 = "ES256"
+        case es384 = "ES384"
+        case es512 = "ES512"
+        case hs256 = "HS256"
+        case hs384 = "HS384"
+        case hs512 = "HS512"
+        case edDSA = "EdDSA"
+    }
+
+    /// The Secret in the cluster's namespace that has the private key, and its key there.
+    package var secretName = ""
+    package var secretKey = "jwt-token.pem"
+    package var signMethod = SignMethod.rs256
+    /// How long a token is valid.
+    package var ttl = Duration.seconds(300)
+
+    package init() {}
 }
 
 /// A key of a Secret in the cluster's namespace.

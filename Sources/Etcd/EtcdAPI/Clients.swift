@@ -110,3 +110,9 @@ extension EtcdConnector {
         self.connect(to: endpoints, timeout: timeout, as: nil)
     }
 }
+
+/// A connection that can tell which kind of token a cluster issues.
+package protocol AuthTokenSource: Sendable {
+    /// Logs in if necessary. Nil without a user, or if authentication is not enabled.
+    func authToken() async throws(EtcdError) -> String?
+}

@@ -156,3 +156,11 @@ struct GRPCConnection: Sendable {
         return trusted + suspect
     }
 }
+
+extension GRPCConnection: AuthTokenSource {
+    func authToken() async throws(EtcdError) -> String? {
+        try await self.onSomeEndpoint(.read) { channel, _ throws(CallFailure) in
+            try await channel.asUser(within: self.timeout) { token throws(CallFailure) in token }
+        }
+    }
+}

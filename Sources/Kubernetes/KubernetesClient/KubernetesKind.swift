@@ -17,6 +17,7 @@ public struct KubernetesKind: Sendable, Hashable {
 
     public static let pod = KubernetesKind("", "v1", "Pod", "pods")
     public static let claim = KubernetesKind("", "v1", "PersistentVolumeClaim", "persistentvolumeclaims")
+    package static let volume = KubernetesKind("", "v1", "PersistentVolume", "persistentvolumes", isNamespaced: false)
     public static let service = KubernetesKind("", "v1", "Service", "services")
     public static let secret = KubernetesKind("", "v1", "Secret", "secrets")
     public static let event = KubernetesKind("", "v1", "Event", "events")

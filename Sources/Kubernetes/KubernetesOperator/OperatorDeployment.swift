@@ -14,7 +14,7 @@ internal import YAML
 /// The operator's own resources on Kubernetes: its state store, its Lease, and the runtime for member pods.
 package final class OperatorDeployment: Sendable {
     /// Another operator of the same namespace waits for it.
-    private static let lease = "quorate"
+    static let lease = "quorate"
 
     package let client: KubernetesClient
     /// Where the operator's own records are.

@@ -24,6 +24,15 @@ extension Installation {
     /// Whether the operator manages its own namespace alone, and needs no rights elsewhere.
     private static let isNamespaced = "eq (join \",\" .Values.watchNamespaces) .Release.Namespace"
 
+    /// One operator keeps running until a new one is ready. With a second replica, no extra node is needed for that.
+    private static let rollingUpdate = """
+            type: RollingUpdate
+            rollingUpdate:
+              maxSurge: 1
+              maxUnavailable: {{ if gt (int .Values.replicas) 1 }}1{{ else }}0{{ end }}
+
+        """
+
     private static func when(_ condition: String, _ lines: String, otherwise: String = "") -> String {
         "{{- if \(condition) }}\n\(lines)\(otherwise.isEmpty ? "" : "{{- else }}\n\(otherwise)"){{- end }}\n"
     }
@@ -56,6 +65,8 @@ extension Installation {
         let image = "\"{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}\""
         var workload = Workload(namespace: own, image: image)
         workload.replicas = "{{ .Values.replicas }}"
+        workload.strategy = self.when(
+            "include \"quorate.hasExclusiveVolume\" .", Workload.recreate, otherwise: self.rollingUpdate)
         workload.arguments =
             self.when(
                 self.isNamespaced, Workload.ownNamespaceOnly, otherwise: self.each("watchNamespaces", flag: "--watch-namespace")

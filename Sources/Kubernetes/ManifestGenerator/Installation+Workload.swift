@@ -4,12 +4,14 @@ extension Installation {
     struct Workload {
         static let ownNamespaceOnly = "        - --namespace\n        - $(POD_NAMESPACE)\n"
         static let user = "        runAsUser: 65532\n        runAsGroup: 65532\n        fsGroup: 65532\n"
+        static let recreate = "    # The backup volume can be mounted on only one node at a time.\n    type: Recreate\n"
         static let claimVolume = "        persistentVolumeClaim:\n          claimName: quorate-backups\n"
 
         var namespace: String?
         var image: String
         var arguments = ""
         var replicas = "1"
+        var strategy = Self.recreate
         var user = Self.user
         var resources = "          requests:\n            cpu: 50m\n            memory: 256Mi\n"
         var backupVolume = Self.claimVolume
@@ -70,9 +72,8 @@ extension Installation {
             kind: Deployment
             \(Installation.metadata("quorate", self.namespace))spec:
               replicas: \(self.replicas)
-              # The next one waits until this one has given up the lease. Members go on meanwhile.
               strategy:
-                type: Recreate
+            \(self.strategy)\
               selector:
                 matchLabels:
                   app.kubernetes.io/name: quorate

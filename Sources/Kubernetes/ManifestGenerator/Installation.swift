@@ -117,6 +117,10 @@ public enum Installation {
         - apiGroups: [storage.k8s.io]
           resources: [storageclasses]
           verbs: [list, watch]
+        # Which nodes a member's volume is bound to. The volumes of a drill's copy get the reclaim policy Delete.
+        - apiGroups: [""]
+          resources: [persistentvolumes]
+          verbs: [get, patch]
 
         """
 

@@ -33,7 +33,10 @@ enum ValidationRules {
                     + "|| !has(oldSelf.status.token)",
                 "spec.runtime cannot be changed once the cluster has members: create another cluster from a snapshot"
             ),
-            ("has(self.spec.external) == has(oldSelf.spec.external)", "spec.external cannot be added or removed"),
+            (
+                "has(self.spec.external) == has(oldSelf.spec.external)",
+                "spec.external cannot be added or removed: create an EtcdCluster with another name"
+            ),
             (
                 // Other units are left to the controller: CEL compares quantities only from Kubernetes 1.29 on.
                 "!has(oldSelf.status) || !has(oldSelf.status.token) || "

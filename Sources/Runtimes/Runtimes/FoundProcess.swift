@@ -31,6 +31,8 @@ public struct FoundProcess: Sendable, Hashable, Codable {
     /// True if its environment or configuration file could not be read. Its name and URLs may then be etcd's defaults instead
     /// of its own, and ``obstacle`` has the cause.
     package var hasUnreadSettings: Bool?
+    /// Set if it was read from the spec of a pod. Then only its name, peer URL and settings are known.
+    package var pod: FoundPod?
     /// The machine; nil for the controller's own.
     public var host: String?
 
@@ -52,4 +54,22 @@ public struct FoundProcess: Sendable, Hashable, Codable {
         self.obstacle = obstacle
         self.host = host
     }
+}
+
+/// The pod of an old member of an adopted cluster.
+package struct FoundPod: Sendable, Hashable, Codable {
+    /// The name of the StatefulSet or other object that controls it; nil for an orphan.
+    package var controller: String?
+    /// Whether an annotation lets the adopting cluster delete it.
+    package var mayBeDeleted = false
+    /// Whether it is from Bitnami's chart, version 11 or later. Such a pod wipes its data and adds itself again after its member
+    /// was removed, and the chart's pre-upgrade hook removes every member that the chart does not list.
+    package var managesMembership = false
+    /// Whether `envFrom`, `valueFrom` or a configuration file may supply further settings.
+    package var hasOtherSources = false
+    /// The Secret with the private key of `--auth-token jwt`, and its key there.
+    package var tokenSecretName: String?
+    package var tokenSecretKey: String?
+
+    package init() {}
 }

@@ -183,6 +183,8 @@ public struct RuntimeConfiguration: Sendable, Hashable, Codable {
     public var term: Int64?
     /// Whether to look who is connected to members, which takes a look at all connections of a machine.
     public var wantsClients: Bool?
+    /// The peer URLs of the old members of an adopted cluster, by which ``RuntimeReader/found(for:)`` finds their pods.
+    package var adoptedPeerURLs: [String]?
     /// When a member is provisioned: the label of the data that the last restore moved aside. A new member takes the addresses
     /// and flags of one of those members that had been adopted in place.
     public var restoreLabel: String?

@@ -4,6 +4,8 @@ public struct VolumeObservation: Sendable, Hashable {
     public var waiting: [WaitingClaim] = []
     /// Why Kubernetes did not accept the last change to the client Service.
     package var clientServiceFailure: String?
+    /// The members that the client Service does not use yet: their pod is not ready, or not labelled as a voter.
+    package var membersOutOfService: [String] = []
     /// The storage classes of the claims, by name; nil while they are not known.
     public var classes: [VolumeClass]?
     /// The volumes of the controller's own pod; nil where it runs in none.
@@ -13,6 +15,12 @@ public struct VolumeObservation: Sendable, Hashable {
     /// The members whose PVC is not in the storage class that the spec names, and why they cannot be replaced now.
     package var otherClassMembers: [String] = []
     package var classObstacle: WaitingClaim?
+    /// The members whose next pod could run on no node that has their volume.
+    package var strandedMembers: [String] = []
+    /// Those of them whose node the spec excludes.
+    package var misplacedMembers: [String] = []
+    /// For a drill's deleted copy: its PersistentVolumes that are not known to be gone.
+    package var remainingVolumes: [String] = []
 
     public init() {}
 }
@@ -23,6 +31,8 @@ public struct Mounts: Sendable, Hashable {
     private let durability: [String: Bool]
 
     public init(_ durability: [String: Bool]) { self.durability = durability }
+
+    package var hasDurableVolume: Bool { self.durability.values.contains(true) }
 
     /// Whether what is written at an absolute path outlives the pod.
     public func isDurable(_ path: String) -> Bool {

@@ -48,6 +48,19 @@ struct ChartTests {
         #expect(rules.allSatisfy { $0["from"] != nil } == hasClients)
     }
 
+    @Test(
+        "An upgrade stops every operator first only if a volume requires that",
+        arguments: [
+            ([], nil), (["backupVolume.enabled=false"], 0), (["backupVolume.enabled=false", "replicas=2"], 1),
+            (["backupVolume.accessMode=ReadWriteMany"], 0),
+            (["backupVolume.enabled=false", "extraVolumes[0].name=x,extraVolumes[0].persistentVolumeClaim.claimName=x"], nil),
+        ] as [([String], Int?)])
+    func strategy(values: [String], maxUnavailable: Int?) async throws {
+        let strategy = try await self.render(values).first { $0["kind"] == "Deployment" }?["spec"]?["strategy"]
+        #expect(strategy?["type"]?.string == (maxUnavailable == nil ? "Recreate" : "RollingUpdate"))
+        #expect(strategy?["rollingUpdate"]?["maxUnavailable"]?.int.map { Int($0) } == maxUnavailable)
+    }
+
     @Test func releasesShareNoObject() async throws {
         var names: [[String?]] = []
         for namespace in ["quorate-system", "view"] {

@@ -54,6 +54,23 @@ struct ServiceProxyClientTests {
         return (status, recorder.out, recorder.notes, requests)
     }
 
+    @Test(
+        "Without an operator, they say that statuses are stale, and since when",
+        arguments: [
+            "no endpoints available for service quorate", "error trying to reach service: timeout", "the store is full",
+        ])
+    func withoutOperator(message: String) async throws {
+        let end = try await Self.run(user: "{token: t1}", ["get", "ec"]) { request in
+            if request.path.hasSuffix("/leases/quorate") {
+                return .ok(#"{"spec":{"renewTime":"2026-01-02T03:04:05.000006Z"}}"#)
+            }
+            return request.path.hasPrefix(Self.proxy) ? .status(503, "ServiceUnavailable", message) : Self.answer(request)
+        }
+        #expect(end.status == .failed && end.notes.contains(message))
+        let isExplained = end.notes.contains("every status is stale") && end.notes.contains("2026-01-02T03:04:05Z")
+        #expect(isExplained == (message != "the store is full"), "\(end.notes)")
+    }
+
     @Test("They go through the service proxy, as the kubeconfig's user, in its namespace, with the console's key")
     func proxied() async throws {
         let end = try await Self.run(user: "{token: t1}", ["get", "ec", "-o", "name"])

@@ -20,6 +20,19 @@ import YAML
         return cluster
     }
 
+    @Test("Only a drill of backups fails without a snapshot", arguments: [DrillScenario.defragment, .quorumLoss, .restore])
+    func withoutSnapshot(step: DrillScenario) {
+        func fails(_ change: (inout EtcdCluster) -> Void) -> Bool {
+            var cluster = Self.original()
+            change(&cluster)
+            return (try? EtcdDrillSpec(clusterRef: "orders", steps: [step]).checkWithoutSnapshot(of: cluster)) == nil
+        }
+        #expect(fails { $0.spec.external = ExternalSpec() })
+        #expect(fails { $0.status.clusterID = "c1" } == (step != .defragment))
+        #expect(!fails { _ in }, "a spec that has never run")
+        #expect(!fails { ($0.status.clusterID, $0.spec.backup) = ("c1", nil) })
+    }
+
     /// What the copy's controller writes and removes must not be in the bucket of the original.
     @Test func aCopyKeepsItsSnapshotsBesideIt() {
         var original = Self.original()

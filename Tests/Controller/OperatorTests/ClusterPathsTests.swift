@@ -65,6 +65,11 @@ struct ClusterPathsTests {
         #expect(byID?.field == "spec.bootstrap.adopt.clusterID" && byID?.message.contains("default/first") == true)
         #expect(collision(nil, "http://10.0.0.1:2379")?.field == "spec.bootstrap.adopt.endpoints")
         #expect(ClusterPaths(other).adoptionCollision(with: other) == nil)
+        // An external cluster cannot be released, and its backups are no obstacle.
+        other.spec.external = ExternalSpec()
+        #expect(collision("c1", "http://10.0.0.1:2379") == nil)
+        other.spec.maintenance.compaction = .revision(retention: 10)
+        #expect(collision("c1", "http://10.0.0.1:2379")?.message.contains("remove its spec.maintenance") == true)
     }
 
     @Test("What a spec says of pods stands in the cluster's place as a pod has it")

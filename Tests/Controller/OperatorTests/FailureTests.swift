@@ -48,7 +48,7 @@ struct FailureTests {
             #expect(degraded?.reason == "TooFewMembers")
             if tries > 0 {
                 let block = try #require(decision.blocked.first { $0.action == action.retryKey })
-                #expect(block.reason.contains("etcdserver: unhealthy cluster") && block.reason.contains("5 s"))
+                #expect(!block.reason.contains("unhealthy") && block.reason.contains("5 s"))
                 #expect(block.since == play.memory.failures[action.retryID]?.first)
             }
             guard let next = decision.action else {

@@ -81,9 +81,11 @@ import YAML
             "s3": ["spec.backup.store.s3."], "machines": ["spec.tls."],
             "kubernetes": ["spec.runtime.kubernetes.", "spec.auth.rootPasswordSecret.", "spec.tls.", "spec.backup."],
             "adopt": ["spec.bootstrap.adopt."], "adopt-on-kubernetes": ["spec.bootstrap.adopt."],
+            "adopt-bitnami": ["spec.auth.jwt."],
         ]
         let files = [
             "fullest", "s3", "machines", "kubernetes", "adopt", "adopt-on-kubernetes", "external", "external-on-kubernetes",
+            "adopt-bitnami",
         ]
         let shown = try files.reduce(into: Set<String>()) { shown, name in
             let root = try #require(Node.read(yaml: try Repository.read("examples/\(name).yaml")).first?.root)

@@ -110,7 +110,8 @@ import YAML
             // Some fields are there for what is required in them.
             let hasRequired = [
                 "spec.tls.client", "spec.tls.peer", "spec.backup.store.s3", "spec.backup.verification",
-                "spec.auth", "spec.auth.rootPasswordSecret", "spec.bootstrap.adopt", "spec.bootstrap.adopt.client",
+                "spec.auth", "spec.auth.rootPasswordSecret", "spec.auth.jwt", "spec.bootstrap.adopt",
+                "spec.bootstrap.adopt.client",
                 "spec.bootstrap.adopt.authority", "spec.bootstrap.adopt.clientSecret", "spec.bootstrap.adopt.authoritySecret",
                 "spec.bootstrap.adopt.passwordSecret", "spec.bootstrap.adopt.endpoints", "spec.bootstrap.mode",
                 "spec.tls.clientSecret", "spec.tls.peerSecret", "spec.backup.store.s3.credentialsSecret",

@@ -66,14 +66,16 @@ extension FakeKubernetes {
         return response.status < 300
     }
 
-    public func addStorageClass(_ name: String, isLocal: Bool = false, canGrow: Bool = true, isBoundAtOnce: Bool = false) {
+    public func addStorageClass(
+        _ name: String, isLocal: Bool = false, canGrow: Bool = true, isBoundAtOnce: Bool = false, retains: Bool = false
+    ) {
         self.create(
             .storageClass,
             .mapping([
                 "metadata": .mapping(["name": .string(name)]),
                 "provisioner": isLocal ? "kubernetes.io/no-provisioner" : "disks.example.com",
                 "volumeBindingMode": isBoundAtOnce ? "Immediate" : "WaitForFirstConsumer",
-                "allowVolumeExpansion": .bool(canGrow),
+                "allowVolumeExpansion": .bool(canGrow), "reclaimPolicy": retains ? "Retain" : "Delete",
             ]))
     }
 

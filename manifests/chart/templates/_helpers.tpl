@@ -21,3 +21,9 @@ quorate{{ if ne .Release.Namespace "quorate-system" }}-operator-{{ .Release.Name
 {{- define "quorate.ownsCRDs" -}}
 {{- if and .Values.crds.install (not (include "quorate.otherCRDOwner" .)) }}true{{ end }}
 {{- end }}
+
+{{- /* Not empty if the operator has a volume that a second pod may be unable to mount. */}}
+{{- define "quorate.hasExclusiveVolume" -}}
+{{- if and .Values.backupVolume.enabled (ne .Values.backupVolume.accessMode "ReadWriteMany") }}true{{ end }}
+{{- range .Values.extraVolumes }}{{ if .persistentVolumeClaim }}true{{ end }}{{ end }}
+{{- end }}

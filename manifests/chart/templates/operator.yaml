@@ -103,6 +103,10 @@ rules:
 - apiGroups: [storage.k8s.io]
   resources: [storageclasses]
   verbs: [list, watch]
+# Which nodes a member's volume is bound to. The volumes of a drill's copy get the reclaim policy Delete.
+- apiGroups: [""]
+  resources: [persistentvolumes]
+  verbs: [get, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -200,9 +204,16 @@ metadata:
     app.kubernetes.io/name: quorate
 spec:
   replicas: {{ .Values.replicas }}
-  # The next one waits until this one has given up the lease. Members go on meanwhile.
   strategy:
+{{- if include "quorate.hasExclusiveVolume" . }}
+    # The backup volume can be mounted on only one node at a time.
     type: Recreate
+{{- else }}
+    type: RollingUpdate
+    rollingUpdate:
+      maxSurge: 1
+      maxUnavailable: {{ if gt (int .Values.replicas) 1 }}1{{ else }}0{{ end }}
+{{- end }}
   selector:
     matchLabels:
       app.kubernetes.io/name: quorate

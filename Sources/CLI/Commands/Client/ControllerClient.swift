@@ -138,7 +138,10 @@ struct ControllerClient: Sendable {
         }
         guard (200..<300).contains(response.status.code) else {
             let answer = try? await response.body.collect(upTo: Self.maximumAnswer)
-            throw RefusedRequest(code: Int(response.status.code), answer: answer.map { Array($0.readableBytesView) } ?? [])
+            let refusal = RefusedRequest(
+                code: Int(response.status.code), answer: answer.map { Array($0.readableBytesView) } ?? [])
+            if let proxy, refusal.isFromProxy { throw await proxy.operatorOutage(refusal.message) }
+            throw refusal
         }
         do {
             return try await read(response)

@@ -26,6 +26,13 @@ struct RefusedRequest: Error, Hashable, CustomStringConvertible {
 
     var description: String { self.message }
 
+    /// Whether Kubernetes' service proxy found no pod, or could not connect to it. Only its message tells this from an operator's
+    /// own 503.
+    var isFromProxy: Bool {
+        (502...504).contains(self.code)
+            && ["no endpoints available", "error trying to reach service"].contains(where: self.message.hasPrefix)
+    }
+
     /// What it means to the person at the command line.
     var commandError: CommandError {
         switch self.code {

@@ -19,6 +19,8 @@ enum DrillCopy {
         /// In words.
         var text: String
         var sizeBytes: Int64 = 0
+        /// See ``DrillReport/subject``.
+        var subject = "on an empty copy"
     }
 
     /// - Parameter note: Receives progress, line by line.
@@ -26,6 +28,7 @@ enum DrillCopy {
         _ order: DrillRequest, on cluster: EtcdCluster, disk: RealDisk, note: @escaping @Sendable (String) -> Void
     ) async throws -> DrillReport {
         let source = order.cluster == nil ? try self.source(of: cluster) : try await self.newestSnapshot(of: cluster, disk)
+        if source.uri == nil { try order.spec.checkWithoutSnapshot(of: cluster) }
         let base = cluster.metadata.annotations[baseDirectoryAnnotation] ?? ProcessEnvironment.currentDirectory
         let directory = try DrillDirectory.make(on: disk)
         do {
@@ -40,10 +43,11 @@ enum DrillCopy {
                 try await self.drill(order, directory, source.text, disk, note)
             }
             report.notes = notes + report.notes
+            report.subject = source.subject
             do {
                 try directory.remove(on: disk)
             } catch {
-                note("\(directory.path) could not be removed; the next drill will retry: \(error)\n")
+                report.leftovers.append("\(directory.path) could not be removed (\(error)); the next drill will retry.")
             }
             return report
         } catch {
@@ -128,6 +132,8 @@ enum DrillCopy {
     ) -> Source {
         guard let snapshot else { return Source(uri: nil, text: "The cluster has no snapshot, so the copy starts empty.") }
         let text = "It starts at revision \(snapshot.revision), from the snapshot of \(snapshot.takenAt): \(snapshot.uri)"
-        return Source(uri: snapshot.uri, text: text, sizeBytes: snapshot.sizeBytes)
+        let subject =
+            "on a copy from the snapshot of \(Timestamp(seconds: snapshot.takenAt.seconds)) (revision \(snapshot.revision))"
+        return Source(uri: snapshot.uri, text: text, sizeBytes: snapshot.sizeBytes, subject: subject)
     }
 }

@@ -14,6 +14,8 @@ internal import Runtimes
 struct DrillRunner: Sendable {
     /// How long a drill waits for copies to be deleted. Their deletion continues after that.
     private static let removalTimeout: Duration = .seconds(120)
+    /// How long it then waits for their PersistentVolumes to go.
+    private static let volumeTimeout: Duration = .seconds(30)
     private static let pollInterval: Duration = .milliseconds(500)
     /// The history of a drill's requests is in the controller's memory, so its duration and its load are limited.
     private static let maxSeconds = 3600
@@ -79,6 +81,7 @@ struct DrillRunner: Sendable {
             throw DrillError(.failed, "\(earlier), the copy of an earlier drill, is still being deleted: see quorate describe")
         }
         let (source, kind) = (try DrillCopy.source(of: cluster), cluster.spec.runtime.kind)
+        if source.uri == nil { try spec.checkWithoutSnapshot(of: cluster) }
         // On other runtimes, the controller's disk holds only the copy's backups and the database that is being restored.
         try DrillCopy.requireSpace(
             for: source.sizeBytes, members: kind == .processes ? cluster.desiredReplicas + 2 : 1,
@@ -107,14 +110,34 @@ struct DrillRunner: Sendable {
             case .pods: "in pods in the namespace \(namespace)"
             }
         self.note("Creating the copy \(copy.metadata.name) \(place). \(source.text)\n")
-        _ = try await objects.create(copy)
+        let created = try await objects.create(copy)
         var report = try await self.play(spec, on: copy, source: "The copy ran \(place). \(source.text)", server)
         report.notes = notes + report.notes
+        report.subject = source.subject
         self.note("Deleting the copy.\n")
-        if let name = try? await self.awaitRemoval(in: namespace, objects) {
-            report.notes.append("The copy \(name) is still being deleted.")
-        }
+        report.leftovers = await self.remove(created, objects)
         return report
+    }
+
+    /// - Returns: What is left of the copy, in sentences.
+    private func remove(_ copy: EtcdCluster, _ objects: ObjectStore) async -> [String] {
+        do {
+            if let name = try await self.awaitRemoval(in: copy.metadata.namespace, objects) {
+                return ["The copy \(name) is still being deleted."]
+            }
+        } catch {
+            return ["The copy \(copy.metadata.name) may not have been deleted: \(error)."]
+        }
+        let deadline = self.clock.uptime() + Self.volumeTimeout
+        while true {
+            let volumes = await self.runtime.volumes(of: ClusterPaths(copy).cluster)?.remainingVolumes ?? []
+            if volumes.isEmpty { return [] }
+            guard self.clock.uptime() < deadline, (try? await self.clock.sleep(for: .seconds(2))) != nil else {
+                return [
+                    "Volumes with the copy's data may be left. Check them: kubectl get pv \(volumes.joined(separator: " "))"
+                ]
+            }
+        }
     }
 
     private func play(

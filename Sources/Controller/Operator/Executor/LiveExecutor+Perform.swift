@@ -380,7 +380,8 @@ extension EtcdError {
     /// The server's message, explained where it needs it.
     var explanation: String {
         if self.needsUser { return "\(self.description): authentication is enabled, and the controller lacks permission" }
-        return Self.tooEarly[self.message].map { "\(self.description): \($0)" } ?? self.description
+        // etcd's own words would alarm for no reason.
+        return Self.tooEarly[self.message] ?? self.description
     }
 
     /// What etcd answers to a change that comes too soon after the last one, and what it waits for.

@@ -136,6 +136,8 @@ extension LiveObserver {
         observed.isAuthEnabled = await self.isAuthEnabled(of: cluster, observed, leader)
         if let adoption, cluster.adoptee != nil { observed.adopted = await self.look(at: adoption, of: cluster, observed) }
         if let adoption { await self.addCompatibility(adoption, of: cluster, &observed) }
+        await self.addTokenKind(of: cluster, &observed)
+        await self.addOldPods(places.cluster, &observed)
         await self.addClients(places.cluster, &observed)
         return observed
     }

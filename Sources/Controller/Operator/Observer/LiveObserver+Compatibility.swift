@@ -3,6 +3,7 @@ package import EtcdAPI
 internal import EtcdWire
 internal import Planning
 package import Resources
+internal import Runtimes
 
 /// The outcome of an HTTP request to a member.
 package enum HTTPProbeResult: Sendable, Hashable {
@@ -40,6 +41,29 @@ package protocol TrialCertificateIssuer: Sendable {
 }
 
 extension LiveObserver {
+    /// Finds out which tokens the old members issue, before the adoption begins.
+    func addTokenKind(of cluster: EtcdCluster, _ observed: inout ObservedCluster) async {
+        guard cluster.status.activeAdoption == nil, observed.adopted?.failure == nil,
+            let member = observed.adopted?.members.first(where: { $0.status?.isLearner == false })
+        else { return }
+        do throws(EtcdError) {
+            observed.adopted?.issuesJWTs = try await self.connect([member.endpoint], timeout: self.adoptionTimeout).issuesJWTs()
+        } catch {
+            // The controller's certificate may let it in although the password is wrong.
+            if !error.needsUser { observed.adopted?.failure = "\(member.endpoint): the login failed: \(error)" }
+        }
+    }
+
+    /// Reads the pods of the old members, if the new ones run in pods.
+    func addOldPods(_ place: RuntimeConfiguration, _ observed: inout ObservedCluster) async {
+        guard place.pods != nil, let members = observed.adopted?.members, !members.isEmpty else { return }
+        var place = place
+        place.adoptedPeerURLs = members.compactMap(\.entry.peerURLs.first)
+        do throws(RuntimeError) { observed.found = try await self.runtime.found(for: place) } catch {
+            observed.runtimeFailure = observed.runtimeFailure ?? error.message
+        }
+    }
+
     /// Probes the old members before the adoption begins, and the last one again before it is removed.
     func addCompatibility(_ adoption: Adoption, of cluster: EtcdCluster, _ observed: inout ObservedCluster) async {
         guard let http = self.http, let members = observed.adopted?.members else { return }

@@ -125,6 +125,11 @@ struct MemberReader: Sendable {
     }
     func range(_ request: RangeRequest) async throws(EtcdError) -> RangeResponse { try await self.connection.range(request) }
     func isAuthEnabled() async throws(EtcdError) -> Bool { try await self.connection.isAuthEnabled() }
+    /// Nil if the connection has no token. A JWT has three parts, and a simple token two.
+    func issuesJWTs() async throws(EtcdError) -> Bool? {
+        try await (self.connection as? any AuthTokenSource)?.authToken().map { token in token.count { $0 == "." } == 2 }
+    }
+
     func alarms() async throws(EtcdError) -> [AlarmMember] { try await self.connection.alarm(AlarmRequest()).alarms }
 
     func probe(_ name: String, at endpoint: String) async -> MemberProbe {

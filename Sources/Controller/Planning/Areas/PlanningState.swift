@@ -36,6 +36,7 @@ struct PlanningState {
         self.memory.absences.observe(
             isWatched ? view : nil, unreachable: unreachable, busy: input.jobs.defragmentingMember, self.memory.restarts,
             now: input.now)
+        if isWatched { self.memory.progress.observe(input, view, self.operation, input.memory) }
         self.memory.revision = max(self.memory.revision, view.revision)
         self.status.revision = max(self.status.revision, self.memory.revision)
     }

@@ -28,12 +28,28 @@ extension Conditions {
                 "\(blocked.reason). It continues when: \(blocked.unblockedWhen)")
         }
         if let kept = self.status.blocked.first(where: { $0.action == MembershipRules.finishAdoption }) {
-            return self.make("Adopting", .true, "WaitingForClients", "\(kept.reason). It continues when: \(kept.unblockedWhen)")
+            return self.make(
+                "Adopting", .true, "WaitingForClients",
+                "\(kept.reason).\(self.builder.helmWarning) It continues when: \(kept.unblockedWhen)")
         }
         guard self.status.activeAdoption != nil else { return self.make("Adopting", .false, "NotBegun", self.why) }
         return self.make(
             "Adopting", .true, "ReplacingMembers",
             "\(gone.count) of \(members.count) members of the adopted cluster have been replaced."
-                + (adoption?.remainingClientsMessage.map { " \($0)." } ?? ""))
+                + (adoption?.remainingClientsMessage.map { " \($0)." } ?? "") + self.builder.helmWarning)
+    }
+
+    /// `Available` if someone else has removed every new member. The old ones serve, but not at this cluster's endpoints.
+    var newMembersRemoved: Condition? {
+        guard let adoption = self.status.activeAdoption, self.view.membershipKnown, self.view.ownVoters.isEmpty,
+            self.status.operation?.type != .delete
+        else { return nil }
+        let known = adoption.members.map(\.id) + self.view.listed.compactMap { $0.id.map { String($0, radix: 16) } }
+        guard adoption.listed.contains(where: { !known.contains($0) }) else { return nil }
+        let name = self.builder.name
+        return self.make(
+            "Available", .false, "MembersRemoved",
+            "Someone else removed every member of \(name) from the adopted cluster, so only the old members serve."
+                + "\(self.builder.helmWarning) To add new members: quorate pause \(name), then quorate resume \(name)")
     }
 }

@@ -28,6 +28,7 @@ extension Conditions {
                 "\(wanted) \(first.action) is blocked: \(first.reason). It continues when: \(first.unblockedWhen)")
         }
         let waits = blocked.first.map { " \($0.action) waits: \($0.reason)." } ?? ""
+        if let operation, let stall = self.stall(of: operation) { return stall }
         if let operation {
             let ready = "\(self.status.readyReplicas) of \(self.builder.desiredReplicas) members are ready."
             return self.make(
@@ -120,6 +121,11 @@ extension Conditions {
             return self.make(
                 "AllMembersUpdated", .true, "AllMembersUpdated",
                 "Every running member has the engine and options of the spec.")
+        }
+        if case let misplaced = self.builder.misplaced.map(\.name), !misplaced.isEmpty {
+            return self.make(
+                "AllMembersUpdated", .false, Self.notUpdated,
+                "\(misplaced.joined(separator: ", ")) must move to other nodes; they are replaced one at a time.")
         }
         let others = outdated.filter { self.builder.runsOtherEngine($0) }
         if !others.isEmpty, let refusal = self.builder.versionRefusal {

@@ -33,6 +33,7 @@ struct Conditions {
             if alarms.contains(where: { $0.alarm == .noSpace }) {
                 return self.make("Available", .false, "NoSpace", "A database is full: writes are refused.")
             }
+            if let removed = self.newMembersRemoved { return removed }
             if self.builder.awaitsAuthentication {
                 return self.make(
                     "Available", .false, "AuthenticationPending", "spec.auth is set, but authentication is not enabled yet.")

@@ -62,7 +62,7 @@ func parseDuration(_ text: String) throws(AmountError) -> Duration {
 
 extension Duration {
     /// `1h30m`, `100ms`, `0s`: the largest units first.
-    var text: String {
+    package var text: String {
         var rest = self.nanoseconds
         guard rest > 0 else { return "0s" }
         var text = ""

@@ -8,10 +8,27 @@ extension AuthSpec: Fielded {
         list.field(
             "rootPasswordSecret", &self.rootPasswordSecret, .object,
             "On Kubernetes, instead of a file: a Secret in the cluster's namespace.")
+        list.field("jwt", &self.jwt, .object, "On Kubernetes: members issue JSON Web Tokens instead of simple tokens.")
         list.rule(
             "rootPasswordFile", "rootPasswordSecret",
             message: (self.rootPasswordFile == nil) == (self.rootPasswordSecret == nil)
                 ? "give either rootPasswordFile or, on Kubernetes, rootPasswordSecret" : nil)
+    }
+}
+
+extension JWTSpec: Fielded {
+    package static var blank: JWTSpec { JWTSpec() }
+
+    package mutating func fields(_ list: inout Fields) {
+        // Both become part of a path in a flag with comma-separated options.
+        let name = Format<String>.text { text in
+            let isName = text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-._".contains($0)) }
+            return isName && !text.hasPrefix("..") && text != "." ? nil : "expected only letters, digits, -, . and _"
+        }
+        list.field("secretName", &self.secretName, name, "A Secret in the cluster's namespace with the private key.", .required)
+        list.field("secretKey", &self.secretKey, name, "The key in the Secret that holds the private key.")
+        list.field("signMethod", &self.signMethod, .choice, "The algorithm that signs tokens.")
+        list.field("ttl", &self.ttl, .duration(.seconds(1)...Duration.seconds(86_400 * 365)), "How long a token is valid.")
     }
 }
 

@@ -51,7 +51,7 @@ extension EtcdClusterSpec: Fielded {
             "auth", "tls",
             message: self.auth != nil && self.tls == nil
                 ? "passwords are sent in plaintext: add tls: {} to the spec" : nil)
-        list.rule("auth", "runtime", message: self.misplacedPassword)
+        list.rule("auth", "runtime", message: self.misplacedPassword ?? self.misplacedJWT)
         list.rule(
             "backup", "runtime",
             message: self.runtime.kubernetes != nil && self.backup?.heartbeat?.urlFile != nil
@@ -79,6 +79,11 @@ extension EtcdClusterSpec {
     fileprivate var misplacedPassword: String? {
         guard self.runtime.kubernetes != nil, self.auth?.rootPasswordFile != nil else { return nil }
         return "on Kubernetes, put the password in a Secret in the cluster's namespace: rootPasswordSecret: {name: ...}"
+    }
+
+    fileprivate var misplacedJWT: String? {
+        guard self.runtime.kubernetes == nil, self.auth?.jwt != nil else { return nil }
+        return "jwt is for members in pods: elsewhere, add --auth-token=jwt,priv-key=FILE,... to spec.options.extraArgs"
     }
 
     /// The same holds for what an adopted cluster is shown: whoever names its endpoints would receive it.

@@ -10,6 +10,8 @@ package struct PersistentVolumeClaim: Sendable {
     package var isLost: Bool { self.node["status"]?["phase"]?.string == "Lost" }
     package var capacity: Int64? { (self.node["status"]?["capacity"]?["storage"]).flatMap(Self.bytes) }
     package var requestedSize: Int64? { (self.node["spec"]?["resources"]?["requests"]?["storage"]).flatMap(Self.bytes) }
+    /// The name of its PersistentVolume; nil until it has one.
+    package var volumeName: String? { self.node["spec"]?["volumeName"]?.string.flatMap { $0.isEmpty ? nil : $0 } }
     package var storageClassName: String? { self.node["spec"]?["storageClassName"]?.string }
     package var conditions: [ObjectCondition] { ObjectCondition.all(of: self.node) }
 

@@ -2,6 +2,7 @@ package import AsyncHTTPClient
 package import Domain
 internal import KubernetesClient
 internal import NIOHTTP1
+internal import Platform
 internal import YAML
 
 /// The kubeconfig and namespace of an operator, from the command line.
@@ -28,12 +29,14 @@ package final class ServiceProxyClient: Sendable {
     package let base: String
     private let server: HTTPKubernetesConnection
     private let key: OperatorAPIKey
+    private let operatorNamespace: String
 
     init(_ server: HTTPKubernetesConnection, namespace: String, service: String, key: OperatorAPIKey) {
         let service = KubernetesKind.service.path(namespace: namespace, name: service, subresource: "proxy")
         self.server = server
         self.base = server.base + service
         self.key = key
+        self.operatorNamespace = namespace
     }
 
     package var http: HTTPClient { self.server.http }
@@ -107,6 +110,23 @@ package final class ServiceProxyClient: Sendable {
             throw CommandError(.failed, error.message)
         }
         request.headers.replaceOrAdd(name: Self.keyHeader, value: self.key.text)
+    }
+
+    /// The error for a request that the API server could not pass to an operator.
+    /// - Parameter cause: The API server's message.
+    package func operatorOutage(_ cause: String) async -> CommandError {
+        let path = KubernetesKind.lease.path(namespace: self.operatorNamespace, name: OperatorDeployment.lease)
+        let response = try? await self.server.send(KubernetesRequest("GET", path, timeout: .seconds(5)))
+        let lease = response.flatMap { try? Node.read(json: $0.body) }
+        let renewal = lease?["spec"]?["renewTime"]?.string.flatMap { Timestamp(rfc3339: $0) }
+        let last = renewal.map { " One last renewed its Lease at \(Timestamp(seconds: $0.seconds))." } ?? ""
+        return CommandError(
+            .failed,
+            """
+            no operator responds in namespace \(self.operatorNamespace): \(cause).\(last)
+              While none runs, every status is stale, also in kubectl, and nothing is backed up or repaired. Members keep running.
+              To find the cause:      kubectl -n \(self.operatorNamespace) describe pods -l app.kubernetes.io/name=quorate
+            """)
     }
 
     package func unreachable(_ error: any Error) -> CommandError {

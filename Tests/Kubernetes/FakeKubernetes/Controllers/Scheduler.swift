@@ -10,6 +10,13 @@ extension APIServer {
             if claim.at("status", "phase") == "Pending", isAtOnce { self.bind(key, to: nil) }
             self.grow(key)
         }
+        let claims = Set(self.table.all("persistentvolumeclaims").map(\.object.uid))
+        for (key, volume) in self.table.all("persistentvolumes")
+        where !claims.contains(volume.at("spec", "claimRef", "uid")?.string ?? "")
+            && volume.at("spec", "persistentVolumeReclaimPolicy") == "Delete"
+        {
+            self.finish(key)
+        }
         for (key, pod) in self.table.all("pods") where pod.at("spec", "nodeName") == nil && !pod.isBeingDeleted {
             var pod = pod
             switch self.place(for: pod, key.namespace) {
@@ -102,6 +109,24 @@ extension APIServer {
         claim.set(claim.at("spec", "accessModes"), "status", "accessModes")
         claim.set(claim.at("spec", "resources", "requests", "storage"), "status", "capacity", "storage")
         self.table.put(key, claim)
+        self.provisionVolume(for: claim, on: node)
+    }
+
+    /// A local volume has an affinity to its node, and no provisioner that could delete it.
+    private mutating func provisionVolume(for claim: Node, on node: String?) {
+        let type = self.table[.storageClass(claim.at("spec", "storageClassName")?.string ?? "")]
+        let name = "pvc-\(claim.uid)"
+        var volume: Node = .mapping(["apiVersion": "v1", "kind": "PersistentVolume"])
+        volume.set(.string(name), "metadata", "name")
+        volume.set(.string(claim.uid), "spec", "claimRef", "uid")
+        volume.set(type?["reclaimPolicy"] ?? "Delete", "spec", "persistentVolumeReclaimPolicy")
+        if type?["provisioner"] == "kubernetes.io/no-provisioner", let node {
+            let rule: Node = .mapping(["key": "kubernetes.io/hostname", "operator": "In", "values": [.string(node)]])
+            volume.set([.mapping(["matchExpressions": [rule]])], "spec", "nodeAffinity", "required", "nodeSelectorTerms")
+        } else {
+            volume.set(type?["provisioner"], "metadata", "annotations", "pv.kubernetes.io/provisioned-by")
+        }
+        self.table.put(ObjectKey(resource: "persistentvolumes", namespace: "", name: name), volume)
     }
 
     private mutating func grow(_ key: ObjectKey) {

@@ -37,7 +37,7 @@ extension ServedKind {
 
     private static let common: [ServedKind] = [
         ServedKind(FakeKubernetes.namespace), ServedKind(FakeKubernetes.definition, hasGeneration: true), ServedKind(.pod),
-        ServedKind(.claim),
+        ServedKind(.claim), ServedKind(.volume),
         ServedKind(.service), ServedKind(.secret, hasStatus: false), ServedKind(.event, hasStatus: false), ServedKind(.node),
         ServedKind(.lease, hasStatus: false), ServedKind(.storageClass, hasStatus: false),
     ]

@@ -53,6 +53,9 @@ struct FieldChange {
             Self("auth.rootPasswordFile", "/password"), Self("auth.rootPasswordSecret.name", "root"),
             Self("auth.rootPasswordSecret.key", "k", .readAtEachUse, given: "auth: {rootPasswordSecret: {name: root}}"),
         ]
+        + [("secretName", "other"), ("secretKey", "key.pem"), ("signMethod", "ES256"), ("ttl", "1h")].map {
+            Self("auth.jwt.\($0)", $1, given: "auth: {rootPasswordSecret: {name: root}, jwt: {secretName: jwt}}")
+        }
         + ["client", "peer"].flatMap { side in
             ["certFile", "keyFile", "caFile"].map {
                 Self("tls.\(side).\($0)", "/other", given: "tls: {\(side): {certFile: /c, keyFile: /k, caFile: /a}}")

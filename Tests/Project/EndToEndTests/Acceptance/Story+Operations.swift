@@ -116,7 +116,8 @@ extension Story {
             """
         try Files.write(manifest, to: "\(self.workspace.home)/drill.yaml")
         let (before, snapshots) = (try await self.waitUntilReady(), try await self.backups().snapshots.map(\.uri))
-        try await self.quorate("drill", "-f", "drill.yaml", "--runtime", "cluster")
+        let output = try await self.quorate("drill", "-f", "drill.yaml", "--runtime", "cluster")
+        #expect(output.contains(", on a copy from the snapshot of ") && !output.contains("may be left"), "\(output)")
         try #require(try await self.quorate("get", "ec", "-o", "name").split(separator: "\n").count == 1)
         try #require(try await self.waitUntilReady().pids == before.pids)
         try #require(try await self.backups().snapshots.map(\.uri) == snapshots)

@@ -43,7 +43,7 @@ extension MemberView {
 extension ClusterView {
     /// Old members of a cluster that is being adopted, and voters of ours.
     var adopted: [MemberView] { self.listed.filter(\.isAdopted) }
-    fileprivate var ownVoters: [MemberView] { self.voters.filter { !$0.isAdopted } }
+    var ownVoters: [MemberView] { self.voters.filter { !$0.isAdopted } }
 }
 
 // MARK: Looking, and beginning
@@ -83,7 +83,8 @@ extension MembershipRules {
             let reason =
                 wanted.clusterID.map { "\($0) is approved, but the cluster at the endpoints is \(id)" }
                 ?? "the adoption has not been approved: \(Self.message(for: seen, membership))"
-            return self.withholdAdoption(reason, until: "spec.bootstrap.adopt.clusterID is \"\(id)\"")
+            let note = self.settingsNote.isEmpty ? "" : ".\(self.settingsNote.dropLast())"
+            return self.withholdAdoption(reason + note, until: "spec.bootstrap.adopt.clusterID is \"\(id)\"")
         }
         return self.beginAdoption(of: wanted, seen, membership)
     }
@@ -104,7 +105,9 @@ extension MembershipRules {
         self.state.token = self.newToken()
         self.state.adoption = adoption
         self.followClients()
-        self.event("AdoptionBegan", "\(self.name) is adopting the cluster \(id): \(Self.message(for: seen, membership)).")
+        self.event(
+            "AdoptionBegan",
+            "\(self.name) is adopting the cluster \(id): \(Self.message(for: seen, membership)).\(self.settingsNote)")
         return self.wait("The cluster \(id) is being adopted, one member at a time.", for: .milliseconds(10))
     }
 
@@ -209,7 +212,7 @@ extension MembershipRules {
                 isTransient: true)
             return nil
         }
-        if let (reason, until) = self.v2Incompatibility(with: wanted) {
+        if let (reason, until) = self.v2Incompatibility(with: wanted) ?? self.rejoinObstacle {
             self.block(Self.takeOver, reason, until: until)
             return nil
         }

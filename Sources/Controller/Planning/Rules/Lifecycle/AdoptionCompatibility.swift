@@ -16,6 +16,24 @@ extension Plan {
 extension MembershipRules {
     func incompatibility(with wanted: AdoptSpec, _ seen: AdoptedObservation) -> (reason: String, until: String)? {
         self.v2Incompatibility(with: wanted) ?? self.cipherIncompatibility(seen) ?? self.peerIncompatibility(seen)
+            ?? self.tokenIncompatibility(with: wanted, seen) ?? self.settingsObstacle ?? self.rejoinObstacle
+    }
+
+    /// Members with JWTs and members with simple tokens reject each other's tokens. Worse, a login with a JWT is logged with an
+    /// empty simple token, which etcd's other members then accept from anyone who guesses the entry's index.
+    private func tokenIncompatibility(with wanted: AdoptSpec, _ seen: AdoptedObservation) -> (reason: String, until: String)? {
+        let wantsJWTs = self.wantedTuning.flags?.contains { $0.hasPrefix("--auth-token=jwt") } == true
+        guard !wanted.inPlace, let issuesJWTs = seen.issuesJWTs, issuesJWTs != wantsJWTs else { return nil }
+        guard issuesJWTs else {
+            return ("its members issue simple tokens, but the new ones would issue JWTs", "the spec no longer sets JWTs")
+        }
+        return (
+            "its members issue JWTs (--auth-token), which the new members would reject",
+            self.runtime.usesSecrets
+                ? "the spec has the old members' key: \(self.oldJWTField)"
+                : "the cluster is adopted in place; or a spec file of quorate run has the old members' --auth-token=jwt,... in "
+                    + "spec.options.extraArgs, and its key file is on every host"
+        )
     }
 
     /// Only etcd up to 3.5 serves the v2 API, and only with `--enable-v2`. A member that is adopted in place keeps that flag.

@@ -64,6 +64,7 @@ extension MembershipRules {
         }
         if voters.count > self.spec.replicas {
             guard let victim = self.victim() else { return nil }
+            if let wait = self.awaitClientService(toRemove: victim) { return wait }
             if victim.isHealthy, !victim.isLost, !self.differing.contains(victim) { self.state.moveAttempts = 0 }
             let why =
                 self.differing.contains(victim)
@@ -286,6 +287,7 @@ extension MembershipRules {
         guard let duration = self.memory.absences.unhealthy[member.name] else { return false }
         // Its owner said that the machine is gone for good.
         if member.isUnreachable, self.isDrained(member), !self.runtime.reschedulesMembers { return true }
+        if duration >= Absences.timeout, self.wasEvictedForGood(member) { return true }
         return duration >= self.spec.recovery.memberLossReplaceAfter
     }
 
@@ -429,6 +431,7 @@ extension MembershipRules {
             return self.wait("Waiting to remove \(name).", for: .milliseconds(500))
         }
         if name == self.view.leader, let turn = self.moveLeaderAway(from: member) { return turn }
+        if let wait = self.awaitClientsLeaving(member, since: operation.startedAt) { return wait }
         self.state.operation?.step = .removeMember
         self.state.operation?.change = .removeMember(name, id: entry.id, isReplaced: isReplaced)
         return self.act(
@@ -519,7 +522,7 @@ extension RuleContext {
     /// One that lost its data, whose data differs, that is not healthy, or that is to be replaced. Among equals it is one in
     /// the fullest zone, then on the fullest node, then the next to be replaced, then the one with the highest ordinal.
     func firstToRemove(of voters: [MemberView]) -> MemberView? {
-        let queue = (self.leaving + self.inOtherStorageClass).map(\.name)
+        let queue = (self.leaving + self.inOtherStorageClass + self.stranded).map(\.name)
         func order(_ member: MemberView) -> [Int] {
             let crowding = FailureDomain.allCases.map { -self.neighbors(of: member, in: $0, among: voters).count }
             return [self.removalRank(member)] + crowding + [queue.firstIndex(of: member.name) ?? 0]
@@ -531,6 +534,8 @@ extension RuleContext {
         if member.isLost { return 0 }
         // One that is silent for a moment may have the right data.
         if self.differing.contains(member) { return 1 }
-        return !member.isHealthy ? 2 : self.leaving.contains(member) ? 3 : self.inOtherStorageClass.contains(member) ? 4 : 5
+        if !member.isHealthy { return 2 }
+        let isMoving = self.inOtherStorageClass.contains(member) || self.stranded.contains(member)
+        return self.leaving.contains(member) ? 3 : isMoving ? 4 : 5
     }
 }

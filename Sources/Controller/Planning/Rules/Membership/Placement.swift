@@ -97,7 +97,7 @@ extension RuleContext {
     }
 
     private var displaced: [MemberView] {
-        // A pod goes to another node by itself, with its claim. Only a member that is alone needs another one first.
+        // A pod goes to another node with its volume, or else is stranded. A member that is alone needs another one first.
         if self.runtime.reschedulesMembers, self.spec.replicas > 1 { return [] }
         let unlisted = self.onUnlistedHosts
         return self.leaderLast(self.view.voters.filter { !$0.isUnreachable && (self.isDrained($0) || unlisted.contains($0)) })

@@ -4,7 +4,7 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
-// Replacing healthy members, to change their storage class or to spread them. The new member is promoted before the old one is
+// Replacing healthy members, to change their storage class or node, or to spread them. The new member is promoted before the old one is
 // removed, and the old one's data is kept.
 
 extension MembershipRules {
@@ -13,6 +13,11 @@ extension MembershipRules {
 
     mutating func beginPlannedMove() -> RuleResult? {
         if let member = self.inOtherStorageClass.first { return self.changeStorageClass(of: member) }
+        // A node pool may have no nodes until a pod waits for one, and an operator of one namespace sees none.
+        if let (member, move) = self.strandedMove ?? self.misplaced.first.map({ ($0, MemberMove(.stranded)) }) {
+            guard self.mayMove(member) else { return nil }
+            return self.begin(move, of: member, because: "its volume cannot follow its pod to another node")
+        }
         if self.concentrations.isEmpty { self.state.moveAttempts = 0 }
         guard !self.isPinnedToHosts, !self.hasGivenUpMoves, self.outdated.isEmpty, self.differing.isEmpty,
             self.view.listed.allSatisfy({ $0.isHealthy && !$0.isUnreachable }), self.operation == nil,
@@ -32,22 +37,27 @@ extension MembershipRules {
     }
 
     private mutating func changeStorageClass(of member: MemberView) -> RuleResult? {
-        let action = "Move \(member.name)"
         if let obstacle = self.input.observed.volumes?.classObstacle {
-            self.block(action, obstacle.reason, until: obstacle.remedy)
+            self.block("Move \(member.name)", obstacle.reason, until: obstacle.remedy)
             return nil
         }
+        guard self.mayMove(member) else { return nil }
+        return self.begin(self.move(of: member, for: .storageClass), of: member, because: "the storage class has changed")
+    }
+
+    /// Whether a member that must move can do so now. Otherwise the status says why not.
+    private mutating func mayMove(_ member: MemberView) -> Bool {
+        let action = "Move \(member.name)"
         guard !self.hasGivenUpMoves else {
-            self.block(action, "no new member could replace it", until: self.moveRetry)
-            return nil
+            self.block(action, "no new member could replace it; the events have the cause", until: self.moveRetry)
+            return false
         }
         // A new member starts with the others' engine, which the spec's image may no longer have.
         guard !self.changesEngine else {
             self.block(action, "the engine is changed first", until: "every member runs spec.engine", isTransient: true)
-            return nil
+            return false
         }
-        guard self.allHealthy(toDo: action), self.differing.isEmpty, self.operation == nil else { return nil }
-        return self.begin(self.move(of: member, for: .storageClass), of: member, because: "the storage class has changed")
+        return self.allHealthy(toDo: action) && self.differing.isEmpty && self.operation == nil
     }
 
     private mutating func begin(_ move: MemberMove, of member: MemberView, because cause: String) -> RuleResult? {
@@ -71,8 +81,11 @@ extension MembershipRules {
             self.state.moveAttempts = Self.maxMoveAttempts
             return false
         }
-        guard move.reason == .spread else { return self.inOtherStorageClass.contains { $0.name == old } }
-        return !self.concentrations.isEmpty && (new != nil || !self.availableHosts(for: move).isEmpty)
+        switch move.reason {
+        case .storageClass: return self.inOtherStorageClass.contains { $0.name == old }
+        case .stranded: return self.stranded.contains { $0.name == old }
+        case .spread: return !self.concentrations.isEmpty && (new != nil || !self.availableHosts(for: move).isEmpty)
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 internal import ClusterState
 internal import Domain
 internal import EtcdWire
+internal import Platform
 internal import Resources
 internal import Runtimes
 
@@ -36,6 +37,30 @@ extension MembershipRules {
     func mayReturn(_ name: String?) -> Bool {
         guard self.runtime.reschedulesMembers, let member = name.flatMap({ self.view[$0] }) else { return false }
         return member.entry != nil && !member.isLearner && !member.isHealthy && !member.isLost
+    }
+
+    /// Waits, for at most a minute, until the client Service uses the members that stay. A pod becomes ready some seconds after
+    /// its member was promoted.
+    mutating func awaitClientService(toRemove victim: MemberView) -> RuleResult? {
+        let absent = self.input.observed.volumes?.membersOutOfService ?? []
+        let names = self.view.voters.filter { $0 != victim && $0.isHealthy && absent.contains($0.name) }.map(\.name)
+        let action = "RemoveMember \(victim.name)"
+        let since = self.cluster.status.blocked.first { $0.action == action }?.since ?? self.now
+        guard victim.isHealthy, !self.differing.contains(victim), !names.isEmpty, self.now - since < .seconds(60) else {
+            return nil
+        }
+        let reason = "the client Service does not use \(names.joined(separator: ", ")) yet"
+        self.block(action, reason, until: "the pod is ready", isTransient: true)
+        return self.wait("Waiting to remove \(victim.name): \(reason).", for: .milliseconds(250))
+    }
+
+    /// Gives kube-proxy two seconds to send new connections elsewhere. A pod leaves the client Service when its removal begins.
+    func awaitClientsLeaving(_ member: MemberView, since start: Timestamp) -> RuleResult? {
+        let rest = start + .seconds(2) - self.now
+        guard self.runtime.reschedulesMembers, member.isHealthy, !member.isLearner, !member.isAdopted, rest > .zero,
+            rest <= .seconds(2)
+        else { return nil }
+        return self.wait("Waiting for the client Service to drop \(member.name).", for: min(rest, .milliseconds(500)))
     }
 
     /// A new member whose pod is up, and that has not joined yet.

@@ -100,6 +100,7 @@ extension MembershipRules {
                 what, refusal, until: "\(self.versionRefusal == nil ? "that is fixed, or " : "")spec.engine is changed")
             return nil
         }
+        if self.waitsForStrandedMember(toDo: what) { return nil }
         let sick = self.view.listed.filter { !$0.isHealthy || $0.isUnreachable }
         // The others are a quorum without it, and a person may order just this because it hangs.
         if sick.count == 1, sick[0].isRunning, !sick[0].isUnreachable, self.isRestartRequested(sick[0]) {
@@ -234,7 +235,17 @@ extension RuleContext {
         let options = self.spec.options
         return MemberTuning(
             quota: self.quota, heartbeatInterval: options.heartbeatInterval,
-            electionTimeout: options.electionTimeout, snapshotCount: options.snapshotCount, flags: options.flags)
+            electionTimeout: options.electionTimeout, snapshotCount: options.snapshotCount,
+            flags: options.flags + self.tokenFlags)
+    }
+
+    /// The flag for `spec.auth.jwt`, with the path at which pods mount its Secret.
+    private var tokenFlags: [String] {
+        guard let jwt = self.spec.auth?.jwt else { return [] }
+        let directory = SecretFile.directory(of: jwt.secretName, in: self.cluster.metadata.namespace)
+        return [
+            "--auth-token=jwt,priv-key=\(directory)/\(jwt.secretKey),sign-method=\(jwt.signMethod.rawValue),ttl=\(jwt.ttl.text)"
+        ]
     }
 
     /// How a member joins or rejoins an existing cluster: with every listed member or, while the list is unknown, with every

@@ -1,17 +1,15 @@
 internal import Platform
-internal import Resources
-internal import Runtimes
+package import Resources
 
-/// What becomes of the flags of the members that `quorate adopt` replaces: each is carried over to the spec, or named.
-struct AdoptedSettings {
-    private(set) var options = EtcdOptions()
-    private(set) var compaction: CompactionSpec?
+/// What becomes of the flags of the members that an adoption replaces: each is carried over to the spec, or named.
+package struct AdoptedSettings {
+    package private(set) var options = EtcdOptions()
+    package private(set) var compaction: CompactionSpec?
     /// The names of the flags that the spec does not get, sorted.
-    private(set) var dropped: [String] = []
+    package private(set) var dropped: [String] = []
 
-    /// Settings can be read only from members on this host.
-    init(_ old: OldCluster) {
-        let members = old.members.compactMap { $0.process?.settings }
+    /// - Parameter members: The settings of each member whose flags could be read, by the flag's name.
+    package init(_ members: [[String: String]]) {
         let mode = members.lazy.compactMap { $0["auto-compaction-mode"] }.first
         for name in Set(members.flatMap(\.keys)).sorted() {
             let values = members.compactMap { $0[name] }
