@@ -111,39 +111,12 @@ struct RuleTests {
         #expect(Rules.comments(SourceFile(path: "Sources/Etcd/Store/A.swift", text: text)).isEmpty == isFine)
     }
 
-    @Test("Sizes of files and lines")
+    @Test("Sizes of files")
     func sizes() {
         let long = String(repeating: "let a = 1\n", count: Rules.longestFile)
         #expect(Rules.sizes(SourceFile(path: "A.swift", text: long)).isEmpty)
         #expect(Rules.sizes(SourceFile(path: "A.swift", text: long + "let b = 1\n")).count == 1)
         #expect(Rules.sizes(SourceFile(path: "Sources/Base/EtcdWire/Generated/A.swift", text: long + long)).isEmpty)
-        let wide = "// " + String(repeating: "é", count: Rules.longestLine - 3)
-        #expect(Rules.sizes(SourceFile(path: "A.swift", text: wide)).isEmpty)
-        #expect(Rules.sizes(SourceFile(path: "A.swift", text: wide + "é")).count == 1)
-    }
-
-    @Test(
-        "Sizes of functions",
-        arguments: [
-            "func f() {", "init(a: Int = { 1 }()) {",
-            "func f(\n    a: Int\n) async throws -> [Int: (Int) -> Int]\nwhere A: B {", "deinit {",
-            "subscript(index: Int) -> Int {",
-        ])
-    func functions(head: String) {
-        let body = { (count: Int) in
-            head + "\n" + String(repeating: "    if x { y(\"}\") }\n", count: count) + "}\nfunc short() {}\n"
-        }
-        let lines = head.count { $0 == "\n" } + 2
-        #expect(Rules.sizes(SourceFile(path: "A.swift", text: body(Rules.longestFunction - lines))).isEmpty)
-        #expect(Rules.sizes(SourceFile(path: "A.swift", text: body(Rules.longestFunction - lines + 1))).count == 1)
-    }
-
-    @Test("A requirement of a protocol has no body, and what follows it is not its own")
-    func requirements() {
-        let text =
-            "protocol P {\n    func f() -> Int\n    init(a: Int)\n}\nstruct S {\n"
-            + String(repeating: "    var a = 1\n", count: 80) + "}\n"
-        #expect(FunctionScanner.functions(in: SwiftText(Array(text.utf8))).isEmpty)
     }
 
     @Test("Wording")

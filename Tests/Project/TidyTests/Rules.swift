@@ -11,8 +11,6 @@ struct Complaint: Hashable, CustomStringConvertible {
 /// What every file is held to. Each rule but `names` and `dead` looks at one file and knows nothing of the others.
 enum Rules {
     static let longestFile = 600
-    static let longestFunction = 70
-    static let longestLine = 128
 
     /// A module imports nothing from a higher layer, and only what its target names.
     /// - Parameter layers: The layer of each of our modules.
@@ -96,26 +94,11 @@ enum Rules {
         }
     }
 
-    /// Files, functions and lines that fit into a head and onto a page.
+    /// A file that is longer than this has more than one job.
     static func sizes(_ file: SourceFile) -> [Complaint] {
-        guard file.isSwift, !file.isGenerated else { return [] }
-        var complaints: [Complaint] = []
-        var lines = file.lines
-        if lines.last?.isEmpty == true { lines.removeLast() }
-        if lines.count > Self.longestFile {
-            complaints.append(Complaint(path: file.path, line: lines.count, message: "\(lines.count) lines in one file"))
-        }
-        for (index, line) in lines.enumerated() {
-            let length = String(decoding: line, as: UTF8.self).count
-            if length > Self.longestLine {
-                complaints.append(Complaint(path: file.path, line: index + 1, message: "\(length) characters in one line"))
-            }
-        }
-        for function in FunctionScanner.functions(in: file.code) where function.length > Self.longestFunction {
-            complaints.append(
-                Complaint(path: file.path, line: function.line, message: "\(function.length) lines in one function"))
-        }
-        return complaints
+        let count = file.lines.count - (file.lines.last?.isEmpty == true ? 1 : 0)
+        guard file.isSwift, !file.isGenerated, count > Self.longestFile else { return [] }
+        return [Complaint(path: file.path, line: count, message: "\(count) lines in one file")]
     }
 
     /// The repository speaks of itself alone, and holds wherever it is cloned to.

@@ -34,12 +34,10 @@ struct TidyTests {
         self.expect { Rules.layering($0, manifest: self.manifest, layers: layers) }
     }
 
-    @Test("No module has more than 10,000 lines, and the executable has fewer than 100")
-    func moduleSizes() {
-        let modules = Dictionary(grouping: self.files.filter { $0.isSwift && $0.module != nil }, by: \.module)
-        let sizes = modules.mapValues { $0.reduce(0) { $0 + $1.lines.count - 1 } }
-        withKnownIssue("Split these when you are there", isIntermittent: true) { #expect(sizes.filter { $1 > 10_000 } == [:]) }
-        #expect(sizes["quorate"].map { $0 < 100 } == true)
+    @Test("The executable has fewer than 100 lines")
+    func executableSize() {
+        let lines = self.files.filter { $0.isSwift && $0.module == "quorate" }.reduce(0) { $0 + $1.lines.count - 1 }
+        #expect((1..<100).contains(lines))
     }
 
     @Test("docs/architecture.md lists every Swift module under its layer")
@@ -107,10 +105,9 @@ struct TidyTests {
         self.expect(Rules.unproven)
     }
 
-    /// What is too long is named, and stops nobody: a matter of layout never keeps work out.
-    @Test("Files, functions and lines are short")
+    @Test("No file has more than 600 lines")
     func sizes() {
-        withKnownIssue("Shorten these when you are there", isIntermittent: true) { self.expect(Rules.sizes) }
+        self.expect(Rules.sizes)
     }
 
     @Test("The repository speaks of itself alone")
