@@ -62,8 +62,8 @@ package struct FoundPod: Sendable, Hashable, Codable {
     package var controller: String?
     /// Whether an annotation lets the adopting cluster delete it.
     package var mayBeDeleted = false
-    /// Whether it is from Bitnami's chart, version 11 or later. Such a pod wipes its data and adds itself again after its member
-    /// was removed, and the chart's pre-upgrade hook removes every member that the chart does not list.
+    /// Whether it is from Bitnami's chart, version 11 or later. Such a pod wipes its data and adds itself again after its
+    /// member was removed, and the chart's pre-upgrade hook removes every member that the chart does not list.
     package var managesMembership = false
     /// Whether `envFrom`, `valueFrom` or a configuration file may supply further settings.
     package var hasOtherSources = false

@@ -44,6 +44,11 @@ struct StalledOperationTests {
         var play = Self.scalingUp { $0.withoutLogin = ["orders-4"] }
         #expect(Self.pass(seconds: 40, &play) == nil)
         #expect(Self.pass(seconds: 60, &play)?.message.contains("orders-4: ") == true)
+        // It is replaced once the spec has other options.
+        play.cluster.spec.options.maxTxnOps = 500
+        #expect(play.run { $0.actionNames.contains("RemoveMember") })
+        play.withoutLogin = []
+        #expect(Self.pass(seconds: 400, &play) == nil && play.isSettled)
     }
 
     @Test("Giving up one silent learner after another is no progress")

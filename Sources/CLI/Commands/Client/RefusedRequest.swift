@@ -26,8 +26,8 @@ struct RefusedRequest: Error, Hashable, CustomStringConvertible {
 
     var description: String { self.message }
 
-    /// Whether Kubernetes' service proxy found no pod, or could not connect to it. Only its message tells this from an operator's
-    /// own 503.
+    /// Whether Kubernetes' service proxy found no pod, or could not connect to it. Only its message tells this from an
+    /// operator's own 503.
     var isFromProxy: Bool {
         (502...504).contains(self.code)
             && ["no endpoints available", "error trying to reach service"].contains(where: self.message.hasPrefix)

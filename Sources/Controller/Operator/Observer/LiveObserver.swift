@@ -153,7 +153,10 @@ struct MemberReader: Sendable {
                 probe = MemberProbe(name: name, status: status)
                 probe.endpoint = endpoint
             } else if let failure, !failure.needsUser {
-                probe.failure = "it requires a login, which only a voter with a quorum can check: \(failure)"
+                // A learner serves no such read, and its first refusal has the cause.
+                if !failure.message.hasSuffix("rpc not supported for learner") {
+                    probe.failure = "it requires a login, which only a voter with a quorum can check: \(failure)"
+                }
             } else {
                 probe.reachesQuorum = true
             }

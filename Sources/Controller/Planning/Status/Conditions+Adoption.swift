@@ -25,7 +25,7 @@ extension Conditions {
             let isUnderWay = self.status.activeAdoption != nil
             return self.make(
                 "Adopting", .false, isUnderWay ? "Interrupted" : "NotBegun",
-                "\(blocked.reason). It continues when: \(blocked.unblockedWhen)")
+                "\(blocked.reason).\(self.builder.helmWarning) It continues when: \(blocked.unblockedWhen)")
         }
         if let kept = self.status.blocked.first(where: { $0.action == MembershipRules.finishAdoption }) {
             return self.make(
@@ -45,8 +45,12 @@ extension Conditions {
             self.status.operation?.type != .delete
         else { return nil }
         let known = adoption.members.map(\.id) + self.view.listed.compactMap { $0.id.map { String($0, radix: 16) } }
-        guard adoption.listed.contains(where: { !known.contains($0) }) else { return nil }
         let name = self.builder.name
+        guard adoption.listed.contains(where: { !known.contains($0) }) else {
+            // An old member is removed only after a new one has joined, so clients may have moved.
+            guard adoption.members.contains(where: { $0.removedAt != nil }) else { return nil }
+            return self.make("Available", .false, "MembersRemoved", "Only old members serve, until a new one has joined again.")
+        }
         return self.make(
             "Available", .false, "MembersRemoved",
             "Someone else removed every member of \(name) from the adopted cluster, so only the old members serve."

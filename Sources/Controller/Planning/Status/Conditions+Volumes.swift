@@ -77,7 +77,7 @@ extension RuleContext {
                 "deletionPolicy Retain keeps the PVCs when the cluster is deleted. But deleting a PVC or the "
                     + "namespace deletes the data, because the storage class \(found.name) has reclaimPolicy Delete. To "
                     + "keep the volumes even then: kubectl patch pv NAME -p "
-                    + "'{\"spec\":{\"persistentVolumeReclaimPolicy\":\"Retain\"}'"
+                    + "'{\"spec\":{\"persistentVolumeReclaimPolicy\":\"Retain\"}}'"
             )
         }
         if self.spec.replicas > 1, let found = classes.first(where: \.ignoresZones) {

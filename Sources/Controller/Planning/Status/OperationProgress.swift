@@ -71,7 +71,10 @@ extension Conditions {
         let memberError = member.flatMap { member in member.errors.last.map { "\(member.name): \($0)" } }
         let blocked = self.status.blocked.filter(Self.concernsMembers).first ?? self.status.blocked.first
         let cause = memberError ?? blocked.map { "\($0.action): \($0.reason)" } ?? self.why
-        let hint = isRefused && self.builder.isAdopting ? " Check that it has the old members' CA, password and JWT key." : ""
+        let restart = self.builder.runtime.usesSecrets ? " If you correct a Secret, delete the member's pod." : ""
+        let hint =
+            isRefused && self.builder.isAdopting
+            ? " Check that it has the old members' CA, password and JWT key.\(restart)" : ""
         let deadline = isRefused ? OperationProgress.refusalDeadline : progress.deadline
         return self.make(
             "Progressing", .false, "ProgressDeadlineExceeded",

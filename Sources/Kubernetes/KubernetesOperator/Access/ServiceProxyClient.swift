@@ -124,7 +124,7 @@ package final class ServiceProxyClient: Sendable {
             .failed,
             """
             no operator responds in namespace \(self.operatorNamespace): \(cause).\(last)
-              While none runs, every status is stale, also in kubectl, and nothing is backed up or repaired. Members keep running.
+              While none runs, every status is stale, also in kubectl. Members keep running, without backups or repairs.
               To find the cause:      kubectl -n \(self.operatorNamespace) describe pods -l app.kubernetes.io/name=quorate
             """)
     }

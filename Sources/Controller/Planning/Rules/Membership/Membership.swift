@@ -167,6 +167,10 @@ extension MembershipRules {
                 why: "A new member joins as a learner, so that quorum is not at risk.")
         }
         if process.data == .lost { return self.removeLearner(name, id: entry.id, "its data is lost") }
+        // Rolling restarts wait for this operation, which cannot end with the options that the spec has corrected.
+        if let member, member.refusal != nil, self.outdated.contains(member) {
+            return self.removeLearner(name, id: entry.id, "it refuses the controller, and its options are outdated")
+        }
         // Its node may never come back, and another one takes a new member.
         let isAway = process.isUnreachable || process.pid == nil && process.data == .present
         if self.runtime.reschedulesMembers, isAway, let member, self.isOverdue(member) {

@@ -4,8 +4,8 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
-// Replacing healthy members, to change their storage class or node, or to spread them. The new member is promoted before the old one is
-// removed, and the old one's data is kept.
+// Replacing healthy members, to change their storage class or node, or to spread them. The new member is promoted before the old
+// one is removed, and the old one's data is kept.
 
 extension MembershipRules {
     /// How long a move may wait for its new member to start. Rolling restarts and maintenance wait meanwhile.
