@@ -36,7 +36,7 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 120
     container:
-      # Debian 12 has the oldest glibc that the package supports.
+      # Debian 12's static libraries need the fewest symbols from after glibc 2.34.
       image: swift:6.3.1-bookworm
       # The package and the image are tested in chroots, which mount /proc.
       options: --privileged --init

@@ -17,8 +17,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        check: [long, sanitize, fuzz]
-    runs-on: ubuntu-24.04
+        check: [long, sanitize, fuzz, arm64, arm64-release]
+    runs-on: ${{ startsWith(matrix.check, 'arm64') && 'ubuntu-24.04-arm' || 'ubuntu-24.04' }}
     timeout-minutes: 360
     container:
       image: swift:6.3.1-bookworm
@@ -40,6 +40,10 @@ jobs:
           scripts/dependency-cache restore
           scripts/test --long
 
+      - if: matrix.check == 'arm64'
+        run: .ci/run
+      - if: matrix.check == 'arm64-release'
+        run: .ci/run --release
       - if: matrix.check == 'sanitize'
         run: scripts/sanitize
 
