@@ -2,7 +2,7 @@
 apiVersion: quorate.dev/v1alpha1
 kind: EtcdCluster
 metadata:
-  name: carts
+  name: routes
   namespace: shop
 spec:
   replicas: 3
