@@ -10,26 +10,26 @@ struct Maker {
         self.random = SeededRandom(seed: seed)
     }
 
-    private mutating func pick<Element>(_ elements: [Element]) -> Element {
+    mutating func pick<Element>(_ elements: [Element]) -> Element {
         elements[Int.random(in: 0..<elements.count, using: &self.random)]
     }
 
-    private mutating func maybe<Value>(_ make: (inout Maker) -> Value) -> Value? {
+    mutating func maybe<Value>(_ make: (inout Maker) -> Value) -> Value? {
         self.random.chance(0.6) ? make(&self) : nil
     }
 
-    private mutating func list<Value>(_ make: (inout Maker) -> Value) -> [Value] {
+    mutating func list<Value>(_ make: (inout Maker) -> Value) -> [Value] {
         (0..<Int.random(in: 0...3, using: &self.random)).map { _ in make(&self) }
     }
 
-    private mutating func text() -> String {
+    mutating func text() -> String {
         self.pick([
             "", "a", "orders-1", "true", "1", "line\nline", "\u{0}\u{7F}", "\"'\\", "日本 😀",
             "\u{2028}\u{FEFF}", "a: b # c", "~",
         ])
     }
 
-    private mutating func label() -> String {
+    mutating func label() -> String {
         self.pick(["a", "orders", "orders-2", "0x9", String(repeating: "n", count: 63)])
     }
     private mutating func store() -> BackupStoreSpec {
@@ -90,16 +90,16 @@ struct Maker {
     private mutating func path() -> String {
         self.pick(["./data", "/var/lib/x", "a b/ü", "-", "{}"])
     }
-    private mutating func time() -> Timestamp {
+    mutating func time() -> Timestamp {
         Timestamp(
             nanoseconds: self.pick([
                 0, 1, 1_795_000_000_123_456_789, -5, 1_700_000_000_000_000_000, 999_999_999,
             ]))
     }
-    private mutating func int<Number: FixedWidthInteger>() -> Number {
+    mutating func int<Number: FixedWidthInteger>() -> Number {
         self.pick([0, 1, 1000, .max, .min, .max - 1])
     }
-    private mutating func span() -> Duration {
+    mutating func span() -> Duration {
         .nanoseconds(
             self.pick([
                 1_000_000_000, 1_500_000_000, 3_600_000_000_001, 90_061_000_000_000,
@@ -107,13 +107,13 @@ struct Maker {
             ]))
     }
 
-    private mutating func target() -> RestoreTarget {
+    mutating func target() -> RestoreTarget {
         self.pick([
             .latest, .revision(1), .revision(.max), .time(self.time()), .beforeDelete("/a/b"), .beforeDelete("日本 \\xff"),
         ])
     }
 
-    private mutating func metadata() -> ObjectMeta {
+    mutating func metadata() -> ObjectMeta {
         var meta = ObjectMeta(name: self.label())
         meta.namespace = self.label()
         meta.uid = self.text()
@@ -135,6 +135,15 @@ struct Maker {
         var cluster = EtcdCluster(metadata: self.metadata(), spec: self.spec())
         cluster.status = self.status()
         return cluster
+    }
+
+    private mutating func jwt() -> JWTSpec {
+        var jwt = JWTSpec()
+        jwt.secretName = self.label()
+        jwt.secretKey = self.label()
+        jwt.signMethod = self.pick(JWTSpec.SignMethod.allCases)
+        jwt.ttl = self.pick([.seconds(1), .seconds(600), .seconds(86_400)])
+        return jwt
     }
 
     private mutating func certificateFiles() -> CertificateFiles {
@@ -225,6 +234,7 @@ struct Maker {
             spec.runtime.kubernetes = self.pods()
             if spec.auth != nil {
                 spec.auth = AuthSpec(rootPasswordSecret: SecretKeySpec(name: self.label()))
+                spec.auth?.jwt = self.maybe { $0.jwt() }
             }
         } else if spec.tls != nil {
             spec.runtime.hosts = self.maybe { make in
@@ -326,7 +336,7 @@ struct Maker {
         return spec
     }
 
-    private mutating func artifact() -> SnapshotArtifact {
+    mutating func artifact() -> SnapshotArtifact {
         SnapshotArtifact(
             uri: self.text(), sizeBytes: self.int(), sha256: self.text(), revision: self.int(),
             raftIndex: self.int(),
@@ -367,7 +377,7 @@ struct Maker {
         return job
     }
 
-    private mutating func blocked() -> BlockedAction {
+    mutating func blocked() -> BlockedAction {
         BlockedAction(
             action: self.text(), reason: self.text(), since: self.time(), unblockedWhen: self.text(),
             isTransient: self.maybe { $0.pick([true, false]) })
@@ -491,110 +501,5 @@ struct Maker {
                 observedGeneration: make.int(), lastTransitionTime: make.time())
         }
         return status
-    }
-
-    mutating func snapshot() -> EtcdSnapshot {
-        var snapshot = EtcdSnapshot(
-            metadata: self.metadata(), spec: EtcdSnapshotSpec(clusterRef: self.label()))
-        snapshot.spec.expires = self.maybe { $0.time() }
-        snapshot.status.reason = self.pick(["", "Expired"])
-        snapshot.status.phase = self.pick(SnapshotPhase.allCases)
-        snapshot.status.artifact = self.maybe { $0.artifact() }
-        snapshot.status.message = self.text()
-        snapshot.status.completedAt = self.maybe { $0.time() }
-        return snapshot
-    }
-
-    mutating func restore() -> EtcdRestore {
-        var restore = EtcdRestore(
-            metadata: self.metadata(), spec: EtcdRestoreSpec(clusterRef: self.label()))
-        restore.spec.source.from = self.maybe { $0.pick(["file:///a/b", "./x"]) }
-        restore.spec.source.target = self.target()
-        if restore.spec.source == RestoreSource() { restore.spec.source.isUndo = self.pick([true, false]) }
-        restore.spec.source.allowsDamagedLog = self.pick([true, false])
-        if !restore.spec.source.isUndo { restore.spec.source.timeline = self.maybe { $0.pick(["a1", "6b02f5a1c41d9e07"]) } }
-        restore.spec.source.requestID = self.maybe { $0.text() }
-        restore.spec.approved = self.pick([true, false])
-        restore.spec.expires = self.maybe { $0.time() }
-        restore.status.reason = self.pick(["", "Outdated"])
-        restore.status.expires = self.maybe { $0.time() }
-        restore.status.basis = self.maybe { make in
-            RestoreBasis(clusterID: make.text(), isQuorate: make.pick([true, false]), survivors: make.pick([[], ["a-1"]]))
-        }
-        restore.status.phase = self.pick(RestorePhase.allCases)
-        restore.status.message = self.text()
-        restore.status.startedAt = self.maybe { $0.time() }
-        restore.status.completedAt = self.maybe { $0.time() }
-        restore.status.report = self.maybe { make in
-            var report = RestoreResult(
-                artifact: make.maybe { $0.artifact() }, lastSeenRevision: make.int(),
-                possiblyLost: make.maybe { $0.pick([5...9, 7...7, 0...Int64.max]) }, summary: make.text(),
-                movedAside: make.list { $0.text() })
-            (report.sources, report.startRevision) = (make.list { $0.text() }, make.int())
-            (report.target, report.resolved) = (make.target(), make.text())
-            (report.revision, report.timing) = (make.int(), make.list { $0.text() })
-            report.writtenBy = make.maybe { $0.time() }
-            return report
-        }
-        return restore
-    }
-
-    mutating func drill() -> EtcdDrill {
-        let steps = [self.pick(DrillScenario.allCases), self.pick(DrillScenario.allCases)]
-        var drill = EtcdDrill(metadata: self.metadata(), spec: EtcdDrillSpec(clusterRef: self.label(), steps: steps))
-        drill.spec.schedule = self.maybe { _ in "0 4 * * 1" }
-        drill.spec.timeZone = self.maybe { _ in "Asia/Kolkata" }
-        drill.spec.suspend = self.pick([true, false])
-        drill.spec.runtime = self.maybe { $0.pick(DrillRuntime.allCases) }
-        drill.spec.load.writes = self.pick([1, 100, 10_000])
-        drill.spec.load.reads = self.pick([1, 100, 10_000])
-        drill.spec.load.clients = self.pick([1, 256])
-        drill.spec.objectives.unavailable = self.maybe { $0.span() }
-        drill.spec.objectives.recovery = self.span()
-        drill.spec.objectives.lostWrites = self.pick([0, .max])
-        drill.status.phase = self.pick(DrillPhase.allCases)
-        drill.status.message = self.text()
-        drill.status.startedAt = self.maybe { $0.time() }
-        drill.status.completedAt = self.maybe { $0.time() }
-        drill.status.lastScheduledTime = self.maybe { $0.time() }
-        drill.status.nextScheduledTime = self.maybe { $0.time() }
-        drill.status.report = self.maybe { $0.text() }
-        drill.status.results = self.list { make in
-            DrillResult(
-                scenario: make.pick(DrillScenario.allCases), isPassed: make.pick([true, false]), unavailable: make.span(),
-                recovery: make.maybe { $0.span() }, lostWrites: make.int())
-        }
-        return drill
-    }
-
-    mutating func host() -> EtcdHost {
-        var host = EtcdHost(metadata: self.metadata(), spec: EtcdHostSpec(address: self.text()))
-        (host.spec.unschedulable, host.spec.drain) = (self.pick([true, false]), self.pick([true, false]))
-        (host.status.ready, host.status.message) = (self.pick([true, false]), self.text())
-        (host.status.since, host.status.members) = (self.maybe { $0.time() }, self.pick([0, 3]))
-        (host.status.free, host.status.version) = (self.pick([0, 1 << 30, .max]), self.text())
-        return host
-    }
-
-    mutating func event() -> Event {
-        var event = Event(
-            regarding: self.text(), type: self.pick(Event.Kind.allCases), reason: self.text(),
-            message: self.text(),
-            time: self.time())
-        event.lastSeen = self.time()
-        event.count = self.pick([0, 1, .max])
-        return event
-    }
-
-    mutating func plan() -> Plan {
-        var plan = Plan(
-            steps: self.list { make in
-                PlanStep(
-                    action: make.text(), why: make.text(), risk: make.pick(PlanStep.Risk.allCases),
-                    toleranceBefore: make.int(),
-                    toleranceAfter: make.int())
-            }, blocked: self.list { $0.blocked() }, summary: self.text())
-        plan.notes = self.list { $0.text() }
-        return plan
     }
 }

@@ -21,7 +21,7 @@ import YAML
         "../../etc/passwd", "'3.5'",
         "'3.5.99999'", "3.5", "'3.5.123456'", "'3'", "'3.5.'", "Etcd", "Native", "etcd", "Retain", "Local",
         "Periodic", "Revision", "Approve", "Path", "Checksum", "Always", "ClusterIP", "http://127.0.0.1:9000", "1h",
-        "AES256", "zstd", "0s", "1ns", "1s", "10s", "50s", "51s", "99999999999999999999h", "9223372036854775807ns",
+        "AES256", "ES256", "zstd", "0s", "1ns", "1s", "10s", "50s", "51s", "99999999999999999999h", "9223372036854775807ns",
         "2562048h", "1h1h", "-1s", "1.5h", "h",
         "1", "1 h", "1H", "5m3", "45%", "100%", "101%", "'%'", "-1%", "99999999999999999999%", "1Gi",
         "{revision: 7}", "8Ei", "7Ei", "1.5Gi", "0.1Ki",
@@ -77,6 +77,8 @@ import YAML
         if field.hasPrefix("spec.external."), field != "spec.external.endpoints" {
             text += "    endpoints: [http://10.0.0.5:2379]\n"
         }
+        if field.hasPrefix("spec.auth.jwt."), !field.hasSuffix(".secretName") { text += margin + "secretName: jwt\n" }
+        if field.hasPrefix("spec.auth.jwt") { text += "    rootPasswordSecret: {name: root}\n  runtime: {kubernetes: {}}\n" }
         if field.hasPrefix("spec.runtime.hosts") { text += "  tls: {}\n" }
         return text
     }
