@@ -38,8 +38,13 @@ package struct NamedSecret: Sendable {
             authorities: namesAuthorities || self.data["ca.crt"] != nil ? try self.text("ca.crt") : nil)
     }
 
+    /// The cluster names in a value of the ``permission`` annotation.
+    package static func permittedClusters(in annotation: String?) -> [String] {
+        (annotation ?? "").split { $0 == "," || $0 == " " }.map(String.init)
+    }
+
     func requirePermission(for cluster: String) throws(ActionError) {
-        let permitted = (self.annotations[Self.permission] ?? "").split { $0 == "," || $0 == " " }.map(String.init)
+        let permitted = Self.permittedClusters(in: self.annotations[Self.permission])
         guard !permitted.contains(cluster) else { return }
         // What stands there already may be anything, and this is for a shell.
         let names = permitted.filter { isLabel($0, isLowercase: true) } + [cluster]

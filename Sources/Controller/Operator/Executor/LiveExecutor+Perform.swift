@@ -380,7 +380,7 @@ extension EtcdError {
     /// The server's message, explained where it needs it.
     var explanation: String {
         if self.needsUser { return "\(self.description): authentication is enabled, and the controller lacks permission" }
-        // etcd's own words would alarm for no reason.
+        // etcd reports these routine delays as failures.
         return Self.tooEarly[self.message] ?? self.description
     }
 

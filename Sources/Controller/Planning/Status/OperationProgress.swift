@@ -11,7 +11,6 @@ struct OperationProgress: Sendable, Hashable {
     /// A change of any of these is progress.
     private struct Milestone: Sendable, Hashable {
         var generation: Int64
-
         var healthyVoters: [String]
         var listedVoters: [String]
         var step: Operation.Step?

@@ -119,12 +119,12 @@ package final class ServiceProxyClient: Sendable {
         let response = try? await self.server.send(KubernetesRequest("GET", path, timeout: .seconds(5)))
         let lease = response.flatMap { try? Node.read(json: $0.body) }
         let renewal = lease?["spec"]?["renewTime"]?.string.flatMap { Timestamp(rfc3339: $0) }
-        let last = renewal.map { " One last renewed its Lease at \(Timestamp(seconds: $0.seconds))." } ?? ""
+        let last = renewal.map { " The operator's Lease was last renewed at \(Timestamp(seconds: $0.seconds))." } ?? ""
         return CommandError(
             .failed,
             """
             no operator responds in namespace \(self.operatorNamespace): \(cause).\(last)
-              While none runs, every status is stale, also in kubectl. Members keep running, without backups or repairs.
+              While none runs, every status is stale, also in kubectl. Members are neither backed up nor repaired.
               To find the cause:      kubectl -n \(self.operatorNamespace) describe pods -l app.kubernetes.io/name=quorate
             """)
     }

@@ -25,7 +25,7 @@ extension MembershipRules {
         let wantsJWTs = self.wantedTuning.flags?.contains { $0.hasPrefix("--auth-token=jwt") } == true
         guard !wanted.inPlace, let issuesJWTs = seen.issuesJWTs, issuesJWTs != wantsJWTs else { return nil }
         guard issuesJWTs else {
-            return ("its members issue simple tokens, but the new ones would issue JWTs", "the spec no longer sets JWTs")
+            return ("its members issue simple tokens, but the new ones would issue JWTs", "the spec no longer enables JWTs")
         }
         return (
             "its members issue JWTs (--auth-token), which the new members would reject",

@@ -291,7 +291,7 @@ extension MembershipRules {
         guard let duration = self.memory.absences.unhealthy[member.name] else { return false }
         // Its owner said that the machine is gone for good.
         if member.isUnreachable, self.isDrained(member), !self.runtime.reschedulesMembers { return true }
-        if duration >= Absences.timeout, self.wasEvictedForGood(member) { return true }
+        if duration >= Absences.timeout, self.isDownAndReplaceable(member) { return true }
         return duration >= self.spec.recovery.memberLossReplaceAfter
     }
 

@@ -49,7 +49,7 @@ extension MembershipRules {
     private mutating func mayMove(_ member: MemberView) -> Bool {
         let action = "Move \(member.name)"
         guard !self.hasGivenUpMoves else {
-            self.block(action, "no new member could replace it; the events have the cause", until: self.moveRetry)
+            self.block(action, "no new member could replace it", until: self.moveRetry)
             return false
         }
         // A new member starts with the others' engine, which the spec's image may no longer have.

@@ -33,7 +33,7 @@ extension RuleContext {
     }
 
     /// Whether a member has lost its pod, cannot get another one, and a free node could take its replacement.
-    func wasEvictedForGood(_ member: MemberView) -> Bool {
+    func isDownAndReplaceable(_ member: MemberView) -> Bool {
         !member.isRunning && self.stranded.contains(member)
             && self.moves(of: member).contains { !self.availableHosts(for: $0).isEmpty }
     }

@@ -8,8 +8,8 @@ import Testing
 
 @testable import Member
 
-@Suite("Kept connections to peers")
-struct KeptConnectionsTests {
+@Suite("Pooled connections to peers")
+struct PeerConnectionTests {
     /// A missing socket file fails a connection at once, as a missing route does.
     @Test("A request times out if one connection is busy and no other can be made")
     func unreachable() async throws {
