@@ -3,7 +3,7 @@ import PackageDescription
 
 // docs/architecture.md says what each module is for. A module's directory is Sources/LAYER/NAME or Tests/LAYER/NAME.
 
-/// Leaves out everything that needs NIO, gRPC or BoringSSL, so that `scripts/test core` builds quickly.
+/// Leaves out everything that needs NIO or BoringSSL, so that `scripts/test core` builds quickly.
 let isCore = Context.environment["QUORATE_CORE"] != nil
 
 /// The modules of each layer, and what they import.
@@ -27,9 +27,7 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("Gateway", "EtcdWire Platform"),
         Module("WriteAheadLog", "EtcdWire Platform"),
         Module("Store", "Bolt EtcdWire Platform YAML"),
-        Module(
-            "EtcdClient", "Certificates EtcdAPI EtcdWire Platform GRPCCore GRPCNIOTransportHTTP2Posix",
-            "NIOCore NIOHPACK NIOHTTP2 NIOPosix"),
+        Module("EtcdClient", "Certificates EtcdAPI EtcdWire Platform NIOCore NIOHPACK NIOHTTP2 NIOPosix"),
         Module("MemberCore", "Bolt Digests Domain EtcdWire Platform Raft Store WriteAheadLog YAML"),
         Module(
             "Member",
@@ -55,7 +53,9 @@ let sources: KeyValuePairs<String, [Module]> = [
     "Controller": [
         Module("Resources", "Codecs Domain Platform YAML"),
         Module("ClusterState", "Backups Codecs Domain EtcdWire Platform Resources Runtimes YAML"),
-        Module("Planning", "Backups ClusterState Domain EtcdWire Platform Resources Runtimes"),
+        Module("ClusterModel", "Backups ClusterState Domain EtcdWire Platform Resources Runtimes"),
+        Module("Detectors", "ClusterState Domain Platform Resources"),
+        Module("Planning", "Backups ClusterModel ClusterState Detectors Domain EtcdWire Platform Resources Runtimes"),
         Module("Monitoring", "Planning YAML"),
         Module("ControllerRuntime", "EtcdAPI EtcdWire Platform Logging"),
         Module("EmbeddedStore", "Bolt EtcdAPI EtcdWire Platform Store WriteAheadLog DequeModule"),
@@ -111,7 +111,15 @@ let sources: KeyValuePairs<String, [Module]> = [
             "EmbeddedStore EtcdAPI EtcdClient HTTPClients KubernetesOperator Operator PKI Platform Recovery Rendering",
             "Resources Runtimes WALArchive YAML AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOSSL ServiceLifecycle UnixSignals"),
         Module(
-            "Commands",
+            "APIClient",
+            "Backups Certificates ControllerService Domain HTTPClients KubernetesOperator Platform Rendering Resources YAML",
+            "ArgumentParser AsyncHTTPClient NIOCore NIOHTTP1 NIOPosix NIOSSL"),
+        Module(
+            "DrillRuns",
+            "APIClient APIServer BackupClients Backups Certificates ClusterState ControllerRuntime ControllerService Domain",
+            "Drills EtcdAPI EtcdClient Operator Pages Platform Rendering Resources Runtimes YAML Logging"),
+        Module(
+            "Commands", "APIClient DrillRuns",
             "APIServer Adoption Agents BackupClients Backups CZlib Certificates ClusterState Codecs ControlPlane",
             "ControllerRuntime ControllerService Domain Drills EtcdAPI EtcdClient EtcdWire ExternalBackups HTTPClients",
             "HTTPServer KubernetesOperator",
@@ -141,13 +149,13 @@ let tests: KeyValuePairs<String, [Module]> = [
     "Etcd": [
         Module("BoltTests", "Bolt Platform TestSupport"),
         Module("ChaosTests", "EtcdAPI EtcdClient EtcdWire Linearizability Platform TestSupport"),
-        Module("EtcdClientTests", "EtcdAPI EtcdClient EtcdWire Platform TestSupport NIOCore NIOEmbedded"),
+        Module("EtcdClientTests", "EtcdAPI EtcdClient EtcdWire Platform TestSupport NIOCore NIOHPACK"),
         Module("GatewayTests", "EtcdWire Gateway Platform", exclude: ["Answers"]),
         Module("MemberCoreTests", "Bolt Domain EtcdWire MemberCore Platform Raft Store WriteAheadLog"),
         Module(
             "MemberTests",
             "Bolt Certificates Domain EtcdAPI EtcdClient EtcdWire Gateway HTTPServer Member MemberCore Platform Recovery",
-            "Store TestSupport WriteAheadLog GRPCCore NIOCore NIOHTTP1 NIOPosix SwiftASN1 X509"),
+            "Store TestSupport WriteAheadLog NIOCore NIOHTTP1 NIOPosix SwiftASN1 X509"),
         Module("PeerTests", "Domain EtcdWire Member MemberCore Platform Store TestSupport"),
         Module("RaftTests", "EtcdWire Raft", exclude: ["Scenarios"]),
         Module("RealClusterTests", "EtcdWire Linearizability Platform TestSupport YAML"),
@@ -198,7 +206,7 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("FakeKubernetes", "KubernetesClient Platform YAML"),
         Module("KubernetesClientTests", "FakeKubernetes KubernetesClient Platform TestSupport YAML"),
         Module(
-            "KubernetesOperatorTests",
+            "KubernetesOperatorTests", "APIClient",
             "APIServer Agents Certificates ClusterState Commands ControllerRuntime ControllerTestSupport Domain EmbeddedStore",
             "EtcdAPI EtcdWire FakeKubernetes KubernetesClient KubernetesOperator ManifestGenerator Operator PKI Planning",
             "Platform Resources Runtimes TestSupport YAML Logging", exclude: ["Stored"]),
@@ -213,7 +221,7 @@ let tests: KeyValuePairs<String, [Module]> = [
     ],
     "CLI": [
         Module(
-            "CommandsTests",
+            "CommandsTests", "APIClient DrillRuns",
             "APIServer Adoption BackupClients Backups Certificates ClusterState Commands ControllerRuntime ControllerService",
             "DisasterRecovery Domain Drills EmbeddedStore EtcdAPI EtcdClient EtcdWire FakeBackupStore FakeKubernetes",
             "HTTPClients HTTPServer KubernetesClient KubernetesOperator ManifestGenerator Operator PKI Platform Recovery",
@@ -250,17 +258,18 @@ let libraries: [(url: String, version: Version, products: String)] = [
     ("https://github.com/apple/swift-collections", "1.6.0", "DequeModule"),
     ("https://github.com/apple/swift-crypto", "4.5.2", "Crypto CryptoExtras"),
     ("https://github.com/apple/swift-log", "1.16.2", "Logging"),
-    ("https://github.com/apple/swift-nio", "2.101.2", "NIOCore NIOEmbedded NIOHTTP1 NIOPosix NIOTLS NIOWebSocket"),
+    ("https://github.com/apple/swift-nio", "2.101.2", "NIOCore NIOHTTP1 NIOPosix NIOTLS NIOWebSocket"),
     ("https://github.com/apple/swift-nio-http2", "1.46.0", "NIOHPACK NIOHTTP2"),
     ("https://github.com/apple/swift-nio-ssl", "2.37.6", "NIOSSL"),
-    ("https://github.com/grpc/grpc-swift-2", "2.4.3", "GRPCCore"),
-    ("https://github.com/grpc/grpc-swift-nio-transport", "2.9.2", "GRPCNIOTransportHTTP2Posix"),
     ("https://github.com/swift-server/async-http-client", "1.37.0", "AsyncHTTPClient"),
     ("https://github.com/swift-server/swift-service-lifecycle", "2.13.0", "ServiceLifecycle UnixSignals"),
 ]
 
-/// Optimised in debug builds too, because tests and simulations run them for millions of steps. That more than doubles the
-/// time to compile a module.
+/// Set by `scripts/quickstart`, which does not need ``hotModules`` optimised.
+let isUnoptimised = Context.environment["QUORATE_UNOPTIMISED"] != nil
+
+/// Optimised in debug builds too, because tests and simulations run them for millions of steps. A module then takes five times
+/// as long to compile.
 let hotModules = names(
     "Platform YAML EtcdWire Digests Bolt WriteAheadLog Raft Linearizability Store HTTPServer EmbeddedStore WALArchive Recovery",
     "Backups Codecs MemberCore Member Simulation KubernetesStorage ObjectRecovery FakeBackupStore",
@@ -308,7 +317,8 @@ let settings: [SwiftSetting] =
         return url?.split(separator: "/").last.map { .product(name: name, package: String($0)) } ?? .target(name: name)
     }
     let (name, path) = (module.name, "\(directory)/\(module.name)")
-    let settings = settings + (hotModules.contains(name) ? [.unsafeFlags(["-O"], .when(configuration: .debug))] : [])
+    let isHot = hotModules.contains(name) && !isUnoptimised
+    let settings = settings + (isHot ? [.unsafeFlags(["-O"], .when(configuration: .debug))] : [])
     if name.hasSuffix("Tests") {
         return .testTarget(name: name, dependencies: dependencies, path: path, exclude: module.exclude, swiftSettings: settings)
     }

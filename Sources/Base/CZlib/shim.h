@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <zlib.h>
 
-// Swift does not use z_stream itself: grpc-swift's module declares it too, and the compiler may attribute its fields to either.
+// Swift does not use z_stream itself: swift-nio-extras declares it too, and the compiler may attribute its fields to either.
 
 /// The most bytes that `count` bytes take in the gzip format.
 static inline size_t quorate_gzip_bound(size_t count) { return compressBound(count) + 18; }

@@ -1,4 +1,6 @@
+@_exported public import ClusterModel
 public import ClusterState
+@_exported public import Detectors
 
 // Former names, for packages that use the library products.
 

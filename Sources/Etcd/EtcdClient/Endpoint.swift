@@ -32,10 +32,10 @@ public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
         self.host = try Self.host(rest[..<colon], of: url)
     }
 
-    public var description: String {
-        let host = self.host.contains(":") ? "[\(self.host)]" : self.host
-        return "\(self.scheme.rawValue)://\(host):\(self.port)"
-    }
+    public var description: String { "\(self.scheme.rawValue)://\(self.authority)" }
+
+    /// The host and port, as in a URL.
+    var authority: String { self.host.contains(":") ? "[\(self.host)]:\(self.port)" : "\(self.host):\(self.port)" }
 
     private static func port(_ text: Substring) -> Int? {
         guard text.utf8.allSatisfy({ (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }), let port = Int(text) else {

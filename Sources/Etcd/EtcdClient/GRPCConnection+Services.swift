@@ -1,6 +1,5 @@
 internal import EtcdAPI
 internal import EtcdWire
-internal import GRPCCore
 
 extension GRPCConnection: KeyValueClient {
     func range(_ request: RangeRequest) async throws(EtcdError) -> RangeResponse {
@@ -29,11 +28,8 @@ extension GRPCConnection: WatchClient {
         _ request: WatchCreateRequest, onResponse: @escaping @Sendable (WatchResponse) async -> Void
     ) async throws(EtcdError) {
         do {
-            // Makes a member that has lost its leader end the stream, instead of keeping silent.
-            let metadata: Metadata = ["hasleader": "true"]
-            try await self.stream(
-                Methods.watch, .create(request), metadata: metadata, staysOpen: true, until: .answered, refusal: self.refusal
-            ) { response in
+            try await self.stream(Methods.watch, .create(request), requiresLeader: true, staysOpen: true, refusal: self.refusal)
+            { response in
                 await onResponse(response)
                 return !response.canceled
             }
@@ -128,7 +124,7 @@ extension GRPCConnection: MaintenanceClient {
     func snapshot(onChunk: @escaping @Sendable (SnapshotResponse) async throws -> Void) async throws {
         let outcome = SnapshotOutcome()
         do {
-            try await self.stream(Methods.snapshot, SnapshotRequest(), until: .sent) { response in
+            try await self.stream(Methods.snapshot, SnapshotRequest()) { response in
                 do {
                     try await onChunk(response)
                 } catch {

@@ -1,6 +1,5 @@
 internal import EtcdAPI
 internal import EtcdWire
-internal import GRPCCore
 
 /// A cluster as seen through some of its members' client URLs.
 ///
@@ -48,76 +47,42 @@ struct GRPCConnection: Sendable {
     ///
     /// The stream has a connection of its own, so that pings can watch over it and it holds up no other call.
     /// - Parameters:
-    ///   - stage: What must be reached within the timeout; nothing limits the time after that.
-    ///   - refusal: Whether a response says that the call is refused, which some are told in: then there are no others.
+    ///   - staysOpen: Whether the server would end the call when the requests end. The first response of such a call must
+    ///     arrive within the timeout; any other call must only be sent within it.
+    ///   - refusal: The error that a response stands for, if it does. Watches report a missing login that way.
     func stream<Request: WireMessage, Response: WireMessage>(
-        _ method: Method<Request, Response>, _ request: Request, metadata: Metadata = [:], staysOpen: Bool = false,
-        until stage: CallProgress.Stage, refusal: @escaping @Sendable (Response) -> EtcdError? = { _ in nil },
-        onResponse: @escaping @Sendable (Response) async throws -> Bool
+        _ method: Method<Request, Response>, _ request: Request, requiresLeader: Bool = false, staysOpen: Bool = false,
+        refusal: (Response) -> EtcdError? = { _ in nil }, onResponse: (Response) async -> Bool
     ) async throws(EtcdError) {
         try await self.onSomeEndpoint(method.kind) { channel, others throws(CallFailure) in
             let limit = others > 0 ? self.timeout / 2 : self.timeout
-            let delivery = CallProgress()
-            var failure: CallFailure?
+            var hasDelivered = false
+            var finalFailure: CallFailure?
             try await channel.asUser(within: limit) { token throws(CallFailure) in
                 // What the caller has is not delivered again.
-                if let failure, delivery.hasReached(.answered) { throw failure }
-                var metadata = metadata
-                if let token { metadata.addString(token, forKey: "token") }
-                let call = StreamCall(
-                    method: method, request: request, metadata: metadata, staysOpen: staysOpen, stage: stage, limit: limit)
+                if let finalFailure { throw finalFailure }
+                let options = CallOptions(
+                    sendTimeout: limit, firstResponseTimeout: staysOpen ? limit : nil, token: token,
+                    requiresLeader: requiresLeader, staysOpen: staysOpen)
                 do throws(CallFailure) {
-                    try await self.carry(call, over: channel) { response in
-                        if let refusal = refusal(response) { throw refusal }
-                        _ = delivery.reach(.answered)
-                        return try await onResponse(response)
+                    let transport = try self.connector.openStream(to: channel.target)
+                    defer { self.connector.endStream(transport) }
+                    let isEndedByServer = try await transport.stream(method, request, options) { response throws(CallFailure) in
+                        if let refusal = refusal(response) { throw CallFailure(refusal) }
+                        hasDelivered = true
+                        return await onResponse(response)
+                    }
+                    if Task.isCancelled { throw .canceled }
+                    if isEndedByServer, staysOpen {
+                        throw CallFailure(EtcdError(.unavailable, "\(channel.endpoint): the server ended the stream"))
                     }
                 } catch {
-                    failure = error
-                    throw error
+                    var failure = error
+                    failure.isRepeatable = !hasDelivered
+                    if hasDelivered { finalFailure = failure }
+                    throw failure
                 }
             }
-        }
-    }
-
-    private struct StreamCall<Request: WireMessage, Response: WireMessage> {
-        var method: Method<Request, Response>
-        var request: Request
-        var metadata: Metadata
-        var staysOpen: Bool
-        var stage: CallProgress.Stage
-        var limit: Duration
-    }
-
-    private func carry<Request: WireMessage, Response: WireMessage>(
-        _ call: StreamCall<Request, Response>, over channel: MemberChannel,
-        onResponse: @escaping @Sendable (Response) async throws -> Bool
-    ) async throws(CallFailure) {
-        let progress = CallProgress()
-        var used: MemberTransport?
-        do {
-            let transport = try self.connector.openStream(to: channel.target)
-            used = transport
-            defer { self.connector.endStream(transport) }
-            let isEnded = try await progress.demand(call.stage, within: call.limit) {
-                try await transport.call(
-                    call.method, call.request, timeout: nil, progress: progress, metadata: call.metadata,
-                    staysOpen: call.staysOpen
-                ) { responses in
-                    for try await response in responses {
-                        guard progress.reach(.answered) else { throw CancellationError() }
-                        guard try await onResponse(response) else { return true }
-                    }
-                    return false
-                }
-            }
-            guard isEnded || !call.staysOpen, !Task.isCancelled else {
-                throw EtcdError(.unavailable, "\(channel.endpoint): the server ended the stream")
-            }
-        } catch {
-            var failure = CallFailure(error, of: channel.endpoint, progress, timeout: call.limit, over: used)
-            failure.isRepeatable = !progress.hasReached(.answered)
-            throw failure
         }
     }
 

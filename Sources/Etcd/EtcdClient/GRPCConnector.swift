@@ -71,8 +71,8 @@ public final class GRPCConnector: EtcdConnector {
             }
             return (Array(state.channels.values), Array(state.streams.values))
         }
-        for channel in channels { await channel.close() }
-        for stream in streams { await stream.close() }
+        for channel in channels { channel.close() }
+        for stream in streams { stream.close() }
     }
 
     /// The shared channel to an endpoint.
@@ -103,22 +103,22 @@ public final class GRPCConnector: EtcdConnector {
     }
 
     /// A connection of its own for one stream.
-    func openStream(to target: Target) throws(EtcdError) -> MemberTransport {
+    func openStream(to target: Target) throws(CallFailure) -> MemberTransport {
         let transport = try MemberTransport(to: target, keepalive: self.configuration.keepalive)
         let isClosed = self.state.withLock { state in
             if !state.isClosed { state.streams[ObjectIdentifier(transport)] = transport }
             return state.isClosed
         }
         guard !isClosed else {
-            transport.shutDown()
-            throw Self.closed
+            transport.close()
+            throw CallFailure(Self.closed)
         }
         return transport
     }
 
     func endStream(_ transport: MemberTransport) {
         _ = self.state.withLock { $0.streams.removeValue(forKey: ObjectIdentifier(transport)) }
-        transport.shutDown()
+        transport.close()
     }
 
     /// Forgets endpoints that are no longer used, looking at most once in a tenth of the limit.

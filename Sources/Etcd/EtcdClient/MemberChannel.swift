@@ -29,6 +29,8 @@ final class MemberChannel: Sendable {
 
     /// An endpoint that failed within this time is tried after the others.
     private static let suspicion = Duration.seconds(5)
+    /// A connection that was unused for this long is replaced, because a NAT or firewall may have dropped it silently.
+    private static let maxIdleTime = Duration.seconds(300)
 
     init(to target: GRPCConnector.Target, borrow: @escaping @Sendable (MemberChannel) async -> String? = { _ in nil }) {
         self.target = target
@@ -74,24 +76,17 @@ final class MemberChannel: Sendable {
         _ method: Method<Request, Response>, _ request: Request, as token: String?, timeout: Duration, sendWithin: Duration?
     ) async throws(CallFailure) -> Response {
         let deadline = ContinuousClock.now + timeout
+        let sendDeadline = sendWithin.map { ContinuousClock.now + $0 }
         while true {
-            let progress = CallProgress()
             var used: (connection: Shared, isNew: Bool)?
-            do {
+            do throws(CallFailure) {
                 let (connection, isNew) = try self.choose()
                 defer { self.ended(connection) }
                 used = (connection, isNew)
-                let transport = connection.transport
-                let left = deadline - .now
-                guard let sendWithin, sendWithin < left else {
-                    return try await transport.callOnce(method, request, as: token, timeout: left, progress: progress)
-                }
-                return try await progress.demand(.sent, within: sendWithin) {
-                    try await transport.callOnce(method, request, as: token, timeout: left, progress: progress)
-                }
+                let options = CallOptions(timeout: deadline - .now, sendTimeout: sendDeadline.map { $0 - .now }, token: token)
+                return try await connection.transport.call(method, request, options)
             } catch {
-                var failure = CallFailure(
-                    error, of: self.endpoint, progress, timeout: timeout, over: used?.connection.transport)
+                var failure = error
                 failure.isRepeatable = failure.error.isUnsent || method.kind.isRepeatable
                 guard let used, failure.isConnectionLost else { throw failure }
                 // The next call connects anew, and nothing keeps trying to reach a member that may never come back.
@@ -102,10 +97,11 @@ final class MemberChannel: Sendable {
     }
 
     /// The connection in use, or a new one, for one call that will end.
-    private func choose() throws(EtcdError) -> (connection: Shared, isNew: Bool) {
-        try self.state.withLock { state throws(EtcdError) in
+    private func choose() throws(CallFailure) -> (connection: Shared, isNew: Bool) {
+        if ContinuousClock.now - self.lastUse > Self.maxIdleTime { self.leave { _ in true } }
+        return try self.state.withLock { state throws(CallFailure) in
             guard !state.isShutDown else {
-                throw EtcdError(.unavailable, "\(self.endpoint): the connection was closed", isUnsent: true)
+                throw CallFailure(connectionTo: self.endpoint, .unavailable, "the connection was closed", isUnsent: true)
             }
             state.lastUse = ContinuousClock.now
             if let index = state.connections.firstIndex(where: { !$0.isLeft }) {
@@ -115,7 +111,7 @@ final class MemberChannel: Sendable {
             state.made += 1
             let number = state.made
             let transport = try MemberTransport(
-                to: self.target, onLeave: { [weak self] in self?.leave { $0.number == number } })
+                to: self.target, onClosing: { [weak self] in self?.leave { $0.number == number } })
             let connection = Shared(number: number, transport: transport, calls: 1)
             state.connections.append(connection)
             return (connection, true)
@@ -145,7 +141,7 @@ final class MemberChannel: Sendable {
             state.connections.removeAll { $0.isLeft && $0.calls == 0 }
             return unused
         }
-        for connection in unused { connection.transport.shutDown() }
+        for connection in unused { connection.transport.close() }
     }
 
     /// Lets calls in flight end, and takes no more.
@@ -154,13 +150,13 @@ final class MemberChannel: Sendable {
         self.leave { _ in true }
     }
 
-    func close() async {
+    func close() {
         let connections = self.state.withLock { state in
             state.isShutDown = true
             defer { state.connections = [] }
             return state.connections
         }
-        for connection in connections { await connection.transport.close() }
+        for connection in connections { connection.transport.close() }
     }
 }
 
@@ -208,7 +204,7 @@ extension MemberChannel {
     ) async throws(CallFailure) -> MemberLogin.Pass {
         let limit = deadline - .now
         do {
-            return try await login.pass(within: limit) { [self] request throws(EtcdError) in
+            return try await login.pass(at: self.endpoint, within: limit) { [self] request throws(EtcdError) in
                 do throws(CallFailure) {
                     return try await self.authenticate(request)
                 } catch {
@@ -222,7 +218,7 @@ extension MemberChannel {
                 }
             }
         } catch {
-            var failure = CallFailure(error, of: self.endpoint, CallProgress(), timeout: limit, over: nil)
+            var failure = error
             // The call itself was not sent.
             failure.error.isUnsent = true
             failure.isRepeatable = true

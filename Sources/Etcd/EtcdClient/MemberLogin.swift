@@ -26,7 +26,7 @@ final class MemberLogin: Sendable {
         var refusals = 0
         var refusal: (error: EtcdError, until: ContinuousClock.Instant)?
         /// Those who wait for the login that is under way; nil where none is.
-        var waiting: [AsyncStream<Result<Pass, EtcdError>>.Continuation]?
+        var waiting: [AsyncStream<Result<Pass, CallFailure>>.Continuation]?
     }
 
     /// For how long a refused password is taken for wrong. It may become right: somebody may change it in etcd.
@@ -53,21 +53,25 @@ final class MemberLogin: Sendable {
     ///   - limit: How long the caller waits. The login goes on for others.
     ///   - ask: Logs in, and returns the token.
     func pass(
-        within limit: Duration, ask: @escaping @Sendable (AuthenticateRequest) async throws(EtcdError) -> String
-    ) async throws -> Pass {
-        let (results, waiter) = AsyncStream.makeStream(of: Result<Pass, EtcdError>.self)
-        let (known, begins) = try self.state.withLock { state throws(EtcdError) -> (Pass?, Bool) in
+        at endpoint: Endpoint, within limit: Duration,
+        ask: @escaping @Sendable (AuthenticateRequest) async throws(EtcdError) -> String
+    ) async throws(CallFailure) -> Pass {
+        let (results, waiter) = AsyncStream.makeStream(of: Result<Pass, CallFailure>.self)
+        let (known, begins) = try self.state.withLock { state throws(CallFailure) -> (Pass?, Bool) in
             if let pass = state.pass { return (pass, false) }
-            if let refusal = state.refusal, ContinuousClock.now < refusal.until { throw refusal.error }
+            if let refusal = state.refusal, ContinuousClock.now < refusal.until { throw CallFailure(refusal.error) }
             defer { state.waiting = (state.waiting ?? []) + [waiter] }
             return (nil, state.waiting == nil)
         }
         if let known { return known }
         if begins { Task { self.end(with: await self.logIn(ask)) } }
-        return try await CallProgress().demand(.answered, within: limit) {
-            for await result in results { return try result.get() }
-            throw CancellationError()
+        let timer = Task {
+            try await Task.sleep(for: limit)
+            waiter.yield(.failure(CallFailure(timeout: limit, of: endpoint)))
         }
+        defer { timer.cancel() }
+        for await result in results { return try result.get() }
+        throw .canceled
     }
 
     private func logIn(
@@ -94,7 +98,7 @@ final class MemberLogin: Sendable {
             return state.waiting ?? []
         }
         for waiter in waiting {
-            waiter.yield(result)
+            waiter.yield(result.mapError { CallFailure($0) })
             waiter.finish()
         }
     }

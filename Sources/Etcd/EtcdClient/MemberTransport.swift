@@ -1,59 +1,80 @@
 internal import Certificates
 internal import EtcdAPI
 internal import EtcdWire
-internal import GRPCCore
-internal import GRPCNIOTransportCore
-internal import GRPCNIOTransportHTTP2Posix
 internal import NIOCore
+internal import NIOHTTP2
+internal import NIOPosix
 
-/// One HTTP/2 connection to one member, opened by its first call, and reopened by gRPC when it was lost while idle.
-final class MemberTransport: Sendable {
-    private let client: GRPCClient<HTTP2ClientTransport.Posix>
-    private let connections: Task<Void, Never>
+/// One HTTP/2 connection to one member. It is never reopened.
+///
+/// Calls wait for the server's first SETTINGS frame. So a call to a member that accepts connections but hangs, or that rejects
+/// the client's certificate, is known to be unsent. The mutable state is used only on ``eventLoop``.
+final class MemberTransport: @unchecked Sendable {
+    let endpoint: Endpoint
+    let eventLoop: any EventLoop
     private let security: ClientSecurity?
+    private let keepalive: GRPCConnector.Keepalive?
+    private var onClosing: (@Sendable () -> Void)?
+    private var channel: (any Channel)?
+    private var multiplexer: NIOHTTP2Handler.StreamMultiplexer?
+    private var isReady = false
+    private var isClosed = false
+    private var calls: [ObjectIdentifier: CallHandler] = [:]
+    private var streamCount = 0
+    private var readCount = 0
+    private var pings: RepeatedTask?
+    /// Why no more calls are sent; nil while they are. Calls that were sent may still succeed.
+    private(set) var closeReason: CallFailure?
 
-    /// Responses up to this size are read: room for large ranges.
-    private static let maximumMessageSize = 64 << 20
+    /// Bytes that the server may send ahead of the reader.
+    private static let windowBytes = 8 << 20
+    /// A client has 2^30 stream IDs on a connection.
+    private static let maxStreams = 1_000_000_000
 
-    /// - Parameter keepalive: When pings find out that the member is gone. A transport that pings must carry one stream only:
-    ///   gRPC stops pinging when its last stream ends, and does not begin again with the next.
-    /// - Parameter onLeave: Told that the server will leave; see ``PingResponder``.
+    /// Starts to connect.
+    ///
+    /// - Parameter onClosing: Called once, on the event loop, when the connection stops taking calls.
     init(
-        to target: GRPCConnector.Target, keepalive: GRPCConnector.Keepalive? = nil, onLeave: (@Sendable () -> Void)? = nil
-    ) throws(EtcdError) {
-        let endpoint = target.endpoint
-        var config = HTTP2ClientTransport.Posix.Config.defaults
-        config.connection.maxIdleTime = .seconds(300)
-        config.connection.flushCoalescing = nil
-        config.connection.keepalive = keepalive.map { keepalive in
-            HTTP2ClientTransport.Config.Keepalive(
-                time: keepalive.time, timeout: keepalive.timeout, allowWithoutCalls: false)
-        }
-        config.backoff = HTTP2ClientTransport.Config.Backoff(
-            initial: .milliseconds(200), max: .seconds(5), multiplier: 1.6, jitter: 0.2)
-        let security = try Self.security(for: target)
-        self.security = security
-        config.channelDebuggingCallbacks.onCreateTCPConnection = { channel in
-            channel.eventLoop.makeCompletedFuture {
-                // Pings are answered where bytes are frames: behind TLS.
-                try channel.pipeline.syncOperations.addHandler(PingResponder(onLeave: onLeave), position: .first)
-                guard let security else { return }
-                let handler = try security.makeHandler(for: channel, to: endpoint.host)
-                try channel.pipeline.syncOperations.addHandler(handler, position: .first)
-            }
-        }
-        do {
-            let transport = try HTTP2ClientTransport.Posix(
-                target: endpoint.target, transportSecurity: security == nil ? .plaintext : .customSecure, config: config)
-            let client = GRPCClient(transport: transport)
-            self.client = client
-            self.connections = Task { try? await client.runConnections() }
-        } catch {
-            throw EtcdError(.unavailable, "\(endpoint): \(error)", isUnsent: true)
+        to target: GRPCConnector.Target, on eventLoop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next(),
+        keepalive: GRPCConnector.Keepalive? = nil, onClosing: (@Sendable () -> Void)? = nil
+    ) throws(CallFailure) {
+        self.endpoint = target.endpoint
+        self.eventLoop = eventLoop
+        self.security = try Self.security(for: target)
+        self.keepalive = keepalive
+        self.onClosing = onClosing
+        eventLoop.execute { self.connect() }
+    }
+
+    /// Fails the calls in flight, and closes the connection. Can be called on any thread.
+    func close() {
+        self.eventLoop.execute {
+            self.close(CallFailure(connectionTo: self.endpoint, .unavailable, "the connection was closed"))
         }
     }
 
-    static func security(for target: GRPCConnector.Target) throws(EtcdError) -> ClientSecurity? {
+    func add(_ call: CallHandler) {
+        if let closeReason { return call.fail(closeReason) }
+        self.calls[ObjectIdentifier(call)] = call
+        if self.isReady { self.openStream(for: call) }
+    }
+
+    func remove(_ call: CallHandler) {
+        self.calls[ObjectIdentifier(call)] = nil
+    }
+
+    /// Describes an error of the connection or of a stream.
+    func failure(for error: any Error) -> CallFailure {
+        let refusal = self.security.flatMap { security in
+            security.lastRefusal.map { "the server is not trusted: \($0)" } ?? HandshakeFailure.reason(error)
+        }
+        if let refusal { return CallFailure(connectionTo: self.endpoint, .unauthenticated, refusal) }
+        return CallFailure(connectionTo: self.endpoint, .unavailable, ConnectionFailure.reason(error) ?? "\(error)")
+    }
+
+    // MARK: Connecting
+
+    private static func security(for target: GRPCConnector.Target) throws(CallFailure) -> ClientSecurity? {
         guard target.endpoint.scheme == .https else { return nil }
         let credentials = target.credentials
         do throws(CertificateError) {
@@ -61,89 +82,123 @@ final class MemberTransport: Sendable {
                 certificate: credentials?.certificate, key: credentials?.key, authorities: credentials?.authorities,
                 protocols: ["h2"])
         } catch {
-            throw EtcdError(.invalidArgument, "\(target.endpoint): \(error)", isUnsent: true)
+            throw CallFailure(EtcdError(.invalidArgument, "\(target.endpoint): \(error)", isUnsent: true))
         }
     }
 
-    /// Why the server was refused, or refused this client, when that is what an error is about.
-    func refusal(_ error: any Error) -> String? {
-        guard let security else { return nil }
-        if let refusal = security.lastRefusal { return "the server is not trusted: \(refusal)" }
-        return HandshakeFailure.reason(error) ?? (error as? RPCError)?.cause.flatMap { HandshakeFailure.reason($0) }
+    private func connect() {
+        let bootstrap = ClientBootstrap(group: self.eventLoop).connectTimeout(.seconds(20))
+        let (host, port) = (self.endpoint.host, self.endpoint.port)
+        let address = try? SocketAddress(ipAddress: host, port: port)
+        let connected = address.map { bootstrap.connect(to: $0) } ?? bootstrap.connect(host: host, port: port)
+        // Handlers are added last, because the bootstrap may try several addresses of a name.
+        connected.flatMapThrowing { try self.configure($0) }.whenFailure { self.close(self.failure(for: $0)) }
     }
 
-    /// Lets calls in flight end, then closes.
-    func shutDown() {
-        self.client.beginGracefulShutdown()
+    private func configure(_ channel: any Channel) throws {
+        guard !self.isClosed else { return channel.close(promise: nil) }
+        self.channel = channel
+        var connection = NIOHTTP2Handler.ConnectionConfiguration()
+        connection.initialSettings += [
+            HTTP2Setting(parameter: .enablePush, value: 0),
+            HTTP2Setting(parameter: .initialWindowSize, value: Self.windowBytes),
+        ]
+        connection.targetWindowSize = Self.windowBytes
+        // etcd estimates the bandwidth with a ping for nearly every request. The default limit would take that for an attack.
+        connection.controlFrameRateLimit.maximumCount = 200_000
+        connection.controlFrameRateLimit.windowLength = .seconds(10)
+        // Responses can still arrive for calls that were cancelled together.
+        connection.maximumRecentlyResetStreams = 1024
+        var stream = NIOHTTP2Handler.StreamConfiguration()
+        stream.targetWindowSize = Self.windowBytes
+        let pipeline = channel.pipeline.syncOperations
+        if let security { try pipeline.addHandler(security.makeHandler(for: channel, to: self.endpoint.host)) }
+        self.multiplexer = try pipeline.configureHTTP2Pipeline(
+            mode: .client, connectionConfiguration: connection, streamConfiguration: stream
+        ) { $0.close() }
+        try pipeline.addHandler(ConnectionEvents(transport: self))
     }
 
-    /// Ends calls in flight and returns when all is closed.
-    func close() async {
-        self.connections.cancel()
-        await self.connections.value
-    }
-
-    /// Sends one request and hands the responses on as they come.
-    ///
-    /// - Parameters:
-    ///   - timeout: Of the whole call.
-    ///   - staysOpen: Whether the server takes the end of requests as the end of the call.
-    func call<Request: WireMessage, Response: WireMessage, Result: Sendable>(
-        _ method: Method<Request, Response>, _ request: Request, timeout: Duration?, progress: CallProgress,
-        metadata: Metadata = [:], staysOpen: Bool = false,
-        onResponses: @escaping @Sendable (RPCAsyncSequence<Response, any Error>) async throws -> Result
-    ) async throws -> Result {
-        let (open, end) = AsyncStream.makeStream(of: Never.self)
-        defer { end.finish() }
-        let outgoing = StreamingClientRequest<Request>(metadata: metadata) { writer in
-            guard progress.reach(.sent) else { throw CancellationError() }
-            try await writer.write(request)
-            if staysOpen { for await _ in open {} }
-        }
-        var options = CallOptions.defaults
-        options.timeout = timeout.map { max($0, .milliseconds(1)) }
-        // This bounds responses too.
-        options.maxRequestMessageBytes = Self.maximumMessageSize
-        return try await self.client.bidirectionalStreaming(
-            request: outgoing, descriptor: method.descriptor, serializer: WireSerializer<Request>(),
-            deserializer: WireDeserializer<Response>(), options: options
-        ) { response in
-            try await onResponses(response.messages)
+    private func becomeReady() {
+        guard !self.isReady, !self.isClosed else { return }
+        self.isReady = true
+        for call in self.calls.values { self.openStream(for: call) }
+        guard let keepalive else { return }
+        let interval = TimeAmount(keepalive.time)
+        self.pings = self.eventLoop.scheduleRepeatedTask(initialDelay: interval, delay: interval) { _ in
+            self.ping(timeout: keepalive.timeout)
         }
     }
-}
 
-extension MemberTransport {
-    /// Sends one request and waits for the one response.
-    func callOnce<Request: WireMessage, Response: WireMessage>(
-        _ method: Method<Request, Response>, _ request: Request, as token: String?, timeout: Duration, progress: CallProgress
-    ) async throws -> Response {
-        try await self.call(
-            method, request, timeout: timeout, progress: progress, metadata: Metadata(token: token)
-        ) { responses in
-            var only: Response?
-            for try await response in responses {
-                guard only == nil else { throw RPCError(code: .internalError, message: "more than one response") }
-                only = response
+    private func openStream(for call: CallHandler) {
+        self.multiplexer?.createStreamChannel { stream in
+            stream.eventLoop.makeCompletedFuture { try stream.pipeline.syncOperations.addHandler(call) }
+        }.whenFailure { call.fail(self.failure(for: $0)) }
+        self.streamCount += 1
+        if self.streamCount >= Self.maxStreams { self.stopCalls("the connection has no stream IDs left") }
+    }
+
+    /// Any bytes count as a response, because the acknowledgement can be queued behind a window full of data.
+    private func ping(timeout: Duration) {
+        let readCount = self.readCount
+        self.channel?.writeAndFlush(
+            HTTP2Frame(streamID: .rootStream, payload: .ping(HTTP2PingData(), ack: false)), promise: nil)
+        self.eventLoop.scheduleTask(in: TimeAmount(timeout)) {
+            guard self.readCount == readCount else { return }
+            self.close(CallFailure(connectionTo: self.endpoint, .unavailable, "it did not respond to a keepalive ping"))
+        }
+    }
+
+    // MARK: Closing
+
+    private func stopCalls(_ reason: String) {
+        self.stopCalls(CallFailure(connectionTo: self.endpoint, .unavailable, reason))
+    }
+
+    private func stopCalls(_ failure: CallFailure) {
+        if self.closeReason == nil { self.closeReason = failure }
+        self.onClosing.take()?()
+    }
+
+    /// Calls fail first, because closing TLS waits for the member.
+    private func close(_ failure: CallFailure) {
+        guard !self.isClosed else { return }
+        self.isClosed = true
+        self.stopCalls(failure)
+        self.pings.take()?.cancel()
+        for call in self.calls.values { call.fail(failure) }
+        self.multiplexer = nil
+        self.channel.take()?.close(promise: nil)
+    }
+
+    /// Receives what HTTP/2 passes on about the connection as a whole.
+    private final class ConnectionEvents: ChannelInboundHandler {
+        typealias InboundIn = HTTP2Frame
+
+        private let transport: MemberTransport
+
+        init(transport: MemberTransport) {
+            self.transport = transport
+        }
+
+        func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+            switch Self.unwrapInboundIn(data).payload {
+            case .settings(.settings): self.transport.becomeReady()
+            case .goAway: self.transport.stopCalls("it is closing the connection")
+            default: break
             }
-            guard let only else { throw RPCError(code: .internalError, message: "no response") }
-            return only
         }
-    }
-}
 
-extension Metadata {
-    /// What etcd finds the user by.
-    init(token: String?) {
-        self = token.map { ["token": "\($0)"] } ?? [:]
-    }
-}
+        func channelReadComplete(context: ChannelHandlerContext) { self.transport.readCount += 1 }
 
-extension Endpoint {
-    fileprivate var target: any ResolvableTarget {
-        if self.host.contains(":") { return .ipv6(address: self.host, port: self.port) }
-        let parts = self.host.split(separator: ".", omittingEmptySubsequences: false)
-        let isIPv4 = parts.count == 4 && parts.allSatisfy { UInt8($0) != nil }
-        return isIPv4 ? .ipv4(address: self.host, port: self.port) : .dns(host: self.host, port: self.port)
+        func errorCaught(context: ChannelHandlerContext, error: any Error) {
+            // The error of one stream also reaches that stream's call.
+            guard !(error is NIOHTTP2Errors.StreamError) else { return }
+            self.transport.close(self.transport.failure(for: error))
+        }
+
+        func channelInactive(context: ChannelHandlerContext) {
+            self.transport.close(self.transport.failure(for: ChannelError.eof))
+        }
     }
 }

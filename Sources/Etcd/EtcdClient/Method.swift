@@ -1,24 +1,19 @@
 internal import EtcdWire
-internal import GRPCCore
 
 /// One RPC of etcd: its name, its messages, and what may be done when it fails.
 struct Method<Request: WireMessage, Response: WireMessage>: Sendable {
-    let descriptor: MethodDescriptor
+    /// As in `/etcdserverpb.KV/Range`.
+    let path: String
     let kind: MethodKind
 
-    /// - Parameter type: Where there is but one request, its end is sent with it. A server that answers before the end has come
-    ///   resets the stream, and swift-nio-http2 takes more than 200 resets in 30 s for an attack and closes the connection.
-    init(
-        _ service: String, _ name: String, _ kind: MethodKind, _ type: MethodDescriptor.RPCType = .unary,
-        package: String = "etcdserverpb"
-    ) {
-        self.descriptor = MethodDescriptor(fullyQualifiedService: "\(package).\(service)", method: name, type: type)
+    init(_ service: String, _ name: String, _ kind: MethodKind, package: String = "etcdserverpb") {
+        self.path = "/\(package).\(service)/\(name)"
         self.kind = kind
     }
 
     /// Whether members tell this to everybody, or most releases do. It is asked without a login first: that takes a quorum, and
     /// how a member is matters most where there is none.
-    var isForEverybody: Bool { self.descriptor.method == "Status" }
+    var isForEverybody: Bool { self.path == Methods.status.path }
 }
 
 /// Which members a call may go to, and whether it may be repeated.
@@ -44,12 +39,12 @@ enum Methods {
     static let txn = Method<TxnRequest, TxnResponse>("KV", "Txn", .write)
     static let compact = Method<CompactionRequest, CompactionResponse>("KV", "Compact", .write)
 
-    static let watch = Method<WatchRequest, WatchResponse>("Watch", "Watch", .read, .bidirectionalStreaming)
+    static let watch = Method<WatchRequest, WatchResponse>("Watch", "Watch", .read)
 
     static let leaseGrant = Method<LeaseGrantRequest, LeaseGrantResponse>("Lease", "LeaseGrant", .write)
     static let leaseRevoke = Method<LeaseRevokeRequest, LeaseRevokeResponse>("Lease", "LeaseRevoke", .write)
     static let leaseKeepAlive = Method<LeaseKeepAliveRequest, LeaseKeepAliveResponse>(
-        "Lease", "LeaseKeepAlive", .read, .bidirectionalStreaming)
+        "Lease", "LeaseKeepAlive", .read)
     static let leaseTimeToLive = Method<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse>("Lease", "LeaseTimeToLive", .read)
 
     static let memberList = Method<MemberListRequest, MemberListResponse>("Cluster", "MemberList", .read)
@@ -65,7 +60,7 @@ enum Methods {
     static let moveLeader = Method<MoveLeaderRequest, MoveLeaderResponse>("Maintenance", "MoveLeader", .memberWrite)
     static let downgrade = Method<DowngradeRequest, DowngradeResponse>("Maintenance", "Downgrade", .write)
     static let snapshot = Method<SnapshotRequest, SnapshotResponse>(
-        "Maintenance", "Snapshot", .memberRead, .serverStreaming)
+        "Maintenance", "Snapshot", .memberRead)
 
     static let authStatus = Method<AuthStatusRequest, AuthStatusResponse>("Auth", "AuthStatus", .read)
     static let authEnable = Method<AuthEnableRequest, HeaderResponse>("Auth", "AuthEnable", .write)

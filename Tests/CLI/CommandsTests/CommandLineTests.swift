@@ -1,3 +1,4 @@
+@testable import APIClient
 internal import ArgumentParser
 internal import Glibc
 internal import Platform

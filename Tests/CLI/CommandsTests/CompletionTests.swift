@@ -1,3 +1,4 @@
+@testable import APIClient
 internal import ArgumentParser
 internal import NIOCore
 internal import NIOHTTP1

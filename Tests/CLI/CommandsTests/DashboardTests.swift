@@ -1,3 +1,4 @@
+@testable import APIClient
 internal import Glibc
 internal import NIOHTTP1
 internal import Resources

@@ -1,3 +1,4 @@
+@testable import DrillRuns
 import Drills
 import Platform
 import Resources

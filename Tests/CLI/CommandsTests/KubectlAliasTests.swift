@@ -1,3 +1,4 @@
+@testable import APIClient
 internal import ArgumentParser
 internal import Domain
 internal import NIOHTTP1

@@ -1,3 +1,4 @@
+@testable import APIClient
 internal import Domain
 internal import Platform
 internal import Resources

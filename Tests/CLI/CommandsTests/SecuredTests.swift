@@ -1,3 +1,4 @@
+@testable import APIClient
 internal import APIServer
 internal import ArgumentParser
 internal import Certificates

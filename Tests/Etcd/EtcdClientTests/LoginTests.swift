@@ -108,8 +108,7 @@ struct LoginTests {
             let connector = GRPCConnector()
             let endpoint = try Endpoint(etcd.clientURL)
             let channel = try connector.channel(to: .init(endpoint: endpoint, credentials: Self.credentials("one")))
-            let timeout = CallFailure(
-                EtcdError(.deadlineExceeded, "no response"), of: endpoint, CallProgress(), timeout: .seconds(1), over: nil)
+            let timeout = CallFailure(timeout: .seconds(1), of: endpoint)
             for isKept in [true, false] {
                 try? await channel.asUser(within: .seconds(10)) { _ throws(CallFailure) in throw timeout }
                 #expect((channel.token != nil) == isKept)

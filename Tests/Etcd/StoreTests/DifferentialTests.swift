@@ -22,11 +22,11 @@ struct DifferentialTests {
         do {
             try await self.compare(connection, channel, seed: seed) { connector.forget(etcd.clientURL) }
         } catch {
-            await channel.close()
+            channel.close()
             await connector.close()
             throw error
         }
-        await channel.close()
+        channel.close()
         await connector.close()
         etcd.kill()
     }

@@ -26,17 +26,16 @@ enum Architecture {
     /// Modules that come with the toolchain.
     static let toolchain: Set<String> = ["Swift", "Synchronization", "Glibc", "FoundationEssentials", "Dispatch"]
 
-    /// Modules that come with a product of another name.
-    static let companions: [String: Set<String>] = ["GRPCNIOTransportHTTP2Posix": ["GRPCNIOTransportCore"]]
-
     /// Names that etcd itself gives to two public types.
     static let sharedNames: Set<String> = ["DowngradeInfo"]
 
     /// Protocol requirements of libraries, which no code of ours names.
     static let usedByLibraries: Set<String> = [
-        "channelActive", "CodingKeys", "deserialize", "OutboundIn", "didReceiveHead", "didReceiveBodyPart", "didFinishRequest",
+        "channelActive", "CodingKeys", "OutboundIn", "didReceiveHead", "didReceiveBodyPart", "didFinishRequest",
     ]
 
     /// The modules that have only pure functions and state machines.
-    static let pure: Set<String> = ["Store", "EtcdWire", "Raft", "Gateway", "Planning", "ClusterState", "KubernetesStorage"]
+    static let pure: Set<String> = [
+        "Store", "EtcdWire", "Raft", "Gateway", "Planning", "ClusterState", "ClusterModel", "Detectors", "KubernetesStorage",
+    ]
 }

@@ -14,6 +14,6 @@ struct Manifest {
     /// Whether a target names a module, or the product that it comes with.
     func offers(_ module: String, to target: String) -> Bool {
         let names = self.dependencies[target] ?? []
-        return names.contains(module) || names.contains { Architecture.companions[$0]?.contains(module) == true }
+        return names.contains(module)
     }
 }

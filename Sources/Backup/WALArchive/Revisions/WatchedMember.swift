@@ -166,8 +166,7 @@ extension WatchClient {
 }
 
 extension EtcdError {
-    /// Whether a stream may have failed at a response above the client's size limit. grpc-swift reports that like any other
-    /// message that it cannot decode.
+    /// Whether a stream may have failed at a response above the size limit of the client, or of a proxy.
     var mayBeOversizedResponse: Bool { self.code == .internal || self.code == .resourceExhausted }
 }
 

@@ -1,3 +1,5 @@
+internal import ControllerService
+internal import APIClient
 internal import ArgumentParser
 internal import Domain
 internal import Platform

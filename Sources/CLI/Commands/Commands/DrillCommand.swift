@@ -1,3 +1,6 @@
+internal import ControllerService
+internal import DrillRuns
+internal import APIClient
 internal import ArgumentParser
 internal import Domain
 internal import Drills
@@ -145,7 +148,9 @@ extension DrillCommand {
             let report =
                 self.live
                 ? try await self.runLive(order.spec, on: cluster, note)
-                : try await DrillCopy.hold(order, on: cluster, disk: RealDisk(), note: note)
+                : try await DrillCopy.hold(order, on: cluster, disk: RealDisk(), note: note) {
+                    try await Controller.run($0, LogOptions(format: .json, level: "info", usesFile: true))
+                }
             let outcome = DrillOutcome(report, style: style)
             let path = try outcome.write(to: self.report, or: "drills")
             await record?.end(report, page: absolutePath(path), at: clock.now())

@@ -1,3 +1,4 @@
+internal import APIClient
 internal import Adoption
 internal import ArgumentParser
 internal import ClusterState

@@ -1,3 +1,4 @@
+internal import APIClient
 internal import ExternalBackups
 internal import Codecs
 internal import Backups

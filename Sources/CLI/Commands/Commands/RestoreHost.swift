@@ -1,3 +1,4 @@
+internal import APIClient
 internal import APIServer
 internal import ArgumentParser
 internal import Backups

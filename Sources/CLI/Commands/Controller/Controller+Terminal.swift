@@ -1,3 +1,4 @@
+internal import DrillRuns
 internal import ControllerService
 internal import Domain
 internal import Platform

@@ -1,3 +1,5 @@
+internal import DrillRuns
+internal import APIClient
 internal import Domain
 internal import Glibc
 internal import HTTPServer

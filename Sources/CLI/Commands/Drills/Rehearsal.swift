@@ -1,3 +1,4 @@
+internal import DrillRuns
 internal import Domain
 internal import EtcdAPI
 internal import EtcdClient

@@ -1,3 +1,5 @@
+internal import DrillRuns
+internal import APIClient
 internal import Domain
 internal import Glibc
 internal import NIOHTTP1
@@ -5,30 +7,6 @@ internal import Platform
 internal import Rendering
 internal import Resources
 internal import YAML
-
-extension EtcdDrill {
-    /// What the controller runs a drill on.
-    enum Target: String {
-        case copy = "Copy"
-        case live = "Live"
-    }
-
-    private static let requestAnnotation = "requests.quorate.dev/run"
-
-    private static let expiryAnnotation = "requests.quorate.dev/run-before"
-
-    /// When a request for a live drill expires. It is absolute, so an object that is restored from a backup does not run again.
-    var requestExpiry: Timestamp? {
-        get { self.metadata.annotations[Self.expiryAnnotation].flatMap { Timestamp(rfc3339: $0) } }
-        set { self.metadata.annotations[Self.expiryAnnotation] = newValue?.description }
-    }
-
-    /// Asks the controller to run a drill that has no schedule, once.
-    var requestedTarget: Target? {
-        get { self.metadata.annotations[Self.requestAnnotation].flatMap { Target(rawValue: $0) } }
-        set { self.metadata.annotations[Self.requestAnnotation] = newValue?.rawValue }
-    }
-}
 
 extension DrillCommand {
     /// Has the controller run the drill, and prints its progress. Ctrl-C deletes the request, which cancels the drill.

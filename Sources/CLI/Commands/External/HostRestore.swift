@@ -1,3 +1,4 @@
+internal import ControllerService
 internal import Backups
 internal import ControlPlane
 internal import Domain

@@ -1,3 +1,5 @@
+internal import ControllerService
+internal import APIClient
 internal import Backups
 internal import ClusterState
 internal import Codecs

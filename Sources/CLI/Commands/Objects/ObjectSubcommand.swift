@@ -1,3 +1,5 @@
+internal import APIClient
+internal import ControllerService
 internal import ArgumentParser
 internal import Domain
 internal import KubernetesStorage

@@ -1,3 +1,4 @@
+internal import APIClient
 internal import AsyncHTTPClient
 internal import Domain
 internal import NIOCore

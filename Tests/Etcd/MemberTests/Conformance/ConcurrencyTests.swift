@@ -1,5 +1,4 @@
 import EtcdWire
-import GRPCCore
 import Platform
 import Synchronization
 import TestSupport
@@ -15,7 +14,7 @@ private enum Calls {
     static let proclaim = Method<ProclaimRequest, ProclaimResponse>("Election", "Proclaim", .write, package: "v3electionpb")
     static let leader = Method<LeaderRequest, LeaderResponse>("Election", "Leader", .write, package: "v3electionpb")
     static let observe = Method<LeaderRequest, LeaderResponse>(
-        "Election", "Observe", .write, .serverStreaming, package: "v3electionpb")
+        "Election", "Observe", .write, package: "v3electionpb")
     static let resign = Method<ResignRequest, ResignResponse>("Election", "Resign", .write, package: "v3electionpb")
     static let lock = Method<LockRequest, LockResponse>("Lock", "Lock", .write, package: "v3lockpb")
     static let unlock = Method<UnlockRequest, UnlockResponse>("Lock", "Unlock", .write, package: "v3lockpb")
@@ -74,17 +73,14 @@ extension RemoteMember {
     /// The values that an observer is told, until one is `end`.
     fileprivate func observe(_ name: String, _ told: Told) async throws {
         let transport = try MemberTransport(to: .init(endpoint: self.endpoint))
-        try await transport.call(
-            Calls.observe, LeaderRequest(name: Array(name.utf8)), timeout: .seconds(20), progress: CallProgress()
-        ) { responses in
-            for try await response in responses {
-                let kv = response.kv ?? KeyValue()
-                let value = String(decoding: kv.value, as: UTF8.self)
-                told.add("\(response.header.revision) \(String(decoding: kv.key, as: UTF8.self)) \(value)")
-                if value == "end" { break }
-            }
+        let request = LeaderRequest(name: Array(name.utf8))
+        try await transport.stream(Calls.observe, request, CallOptions(timeout: .seconds(20))) { response in
+            let kv = response.kv ?? KeyValue()
+            let value = String(decoding: kv.value, as: UTF8.self)
+            told.add("\(response.header.revision) \(String(decoding: kv.key, as: UTF8.self)) \(value)")
+            return value != "end"
         }
-        await transport.close()
+        transport.close()
     }
 }
 

@@ -1,6 +1,5 @@
 import EtcdAPI
 import EtcdWire
-import GRPCCore
 import Member
 import TestSupport
 import Testing
@@ -27,9 +26,12 @@ struct RangeStreamTests {
 
     private static func chunks(_ request: RangeRequest, _ transport: MemberTransport) async throws -> [RangeResponse] {
         let method = Method<RangeRequest, Chunk>("KV", "RangeStream", .read)
-        return try await transport.call(method, request, timeout: hangTimeout, progress: CallProgress()) { responses in
-            try await responses.reduce(into: []) { $0.append($1.range) }
+        var chunks: [RangeResponse] = []
+        try await transport.stream(method, request, CallOptions(timeout: hangTimeout)) { chunk in
+            chunks.append(chunk.range)
+            return true
         }
+        return chunks
     }
 
     /// Writes 100 keys, and checks that the chunks of each request merge to the response of `Range`.
@@ -44,10 +46,10 @@ struct RangeStreamTests {
             #expect(merged == whole, "\(request)")
             #expect(all.dropLast().allSatisfy { $0 == RangeResponse(kvs: $0.kvs) })
         }
-        let error = await #expect(throws: RPCError.self) { try await chunks(RangeRequest(key: [1], sortOrder: .descend)) }
-        #expect(error?.code == .unimplemented)
+        let error = await #expect(throws: CallFailure.self) { try await chunks(RangeRequest(key: [1], sortOrder: .descend)) }
+        #expect(error?.error.code == .unimplemented)
         await member.close()
-        await transport.close()
+        transport.close()
     }
 
     @Test("Chunks are cut by bytes, also where large values follow small ones")
@@ -66,7 +68,7 @@ struct RangeStreamTests {
         chunks[chunks.count - 1].kvs = chunks.flatMap(\.kvs)
         #expect(try await member.call(Methods.range, request) == chunks.last)
         await member.close()
-        await transport.close()
+        transport.close()
         try await bench.member.stop()
     }
 

@@ -1,5 +1,4 @@
 import EtcdWire
-import GRPCCore
 
 import EtcdAPI
 @testable import EtcdClient
@@ -36,8 +35,8 @@ final class RemoteMember: Sendable {
     }
 
     func close() async {
-        await self.channel.close()
-        await self.transport.close()
+        self.channel.close()
+        self.transport.close()
     }
 
     func call<Request: WireMessage, Response: WireMessage>(
@@ -54,18 +53,10 @@ final class RemoteMember: Sendable {
     private func call<Request: WireMessage, Response: WireMessage>(
         _ method: Method<Request, Response>, _ request: Request, _ token: String
     ) async throws(EtcdError) -> Response {
-        let (progress, timeout) = (CallProgress(), Duration.seconds(20))
         do {
-            return try await self.transport.call(
-                method, request, timeout: timeout, progress: progress, metadata: ["token": "\(token)"]
-            ) { responses in
-                var only: Response?
-                for try await response in responses { only = response }
-                guard let only else { throw RPCError(code: .internalError, message: "no response") }
-                return only
-            }
+            return try await self.transport.call(method, request, CallOptions(timeout: .seconds(20), token: token))
         } catch {
-            throw CallFailure(error, of: self.endpoint, progress, timeout: timeout, over: self.transport).error
+            throw error.error
         }
     }
 
@@ -76,19 +67,14 @@ final class RemoteMember: Sendable {
         _ request: WatchCreateRequest, until revision: Int64, staysOpen: Bool = true
     ) async throws -> [WatchResponse] {
         let transport = try MemberTransport(to: .init(endpoint: self.endpoint))
-        let responses = try await transport.call(
-            Methods.watch, .create(request), timeout: .seconds(20), progress: CallProgress(),
-            metadata: Self.token.map { ["token": "\($0)"] } ?? [:], staysOpen: staysOpen
-        ) { responses in
-            var all: [WatchResponse] = []
-            for try await response in responses {
-                all.append(response)
-                if response.canceled || (response.events.last?.kv.modRevision ?? 0) >= revision { break }
-            }
-            return all
+        defer { transport.close() }
+        var all: [WatchResponse] = []
+        let options = CallOptions(timeout: .seconds(20), token: Self.token, staysOpen: staysOpen)
+        try await transport.stream(Methods.watch, .create(request), options) { response in
+            all.append(response)
+            return !response.canceled && (response.events.last?.kv.modRevision ?? 0) < revision
         }
-        await transport.close()
-        return responses
+        return all
     }
 }
 

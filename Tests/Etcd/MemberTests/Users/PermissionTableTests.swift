@@ -1,6 +1,5 @@
 import EtcdAPI
 import EtcdWire
-import GRPCCore
 import Gateway
 import Member
 import TestSupport
@@ -56,7 +55,7 @@ struct PermissionTableTests {
                 ]
             }
         }
-        await transport.close()
+        transport.close()
         return table
     }
 
@@ -84,13 +83,15 @@ struct PermissionTableTests {
         let bytes = try GatewayRoute.find(method: "POST", path: "/v3/\(method.gatewayPath)").message(fromJSON: Array(json.utf8))
         let parts = method.path.dropFirst().split { $0 == "." || $0 == "/" }.map(String.init)
         func first<Response: WireMessage>(as type: Response.Type) async throws -> Response? {
-            try await transport.call(
+            var first: Response?
+            try await transport.stream(
                 Method<RawMessage, Response>(parts[1], parts[2], .write, package: parts[0]), RawMessage(bytes: bytes),
-                timeout: hangTimeout, progress: CallProgress(), metadata: .init(token: token)
-            ) { responses in
-                for try await response in responses { return response }
-                return nil
+                CallOptions(timeout: hangTimeout, token: token)
+            ) { response in
+                first = response
+                return false
             }
+            return first
         }
         do {
             guard method.gatewayPath == "watch" else {

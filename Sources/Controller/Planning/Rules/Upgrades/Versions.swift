@@ -8,15 +8,6 @@ internal import Runtimes
 // version, and each member takes its storage back. Only then can the earlier release read the data. Once every member runs that
 // release, etcd itself ends the downgrade.
 
-extension EtcdLevel {
-    /// The first release that stops at what members up to 3.5 wrote into the log of themselves and of the cluster's version.
-    static let withoutOlderStore = EtcdLevel(3, 7)
-}
-
-extension EngineChoice {
-    var level: EtcdLevel { EtcdLevel(self.version) ?? EtcdLevel(3, 5) }
-}
-
 extension MemberView {
     /// The release that it runs, or ran when it last answered.
     var level: EtcdLevel? { EtcdLevel(self.response?.version ?? "") ?? EtcdLevel(self.previous?.version ?? "") }

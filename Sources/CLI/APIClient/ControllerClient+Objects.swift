@@ -1,0 +1,136 @@
+internal import NIOHTTP1
+package import Platform
+package import Resources
+internal import YAML
+
+/// The objects of a controller.
+extension ControllerClient {
+    private var writeQuery: String { self.isDryRun ? "?dryRun=All" : "" }
+
+    private func selectorQuery(after separator: String) -> String {
+        self.selector.map { "\(separator)labelSelector=\(PercentEncoding.component($0))" } ?? ""
+    }
+    package func get<Object: NamedObject>(_: Object.Type, _ name: String) async throws -> Object {
+        try Codec.object(await self.send(.GET, self.path(Object.plural, name)))
+    }
+
+    package func get(_ kind: ResourceKind, _ name: String) async throws -> any NamedObject {
+        func open<Object: NamedObject>(_ type: Object.Type) async throws -> any NamedObject { try await self.get(type, name) }
+        return try await open(kind.type)
+    }
+
+    package func list<Object: NamedObject>(_: Object.Type) async throws -> ObjectList<Object> {
+        try Codec.list(await self.send(.GET, self.path(Object.plural) + self.selectorQuery(after: "?")))
+    }
+
+    package func create<Object: NamedObject>(_ object: Object) async throws -> Object {
+        var object = object
+        if let namespace { object.metadata.namespace = namespace }
+        return try Codec.object(await self.send(.POST, self.path(Object.plural) + self.writeQuery, body: object.json()))
+    }
+
+    /// Creates an object under a name made of its cluster's and the second it was asked for in. Of several in one second
+    /// all but the first get a number too.
+    package func create<Object: NamedObject>(_ object: Object, for cluster: String, at time: Timestamp) async throws -> Object {
+        var object = object
+        var number = 1
+        while true {
+            object.metadata.name = DerivedName.name(cluster, time.namePart + (number > 1 ? "-\(number)" : ""))
+            do {
+                return try await self.create(object)
+            } catch let error as RefusedRequest where error.reason == "AlreadyExists" && number < 1000 {
+                number += 1
+            }
+        }
+    }
+
+    /// Puts an object in the place of the one whose `resourceVersion` it carries.
+    package func replace<Object: NamedObject>(_ object: Object) async throws -> Object {
+        try Codec.object(
+            await self.send(.PUT, self.path(Object.plural, object.metadata.name) + self.writeQuery, body: object.json()))
+    }
+
+    /// Replaces the status alone.
+    package func replaceStatus<Object: NamedObject>(_ object: Object) async throws -> Object {
+        try Codec.object(await self.send(.PUT, self.path(Object.plural, object.metadata.name, "status"), body: object.json()))
+    }
+
+    /// Changes the fields of a JSON merge patch (RFC 7386).
+    package func patch<Object: NamedObject>(_: Object.Type, _ name: String, _ patch: String) async throws -> Object {
+        try Codec.object(
+            await self.send(
+                .PATCH, self.path(Object.plural, name), body: Array(patch.utf8), type: "application/merge-patch+json"))
+    }
+
+    /// Deletes this very object: one that was made anew under its name stays.
+    package func delete<Object: NamedObject>(_ object: Object) async throws {
+        let options = Node.mapping([
+            "apiVersion": "v1", "kind": "DeleteOptions",
+            "preconditions": .mapping(object.metadata.uid.isEmpty ? [:] : ["uid": .string(object.metadata.uid)]),
+        ])
+        _ = try await self.send(.DELETE, self.path(Object.plural, object.metadata.name), body: options.json())
+    }
+
+    /// Changes to objects of one kind, from just after `resourceVersion`, until the controller ends the stream or
+    /// `receive` returns false.
+    package func watch<Object: NamedObject>(
+        _: Object.Type, after resourceVersion: String, receive: (WatchEvent<Object>) async throws -> Bool
+    ) async throws {
+        let version = resourceVersion.isEmpty ? "" : "&resourceVersion=\(PercentEncoding.component(resourceVersion))"
+        try await self.watch(self.path(Object.plural) + "?watch=true\(version)" + self.selectorQuery(after: "&")) { line in
+            try await receive(Codec.watchEvent(line))
+        }
+    }
+
+    package func events(kind: String, name: String) async throws -> [Event] {
+        let about = PercentEncoding.component("\(kind)/\(name)")
+        let place = PercentEncoding.component(self.namespace ?? "default")
+        return try Codec.events(await self.send(.GET, "/api/v1/namespaces/\(place)/events?regarding=\(about)"))
+    }
+
+    /// Has the controller certify the public key (PEM) of a cluster's client.
+    package func certify(_ name: String, publicKey: String, for cluster: String) async throws -> IssuedCertificate {
+        let body = Node.mapping(["name": .string(name), "publicKey": .string(publicKey)]).json()
+        let path = self.path(EtcdCluster.plural, cluster, "certificates")
+        return try Codec.certificate(await self.send(.POST, path, body: body))
+    }
+
+    /// What to type on a machine that is to join.
+    package func joinCommand() async throws -> String {
+        String(decoding: try await self.send(.POST, "/join"), as: UTF8.self).trimmingPrefix { $0.isWhitespace }.description
+    }
+
+    /// What the controller would do for a cluster as it stands.
+    package func plan(_ name: String) async throws -> Plan {
+        try Codec.plan(await self.send(.GET, self.path(EtcdCluster.plural, name, "plan")))
+    }
+
+    /// What the controller would do were this the cluster's spec.
+    package func plan(_ cluster: EtcdCluster) async throws -> Plan {
+        let path = self.path(EtcdCluster.plural, cluster.metadata.name, "plan")
+        return try Codec.plan(await self.send(.POST, path, body: cluster.json()))
+    }
+}
+
+/// A client's certificate and the authorities of its cluster, PEM, and when it ends.
+package struct IssuedCertificate {
+    package var certificate: String
+    package var authorities: String
+    package var ends: String
+}
+
+package struct ObjectList<Object: NamedObject> {
+    package var items: [Object]
+    /// Where a watch that misses nothing begins.
+    package var resourceVersion: String
+}
+
+package enum WatchEvent<Object: NamedObject> {
+    /// Added or changed.
+    case present(Object)
+    case deleted(Object)
+    /// Says only how far the watch has come.
+    case bookmark
+    /// The controller gave the watch up: too old, or its own trouble. List and watch again.
+    case failed(String)
+}

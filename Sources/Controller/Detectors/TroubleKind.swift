@@ -1,0 +1,157 @@
+internal import ClusterState
+public import Platform
+public import Resources
+
+/// One trouble that members can have: a condition of the cluster's status, which is True while the trouble is there.
+public struct TroubleKind: Sendable {
+    /// The condition's type. `docs/troubles.md` has a part with this name in lower case.
+    public var type: String
+    /// One sentence that says what is wrong.
+    public var summary: String
+    /// What to do about it, in a sentence or two.
+    public var advice: String
+    /// Finds the trouble; nil where there is none. Pure.
+    public var detect: @Sendable (TroubleInput) -> FoundTrouble?
+    /// What is known of each member that has figures: where nothing is, neither is whether there is a trouble.
+    package let readings: @Sendable (TroubleInput) -> [Reading]
+
+    /// - Parameters:
+    ///   - read: What it is found by, of one member.
+    ///   - judge: Finds it in what was read.
+    init(
+        _ type: String, _ summary: String, advice: String, read: @escaping @Sendable (MetricsHistory) -> Reading,
+        judge: @escaping @Sendable (TroubleView) -> FoundTrouble?
+    ) {
+        self.type = type
+        self.summary = summary
+        self.advice = advice
+        self.readings = { input in input.current.map { read($0.history) } }
+        self.detect = { input in judge(TroubleView(type, input, read)) }
+    }
+
+    init(
+        _ type: String, _ summary: String, advice: String, readings: @escaping @Sendable (TroubleInput) -> [Reading],
+        detect: @escaping @Sendable (TroubleInput) -> FoundTrouble?
+    ) {
+        self.type = type
+        self.summary = summary
+        self.advice = advice
+        self.readings = readings
+        self.detect = detect
+    }
+}
+
+/// What troubles are found in.
+public struct TroubleInput: Sendable {
+    /// By the member's name.
+    public var histories: [String: MetricsHistory]
+    /// With the conditions as they were: a trouble that was there ends with a margin.
+    public var cluster: EtcdCluster
+    public var now: Timestamp
+    /// What the comparisons of members' data have shown.
+    public var data = DataCheck()
+
+    public init(histories: [String: MetricsHistory], cluster: EtcdCluster, now: Timestamp) {
+        self.histories = histories
+        self.cluster = cluster
+        self.now = now
+    }
+
+    /// How old figures may be. Those of a member that is silent say nothing of it.
+    package static let timeout: Duration = .seconds(120)
+
+    /// The histories that reach up to now, sorted by the member's name.
+    package var current: [(member: String, history: MetricsHistory)] {
+        let current = self.histories.filter { _, history in
+            history.latest.map { self.now - $0.time < Self.timeout } ?? false
+        }
+        return current.map { ($0.key, $0.value) }.sorted { $0.member.naturallyPrecedes($1.member) }
+    }
+
+    func wasTrue(_ type: String) -> Bool {
+        self.cluster.status.conditions.contains { $0.type == type && $0.status == .true }
+    }
+}
+
+/// A trouble that was found.
+public struct FoundTrouble: Sendable, Hashable {
+    /// One word in CamelCase.
+    public var reason: String
+    /// What was measured, the likely cause, and the next step.
+    public var message: String
+    /// The members that have it, sorted by name; empty where it is the cluster's.
+    public var members: [String]
+    /// The figure of the worst of them, in seconds, bytes, as a share or a count.
+    public var value: Double
+
+    public init(reason: String, message: String, members: [String], value: Double) {
+        self.reason = reason
+        self.message = message
+        self.members = members
+        self.value = value
+    }
+}
+
+extension TroubleKind {
+    /// Every kind, in the order of the status.
+    public static let all: [TroubleKind] = [
+        .slowLog, .slowCommits, .slowNetwork, .leaderUnstable, .overloaded, .largeDatabase, .fragmented, .diskFilling,
+        .logGrowing, .memberDiffers,
+    ]
+
+    /// The kinds that need no access to the members' hosts.
+    package static let ofExternalClusters = all.filter { ![diskFilling.type, logGrowing.type].contains($0.type) }
+}
+
+/// An input as one kind sees it.
+struct TroubleView {
+    let input: TroubleInput
+    /// Whether the trouble was there before. It begins once a figure has been too high for minutes, and ends once that has been
+    /// lower by a margin for as long.
+    let wasTrue: Bool
+    /// What was read of each member that it is known of, sorted by name.
+    let values: [MemberValue]
+
+    struct MemberValue: Hashable {
+        var member: String
+        var value: Double
+    }
+
+    init(_ type: String, _ input: TroubleInput, _ read: (MetricsHistory) -> Reading) {
+        self.input = input
+        self.wasTrue = input.wasTrue(type)
+        self.values = Self.values(of: input, wasTrue: self.wasTrue, read)
+    }
+
+    /// What the limits of a trouble are multiplied with.
+    var margin: Double { self.wasTrue ? 0.7 : 1 }
+
+    /// The same of other figures.
+    func values(_ read: (MetricsHistory) -> Reading) -> [MemberValue] {
+        Self.values(of: self.input, wasTrue: self.wasTrue, read)
+    }
+
+    private static func values(
+        of input: TroubleInput, wasTrue: Bool, _ read: (MetricsHistory) -> Reading
+    ) -> [MemberValue] {
+        input.current.compactMap { member, history in
+            guard case .held(let low, let high) = read(history) else { return nil }
+            return MemberValue(member: member, value: wasTrue ? high : low)
+        }
+    }
+}
+
+extension [TroubleView.MemberValue] {
+    package var names: [String] { self.map(\.member) }
+
+    /// The first of those with the highest value.
+    var worst: TroubleView.MemberValue? {
+        self.reduce(nil) { worst, next in worst.map { $0.value >= next.value ? $0 : next } ?? next }
+    }
+
+    /// The one in the middle, the lower of two; nil where there are none.
+    var median: Double? {
+        let sorted = self.map(\.value).sorted()
+        return sorted.isEmpty ? nil : sorted[(sorted.count - 1) / 2]
+    }
+}
