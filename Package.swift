@@ -1,7 +1,7 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-// docs/architecture.md says what each module is for. A module's directory is Sources/LAYER/NAME or Tests/LAYER/NAME.
+// docs/internals/architecture.md says what each module is for. A module's directory is Sources/LAYER/NAME or Tests/LAYER/NAME.
 
 /// Leaves out everything that needs NIO or BoringSSL, so that `scripts/test core` builds quickly.
 let isCore = Context.environment["QUORATE_CORE"] != nil
@@ -119,13 +119,12 @@ let sources: KeyValuePairs<String, [Module]> = [
             "APIClient APIServer BackupClients Backups Certificates ClusterState ControllerRuntime ControllerService Domain",
             "Drills EtcdAPI EtcdClient Operator Pages Platform Rendering Resources Runtimes YAML Logging"),
         Module(
-            "Commands", "APIClient DrillRuns",
-            "APIServer Adoption Agents BackupClients Backups CZlib Certificates ClusterState Codecs ControlPlane",
-            "ControllerRuntime ControllerService Domain Drills EtcdAPI EtcdClient EtcdWire ExternalBackups HTTPClients",
-            "HTTPServer KubernetesOperator",
-            "KubernetesStorage Member MemberCore ObjectRecovery Operator PKI Pages Planning Platform Recovery Rendering",
-            "Resources Runtimes Simulation WALArchive YAML",
-            "ArgumentParser AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix NIOSSL ServiceLifecycle UnixSignals"),
+            "Commands",
+            "APIClient APIServer Adoption Agents BackupClients Backups CZlib Certificates ClusterState Codecs ControlPlane",
+            "ControllerRuntime ControllerService Domain DrillRuns Drills EtcdAPI EtcdClient EtcdWire ExternalBackups",
+            "HTTPClients HTTPServer KubernetesOperator KubernetesStorage Member MemberCore ObjectRecovery Operator PKI Pages",
+            "Planning Platform Recovery Rendering Resources Runtimes Simulation WALArchive YAML ArgumentParser",
+            "AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix NIOSSL ServiceLifecycle UnixSignals"),
         Module("quorate", "Commands"),
     ],
     "Deprecated": [
@@ -190,9 +189,9 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("MonitoringTests", "Monitoring Operator Planning Platform Resources TestSupport YAML", exclude: ["Rules"]),
         Module(
             "OperatorTests",
-            "Backups Bolt CSQLite ClusterState Codecs ControllerRuntime Digests Domain EmbeddedStore EtcdAPI EtcdWire",
-            "FakeBackupStore KubernetesStorage ObjectRecovery Operator Planning Platform Recovery Resources Runtimes",
-            "Store TestSupport WALArchive WriteAheadLog YAML Logging"),
+            "Backups Bolt CSQLite ClusterModel ClusterState Codecs ControllerRuntime Detectors Digests Domain EmbeddedStore",
+            "EtcdAPI EtcdWire FakeBackupStore KubernetesStorage ObjectRecovery Operator Planning Platform Recovery Resources",
+            "Runtimes Store TestSupport WALArchive WriteAheadLog YAML Logging"),
         Module("ResourcesTests", "Domain ManifestGenerator Platform Resources YAML"),
     ],
     "Runtimes": [
@@ -206,7 +205,7 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("FakeKubernetes", "KubernetesClient Platform YAML"),
         Module("KubernetesClientTests", "FakeKubernetes KubernetesClient Platform TestSupport YAML"),
         Module(
-            "KubernetesOperatorTests", "APIClient",
+            "KubernetesOperatorTests",
             "APIServer Agents Certificates ClusterState Commands ControllerRuntime ControllerTestSupport Domain EmbeddedStore",
             "EtcdAPI EtcdWire FakeKubernetes KubernetesClient KubernetesOperator ManifestGenerator Operator PKI Planning",
             "Platform Resources Runtimes TestSupport YAML Logging", exclude: ["Stored"]),
@@ -221,11 +220,12 @@ let tests: KeyValuePairs<String, [Module]> = [
     ],
     "CLI": [
         Module(
-            "CommandsTests", "APIClient DrillRuns",
-            "APIServer Adoption BackupClients Backups Certificates ClusterState Commands ControllerRuntime ControllerService",
-            "DisasterRecovery Domain Drills EmbeddedStore EtcdAPI EtcdClient EtcdWire FakeBackupStore FakeKubernetes",
-            "HTTPClients HTTPServer KubernetesClient KubernetesOperator ManifestGenerator Operator PKI Platform Recovery",
-            "Rendering Resources Runtimes S3 TestSupport YAML ArgumentParser Logging NIOCore NIOHTTP1 NIOPosix"),
+            "CommandsTests",
+            "APIClient APIServer Adoption BackupClients Backups Certificates ClusterState Commands ControllerRuntime",
+            "ControllerService DisasterRecovery Domain DrillRuns Drills EmbeddedStore EtcdAPI EtcdClient EtcdWire",
+            "FakeBackupStore FakeKubernetes HTTPClients HTTPServer KubernetesClient KubernetesOperator ManifestGenerator",
+            "Operator PKI Platform Recovery Rendering Resources Runtimes S3 TestSupport YAML ArgumentParser Logging NIOCore",
+            "NIOHTTP1 NIOPosix"),
         Module("ControlPlaneTests", "Backups ControlPlane Domain ExternalBackups Platform YAML"),
         Module("DrillsTests", "Domain Drills EtcdAPI EtcdWire Linearizability Platform Resources TestSupport YAML"),
         Module("PagesTests", "Drills Pages Platform Resources TestSupport YAML"),

@@ -1,4 +1,4 @@
-# Backs up a control plane's etcd with the operator that the chart installs. docs/external.md creates the Secret.
+# Backs up a control plane's etcd with the operator that the chart installs. docs/guides/external-clusters.md creates the Secret.
 apiVersion: quorate.dev/v1alpha1
 kind: EtcdCluster
 metadata:

@@ -1,4 +1,4 @@
-# Backs up the etcd of a kubeadm cluster, from one of its control-plane hosts. See docs/external.md.
+# Backs up the etcd of a kubeadm cluster, from one of its control-plane hosts. See docs/guides/external-clusters.md.
 # `quorate protect` writes such a spec, and starts the service.
 #
 #   sudo quorate run external.yaml

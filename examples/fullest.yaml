@@ -1,5 +1,5 @@
 # Every field of EtcdCluster, with its default or an example value. Fields that exclude the ones shown are commented out.
-# This file is a reference, not a spec to apply. See docs/spec.md.
+# This file is a reference, not a spec to apply. See docs/reference/spec.md.
 apiVersion: quorate.dev/v1alpha1
 kind: EtcdCluster
 metadata:

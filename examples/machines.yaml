@@ -1,4 +1,4 @@
-# Three members, each on its own host. See docs/machines.md for joining hosts.
+# Three members, each on its own host. See docs/guides/hosts.md for joining hosts.
 apiVersion: quorate.dev/v1alpha1
 kind: EtcdCluster
 metadata:

@@ -123,11 +123,11 @@ spec:
                 properties:
                   unavailable:
                     type: string
-                    pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
+                    pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
                     description: "The longest time without a successful write or read. The default is 2s, or the recovery objective in member-loss, quorum-loss, restore and full-disk, which refuse writes until they recover."
                   recovery:
                     type: string
-                    pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
+                    pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
                     description: The time from the fault until all members are ready and no operation is in progress.
                     default: 30s
                   lostWrites:
@@ -190,11 +190,11 @@ spec:
                       description: Whether it met the objectives.
                     unavailable:
                       type: string
-                      pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
+                      pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
                       description: The longest time without a successful write or read.
                     recovery:
                       type: string
-                      pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
+                      pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
                       description: The time until the cluster recovered. Absent if it did not.
                     lostWrites:
                       type: integer

@@ -64,7 +64,10 @@ spec:
                 properties:
                   latest:
                     type: boolean
-                    description: The whole snapshot, or everything that remains of a lost cluster.
+                    description: With quorum, the newest snapshot alone. Without quorum, everything that remains. With from, all of that source.
+                  endOfArchive:
+                    type: boolean
+                    description: The newest snapshot, and all of the WAL archive after it.
                   revision:
                     type: integer
                     format: int64
@@ -193,7 +196,10 @@ spec:
                     properties:
                       latest:
                         type: boolean
-                        description: The whole snapshot, or everything that remains of a lost cluster.
+                        description: With quorum, the newest snapshot alone. Without quorum, everything that remains. With from, all of that source.
+                      endOfArchive:
+                        type: boolean
+                        description: The newest snapshot, and all of the WAL archive after it.
                       revision:
                         type: integer
                         format: int64

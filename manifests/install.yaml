@@ -1067,12 +1067,12 @@ spec:
                 properties:
                   heartbeatInterval:
                     type: string
-                    pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
+                    pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
                     description: How often the leader sends heartbeats.
                     default: 100ms
                   electionTimeout:
                     type: string
-                    pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
+                    pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
                     description: How long a follower waits for a heartbeat before it starts an election.
                     default: 1s
                   snapshotCount:
@@ -1094,7 +1094,7 @@ spec:
                     description: The maximum number of operations in a transaction. The default is 128.
                   watchProgressNotifyInterval:
                     type: string
-                    pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
+                    pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
                     description: How often idle watches get a progress notification, if they ask for it. The default is 10m.
                   extraArgs:
                     type: array
@@ -1111,12 +1111,12 @@ spec:
                     default: false
                   certificateLifetime:
                     type: string
-                    pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
+                    pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
                     description: The lifetime of issued certificates. They are renewed after two thirds of it.
                     default: 2160h
                   authorityLifetime:
                     type: string
-                    pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
+                    pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
                     description: The lifetime of the CA. It is rotated during the last fifth.
                     default: 87600h
                   client:
@@ -1245,7 +1245,7 @@ spec:
                         default: RS256
                       ttl:
                         type: string
-                        pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
+                        pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
                         description: How long a token is valid.
                         default: 5m
                     description: "On Kubernetes: members issue JSON Web Tokens instead of simple tokens."
@@ -1362,7 +1362,7 @@ spec:
                     properties:
                       maxLag:
                         type: string
-                        pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
+                        pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
                         description: How far the WAL archive may lag behind the cluster before a condition reports it.
                         default: 5s
                       spoolLimit:
@@ -1617,7 +1617,7 @@ spec:
                           description: "Which snapshots it keeps. The default is the first store's rules."
                         maxLag:
                           type: string
-                          pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
+                          pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
                           description: "How far it may lag behind the first store's WAL archive before a condition reports it."
                           default: 30s
                     description: Further stores that the backups are copied to.
@@ -1641,7 +1641,7 @@ spec:
                         description: "On Kubernetes, instead of a file: a Secret with the key url."
                       interval:
                         type: string
-                        pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
+                        pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
                         description: The time between two requests.
                         default: 1m
                     description: A URL that is requested only while backups are good.
@@ -1703,7 +1703,7 @@ spec:
                         default: Approve
                       waitFor:
                         type: string
-                        pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
+                        pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
                         description: How long quorum must be lost before a recovery is planned.
                         default: 1m
                     description: What to do when more members are permanently lost than the cluster tolerates.
@@ -1712,7 +1712,7 @@ spec:
                     properties:
                       replaceAfter:
                         type: string
-                        pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
+                        pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
                         description: How long a member must be down before it is replaced.
                         default: 5m
                     description: What to do when a single member is lost.
@@ -1741,7 +1741,10 @@ spec:
                         properties:
                           latest:
                             type: boolean
-                            description: The whole snapshot, or everything that remains of a lost cluster.
+                            description: With quorum, the newest snapshot alone. Without quorum, everything that remains. With from, all of that source.
+                          endOfArchive:
+                            type: boolean
+                            description: The newest snapshot, and all of the WAL archive after it.
                           revision:
                             type: integer
                             format: int64
@@ -2468,6 +2471,25 @@ spec:
                       type: string
                       format: date-time
                     description: When each member was last defragmented.
+                  request:
+                    type: object
+                    properties:
+                      value:
+                        type: string
+                        description: "The annotation's value."
+                      compactTo:
+                        type: integer
+                        format: int64
+                        description: The revision that is still to be compacted to.
+                      defragment:
+                        type: array
+                        items:
+                          type: string
+                        description: The members that are still to be defragmented.
+                      refusal:
+                        type: string
+                        description: Why the request was refused.
+                    description: The last request of quorate compact or quorate defragment.
                 description: The last compaction and defragmentation.
               tls:
                 type: object
@@ -3061,7 +3083,10 @@ spec:
                 properties:
                   latest:
                     type: boolean
-                    description: The whole snapshot, or everything that remains of a lost cluster.
+                    description: With quorum, the newest snapshot alone. Without quorum, everything that remains. With from, all of that source.
+                  endOfArchive:
+                    type: boolean
+                    description: The newest snapshot, and all of the WAL archive after it.
                   revision:
                     type: integer
                     format: int64
@@ -3190,7 +3215,10 @@ spec:
                     properties:
                       latest:
                         type: boolean
-                        description: The whole snapshot, or everything that remains of a lost cluster.
+                        description: With quorum, the newest snapshot alone. Without quorum, everything that remains. With from, all of that source.
+                      endOfArchive:
+                        type: boolean
+                        description: The newest snapshot, and all of the WAL archive after it.
                       revision:
                         type: integer
                         format: int64
@@ -3423,11 +3451,11 @@ spec:
                 properties:
                   unavailable:
                     type: string
-                    pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
+                    pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
                     description: "The longest time without a successful write or read. The default is 2s, or the recovery objective in member-loss, quorum-loss, restore and full-disk, which refuse writes until they recover."
                   recovery:
                     type: string
-                    pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
+                    pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
                     description: The time from the fault until all members are ready and no operation is in progress.
                     default: 30s
                   lostWrites:
@@ -3490,11 +3518,11 @@ spec:
                       description: Whether it met the objectives.
                     unavailable:
                       type: string
-                      pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
+                      pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
                       description: The longest time without a successful write or read.
                     recovery:
                       type: string
-                      pattern: "^([0-9]+(h|m|s|ms|us|ns))+$"
+                      pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
                       description: The time until the cluster recovered. Absent if it did not.
                     lostWrites:
                       type: integer

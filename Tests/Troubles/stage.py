@@ -88,7 +88,7 @@ class Stage:
             "--metrics-listen", METRICS)
 
     def start_prometheus(self):
-        """Asks the controller and the members, as docs/metrics.md says."""
+        """Asks the controller and the members, as docs/guides/monitoring.md says."""
         members = [it["endpoint"].split("//")[1] for it in self.cluster()["status"]["members"]]
         (self.directory / "prometheus.yaml").write_text(json.dumps({
             "global": {"scrape_interval": "15s", "evaluation_interval": "15s"},

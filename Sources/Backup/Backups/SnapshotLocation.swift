@@ -92,7 +92,7 @@ public struct SnapshotLocation: Sendable, Hashable {
     }
 
     private static func splitBucket(_ text: Substring) -> (name: Substring, time: Timestamp?) {
-        guard let sign = text.firstIndex(of: "@"), let time = Timestamp(rfc3339: String(text[sign...].dropFirst())) else {
+        guard let sign = text.firstIndex(of: "@"), let time = Timestamp(pasted: text[sign...].dropFirst()) else {
             return (text, nil)
         }
         return (text[..<sign], time)

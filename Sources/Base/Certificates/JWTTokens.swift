@@ -31,9 +31,6 @@ public struct JWTTokens: Sendable {
         self.key = try TokenKey.read(method, private: try file("priv-key"), public: try file("pub-key"))
     }
 
-    /// Whether there is a key to sign with.
-    public var canSign: Bool { self.key.sign != nil }
-
     /// A token with these claims, which are JSON.
     ///
     /// - Throws: ``CertificateError`` where there is only a public key.

@@ -10,7 +10,7 @@ public final class StreamCall: Sendable {
     /// writer to the connection's queue is never counted twice or not at all.
     private let pending = Atomic<Int>(0)
     /// The part of `pending` that has reached the event loop. Only the event loop uses it.
-    private let atEventLoop = Atomic<Int>(0)
+    let atEventLoop = Atomic<Int>(0)
     /// A writer was told to wait and is to be told when it may go on.
     private let isAwaited = Atomic<Bool>(false)
 
@@ -31,9 +31,6 @@ public final class StreamCall: Sendable {
         self.isAwaited.store(true, ordering: .sequentiallyConsistent)
         return self.pendingBytes < self.highMark
     }
-
-    /// Whether the event loop has seen all that was handed over.
-    var inTransitIsZero: Bool { self.pendingBytes == self.atEventLoop.load(ordering: .relaxed) }
 
     func handedOver(_ count: Int) {
         self.pending.add(count, ordering: .sequentiallyConsistent)

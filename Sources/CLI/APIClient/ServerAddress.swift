@@ -59,6 +59,11 @@ package struct ServerAddress: Sendable, Hashable, CustomStringConvertible {
         if self.base.hasPrefix("https://") { self.files = files }
     }
 
+    /// Whether the controller runs on this host, as far as its address shows.
+    package var isLocal: Bool {
+        self.base.hasPrefix("http+unix://") || ["//127.0.0.1:", "//localhost:", "//[::1]:"].contains { self.base.contains($0) }
+    }
+
     package func url(_ path: String) -> String {
         precondition(path.hasPrefix("/"), "a path begins with a slash")
         return self.base + path

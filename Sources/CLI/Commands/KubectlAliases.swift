@@ -6,12 +6,14 @@ enum KubectlAliases {
     static let commands = [
         "backup": "snapshot", "create": "apply", "edit": "apply", "explain": "validate", "events": "get events", "list": "get",
         "ls": "get", "remove": "delete", "rm": "delete", "rollout": "restart", "status": "describe", "undelete": "restore",
+        "defrag": "defragment",
     ]
 
     /// The commands whose `-o` and `-n` may have their value in the same word.
     private static let commandsWithOptions: Set = [
         "backups", "certificates", "dashboard", "delete", "describe", "endpoints", "get", "logs", "objects", "pause", "plan",
-        "report", "restart", "restore", "resume", "scale", "snapshot", "wait",
+        "report", "restart", "check", "diff", "drill", "inspect", "rehearse", "restore-files", "verify", "restore", "resume",
+        "scale", "snapshot", "wait",
     ]
 
     /// Options that every command takes which speaks to a controller, and whether they have a value.
@@ -35,6 +37,7 @@ enum KubectlAliases {
 
     /// Parts such words as `-oyaml`, which the parser takes for several options.
     static func parted(_ arguments: [String]) -> [String] {
+        let arguments = arguments.first == "member" ? arguments : self.withWaitAsFlag(arguments)
         if arguments.first == "apply" {
             // kubectl's `--dry-run` has an optional value.
             let values = Apply.DryRun.allValueStrings
@@ -48,5 +51,20 @@ enum KubectlAliases {
             guard isShort, word.utf8.count > 2 else { return [word] }
             return [String(word.prefix(2)), String(word.dropFirst(word.dropFirst(2).first == "=" ? 3 : 2))]
         }
+    }
+
+    /// Rewrites `--wait=false` and `--wait false` to `--no-wait`, and the same with `true` to `--wait`.
+    private static func withWaitAsFlag(_ arguments: [String]) -> [String] {
+        var result: [String] = []
+        for word in arguments {
+            let joined = result.last == "--wait" ? "--wait=\(word)" : word
+            guard let flag = ["--wait=true": "--wait", "--wait=false": "--no-wait"][joined] else {
+                result.append(word)
+                continue
+            }
+            if joined != word { result.removeLast() }
+            result.append(flag)
+        }
+        return result
     }
 }

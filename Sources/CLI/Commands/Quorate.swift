@@ -27,35 +27,41 @@ struct Quorate: AsyncParsableCommand {
             """,
         version: "quorate \(Version.number)",
         groupedSubcommands: [
-            CommandGroup(name: "Controller", subcommands: [Run.self, Validate.self]),
             CommandGroup(
-                name: "Clusters",
+                name: "Everyday",
                 subcommands: [
-                    Apply.self, Get.self, Describe.self, Logs.self, Endpoints.self, CertificatesCommand.self, PlanCommand.self,
-                    Dashboard.self, Scale.self, Wait.self, Delete.self, Adopt.self, Release.self, Report.self,
+                    Get.self, Describe.self, Apply.self, Scale.self, Snapshot.self, BackupsCommand.self, Restore.self,
+                    Endpoints.self, Logs.self, Dashboard.self,
                 ]),
             CommandGroup(
-                name: "Operations",
+                name: "Setup",
                 subcommands: [
-                    Snapshot.self, BackupsCommand.self, Check.self, Restore.self, DrillCommand.self, Restart.self, Pause.self,
-                    Resume.self,
+                    Run.self, Validate.self, Protect.self, Adopt.self, CertificatesCommand.self, AgentCommand.self,
+                    HostCommand.self, Release.self, Delete.self,
                 ]),
             CommandGroup(
-                name: "Machines", subcommands: [AgentCommand.self, HostCommand.self, Cordon.self, Drain.self, Uncordon.self]),
-            CommandGroup(name: "Kubernetes objects", subcommands: [ObjectsCommand.self]),
-            CommandGroup(name: "Members", subcommands: [MemberCommand.self, Simulate.self, InstallAgent.self]),
-            CommandGroup(name: "A Kubernetes control plane, on its hosts", subcommands: [Protect.self, RestoreHost.self]),
-            CommandGroup(name: "Any running etcd cluster, without a controller", subcommands: [Diagnose.self]),
+                name: "Maintenance",
+                subcommands: [
+                    PlanCommand.self, Wait.self, Compact.self, Defragment.self, Replace.self, Restart.self, Pause.self,
+                    Resume.self, Cordon.self, Drain.self, Uncordon.self, Diagnose.self, Report.self,
+                ]),
             CommandGroup(
-                name: "etcd's files, without a controller",
-                subcommands: [InspectCommand.self, VerifyCommand.self, DiffCommand.self, RestoreFiles.self, Rehearse.self]),
-            CommandGroup(name: "About", subcommands: [VersionCommand.self, Completions.self]),
+                name: "Recovery",
+                subcommands: [
+                    Check.self, VerifyCommand.self, Rehearse.self, DrillCommand.self, ObjectsCommand.self, RestoreHost.self,
+                    RestoreFiles.self, InspectCommand.self, DiffCommand.self,
+                ]),
+            CommandGroup(
+                name: "Other",
+                subcommands: [MemberCommand.self, Simulate.self, InstallAgent.self, VersionCommand.self, Completions.self]),
         ])
 }
 
 /// Parses the command line, runs the command, and exits with its status.
 package enum Entry {
     package static func main() async {
+        // libdispatch would log to syslog that a user other than root cannot raise a thread's priority, which is harmless.
+        unsafe setenv("LIBDISPATCH_LOG", "NO", 0)
         if FirstProcess.isThisOne {
             do throws(FirstProcessError) { exit(try FirstProcess.standFirst()) } catch {
                 Terminal.write("warning: \(error)\n", to: STDERR_FILENO)

@@ -1,41 +1,35 @@
+internal import Resources
 internal import ArgumentParser
 internal import Platform
 
-/// A length of time as people type it: `90s`, `2m`, `1h30m`, `2d`.
+/// A duration on the command line: `90s`, `2m`, `1h30m`, `2d`.
 struct TimeSpan: Sendable, Hashable, ExpressibleByArgument, CustomStringConvertible {
-    var seconds: Int64
+    let duration: Duration
 
-    private static let units: [Character: Int64] = ["s": 1, "m": 60, "h": 3600, "d": 86_400]
-    /// A hundred years: times that far back can still be told.
-    private static let longest: Int64 = 100 * 365 * 86_400
+    /// A hundred years, so that adding it to a time cannot overflow.
+    private static let longest = Duration.seconds(100 * 365 * 86_400)
 
     init(seconds: Int64) {
-        self.seconds = seconds
+        self.duration = .seconds(seconds)
     }
 
     init?(argument: String) {
-        var (total, rest): (Int64, Substring) = (0, argument[...])
-        repeat {
-            let digits = rest.prefix { ("0"..."9").contains($0) }
-            rest = rest.dropFirst(digits.count)
-            let unit = rest.popFirst().flatMap { Self.units[$0] }
-            guard let count = Int64(digits), count <= Self.longest, let unit else { return nil }
-            total += count * unit
-            guard total <= Self.longest else { return nil }
-        } while !rest.isEmpty
-        self.seconds = total
+        guard let duration = Duration(text: argument), duration <= Self.longest else { return nil }
+        self.duration = duration
     }
 
-    var duration: Duration { .seconds(self.seconds) }
-    var description: String { "\(self.seconds)s" }
+    var description: String {
+        self.duration.components.attoseconds == 0 ? "\(self.duration.components.seconds)s" : self.duration.text
+    }
 
-    /// A moment: as RFC 3339 has it, or how long ago it was.
+    /// A point in time, or a duration before `now`.
     static func moment(_ word: String, now: Timestamp) throws(ValidationError) -> Timestamp {
-        if let time = Timestamp(rfc3339: word) { return time }
-        guard let span = TimeSpan(argument: word) else {
-            throw ValidationError("expected a time such as 2026-11-22T14:03:22Z, or a duration ago: 90s, 2m, 1h30m, 2d")
-        }
-        return Timestamp(seconds: now.seconds - span.seconds)
+        if let time = Timestamp(pasted: word) { return time }
+        if let span = TimeSpan(argument: word) { return Timestamp(seconds: now.seconds) - span.duration }
+        throw ValidationError(
+            Timestamp(pasted: "\(word)Z") == nil
+                ? "expected a time such as 2026-11-22T14:03:22Z, or a duration ago: 90s, 2m, 1h30m, 2d"
+                : "the time has no zone: add Z for UTC, or an offset such as +01:00")
     }
 }
 

@@ -69,8 +69,8 @@ package enum BackupsView {
 
     private static func snapshots(_ report: BackupReport) -> TextTable {
         var table = TextTable(header: ["TAKEN", "REVISION", "SIZE", "KEPT BY", "UNTIL"])
-        let showsProven = report.snapshots.contains { $0.verifiedAt != nil }
-        if showsProven { table.header.append("PROVEN") }
+        let showsVerified = report.snapshots.contains { $0.verifiedAt != nil }
+        if showsVerified { table.header.append("VERIFIED") }
         let showsRecipients = report.snapshots.contains { !$0.recipientIDs.isEmpty }
         if showsRecipients { table.header.append("ENCRYPTED FOR") }
         let showsTimelines = report.isExternal && Set(report.snapshots.map(\.clusterID)).count > 1
@@ -82,7 +82,7 @@ package enum BackupsView {
                 .init(row.keptBy.isEmpty ? "-" : row.keptBy.joined(separator: ",")),
                 .init(self.end(of: row), row.isRemovedNext ? .yellow : nil),
             ]
-            if showsProven { cells.append(.init(row.verifiedAt.map { "\($0)" } ?? "-")) }
+            if showsVerified { cells.append(.init(row.verifiedAt.map { "\($0)" } ?? "-")) }
             if showsRecipients { cells.append(.init(row.recipientIDs.isEmpty ? "-" : row.recipientIDs.joined(separator: ","))) }
             if showsTimelines { cells.append(.init(row.clusterID)) }
             return cells + [.init(row.uri)]

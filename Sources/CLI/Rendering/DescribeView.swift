@@ -53,7 +53,8 @@ package struct DescribeView {
             [
                 "  " + self.style.paint(trouble.what, trouble.isGrave ? .red : .yellow),
                 trouble.message.isEmpty ? nil : "    what     \(trouble.message)",
-                trouble.remedy.isEmpty ? nil : "    do       \(trouble.remedy)",
+                trouble.unblockedWhen.map { "    until    \($0)" }
+                    ?? (trouble.remedy.isEmpty ? nil : "    do       \(trouble.remedy)"),
             ].compactMap(\.self)
         }
         return self.section("Needs attention", lines)
@@ -151,7 +152,13 @@ package struct DescribeView {
             default: !condition.isNormal && condition.reason != "Measuring"
             }
         }
-        var lines = Columns.conditions(shown, now: self.now).lines(style: self.style, indent: 2)
+        var printed = Set(self.cluster.troubles(at: self.now).map(\.message))
+        let rows = shown.map { condition in
+            var row = condition
+            if !row.message.isEmpty, !printed.insert(row.message).inserted { row.message = "See above." }
+            return row
+        }
+        var lines = Columns.conditions(rows, now: self.now).lines(style: self.style, indent: 2)
         let measuring = all.count { $0.reason == "Measuring" }
         if shown.count < all.count {
             let pending = measuring == 0 ? "" : ", of which \(measuring) are still being measured"
@@ -173,7 +180,7 @@ package struct DescribeView {
         }
         lines.append(self.field("Schedule", schedule ?? "none, only on request", indent: 2))
         if let next = status.nextScheduledTime, !spec.suspend { lines.append(self.field("Next", "\(next)", indent: 2)) }
-        if status.missedRuns > 0 { lines.append(self.field("Missed", "\(status.missedRuns)", indent: 2)) }
+        if status.missedRuns > 0 { lines.append(self.field("Missed runs", "\(status.missedRuns)", indent: 2)) }
         if let window = status.recoveryWindow {
             // Rounded up, so that the time as printed is in the window.
             let earliest = min(window.earliest + .nanoseconds(999_999_999), window.latest)
@@ -183,10 +190,10 @@ package struct DescribeView {
             }
         }
         if let lag = status.archiveLag, lag.revisions > 0 {
-            lines.append(self.field("Not archived", "\(lag.revisions) entries, \(lag.seconds) s behind", indent: 2))
+            lines.append(self.field("Archive lag", "\(lag.revisions) entries, \(lag.seconds) s", indent: 2))
         }
         if let proof = status.verification?.proofs.last {
-            lines.append(self.field("Proven", "\(proof.snapshot), \(self.moment(proof.time)): \(proof.words)", indent: 2))
+            lines.append(self.field("Verified", "\(proof.snapshot), \(self.moment(proof.time)): \(proof.words)", indent: 2))
         }
         if let failure = status.lastFailure { lines.append(self.field("Last failure", failure, indent: 2)) }
         guard let last = status.lastSnapshot else {
@@ -194,7 +201,11 @@ package struct DescribeView {
         }
         lines += Self.artifact(last, now: self.now).map { self.field($0.0, $0.1, indent: 2) }
         if !self.snapshots.isEmpty {
-            let newest = self.snapshots.sorted { $0.metadata.name > $1.metadata.name }.prefix(10)
+            let newest = self.snapshots.sorted {
+                ($0.metadata.creationTimestamp ?? self.now, $0.metadata.name) > (
+                    $1.metadata.creationTimestamp ?? self.now, $1.metadata.name
+                )
+            }.prefix(10)
             let table = Columns.table(EtcdSnapshot.rows, of: Array(newest), now: self.now, wide: false)
             lines += [""] + table.lines(style: self.style, indent: 2)
         }
@@ -222,7 +233,7 @@ package struct DescribeView {
             lines.append(self.field("Compacted", "to revision \(status.lastCompactedRevision), \(moment)", indent: 2))
         }
         for (member, time) in status.lastDefragmentation.sorted(by: { $0.key < $1.key }) {
-            lines.append(self.field("Defragmented", "\(member), \(self.moment(time))", indent: 2))
+            lines.append(self.field("Defragment", "\(member), \(self.moment(time))", indent: 2))
         }
         return lines.isEmpty ? [] : self.section("Maintenance", lines)
     }

@@ -5,7 +5,7 @@ package import Recovery
 /// What `verify` prints.
 package enum VerifyView {
     package static func lines(_ verdict: Verdict, of path: String, style: Style) -> [String] {
-        let word = verdict.isSound ? style.paint("sound", .green) : style.paint("damaged", .red)
+        let word = verdict.isSound ? style.paint("intact", .green) : style.paint("damaged", .red)
         var lines = ["\(path): \(word)"]
         if verdict.revision > 0 {
             lines.append("  revision          \(verdict.revision)")
@@ -29,7 +29,7 @@ enum FindingView {
 package enum InspectView {
     package static func lines(_ inspection: Inspection, style: Style) -> [String] {
         let facts = inspection.facts
-        let word = inspection.isSound ? style.paint("sound", .green) : style.paint("damaged", .red)
+        let word = inspection.isSound ? style.paint("intact", .green) : style.paint("damaged", .red)
         var lines = ["\(facts.source.path): \(facts.source.kind.rawValue), \(word)"]
         if let metadata = facts.log?.metadata {
             lines += self.rows([("cluster", hex(metadata.clusterID)), ("member", hex(metadata.nodeID))])

@@ -66,7 +66,7 @@ package enum RestoreView {
     private static func moment(_ report: RestoreResult) -> [(String, String)] {
         guard !self.isWhole(report) else { return [] }
         let timing = report.timing.enumerated().map { ($0 == 0 ? "When" : "", $1) }
-        return [("Target", "\(report.target)"), ("Means", report.resolved)] + timing
+        return [("Target", "\(report.target)"), ("Resolved", report.resolved)] + timing
     }
 
     /// A name, and below each other what belongs to it.

@@ -6,7 +6,7 @@ package import YAML
 /// What `verify` prints of a whole backup store.
 package enum StoreVerificationView {
     package static func lines(_ result: StoreVerification, of path: String, style: Style) -> [String] {
-        let good = result.unopened.isEmpty ? style.paint("sound", .green) : style.paint("stored bytes intact", .yellow)
+        let good = result.unopened.isEmpty ? style.paint("intact", .green) : style.paint("stored bytes intact", .yellow)
         var lines = ["\(path): \(result.problems.isEmpty ? good : style.paint("damaged", .red))"]
         if let first = result.unopened.first {
             lines.append("Only the stored bytes of \(Human.count(result.unopened.count, "encrypted file")) were checked.")
@@ -18,7 +18,7 @@ package enum StoreVerificationView {
             let end = result.ends[timeline.clusterID].map { RestoreView.recoveryPoint($0.revision, $0.writtenBy) }
             let damaged = timeline.damagedSnapshots.isEmpty ? "" : ", \(timeline.damagedSnapshots.count) damaged"
             let fields = [
-                ("Snapshots", ["\(timeline.snapshots.count) \(result.unopened.isEmpty ? "sound" : "intact")\(damaged)"]),
+                ("Snapshots", ["\(timeline.snapshots.count) intact\(damaged)"]),
                 ("Window", timeline.windows.map { "\($0.lowerBound) to \($0.upperBound)" }),
                 ("Gaps", timeline.gaps.map(\.message)), ("Latest", [end ?? "nothing: it has no usable snapshot"]),
             ]

@@ -14,7 +14,6 @@ package struct Style: Sendable, Hashable {
     var isColoured: Bool
 
     package static let plain = Style(isColoured: false)
-    static let coloured = Style(isColoured: true)
 
     package func paint(_ text: String, _ colour: Colour?) -> String {
         guard self.isColoured, let colour, !text.isEmpty else { return text }

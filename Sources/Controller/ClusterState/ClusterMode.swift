@@ -57,7 +57,8 @@ package enum ClusterMode: Sendable, Hashable {
         return switch request {
         case .restore: "\(cause), so Quorate cannot replace its members. To bring back deleted keys, add --prefix"
         case .restart: "\(cause): restart its members with the tool that runs them"
-        case .scale: "\(cause): change its members with the tool that runs them"
+        case .maintenance: "\(cause): Quorate compacts and defragments it only as spec.maintenance says"
+        case .scale, .replace: "\(cause): change its members with the tool that runs them"
         case .release: "\(cause): to stop its backups, run quorate delete ec \(name)"
         case .clientCertificate: "\(cause): its own CA issues its certificates"
         case .logs: "\(cause): its logs are on its own hosts"

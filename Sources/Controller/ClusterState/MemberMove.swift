@@ -7,6 +7,8 @@ package struct MemberMove: Sendable, Hashable {
         case spread = "Spread"
         /// No node that has the member's volume would take its next pod.
         case stranded = "Stranded"
+        /// `quorate replace` named the member.
+        case requested = "Requested"
     }
 
     /// The label of Kubernetes nodes that names their zone.

@@ -25,7 +25,7 @@ package struct RestoreHistory: Sendable, Hashable {
     package static func fingerprint(of source: RestoreSource, name: String, for cluster: EtcdCluster) -> String {
         let parts = [
             cluster.metadata.namespace, cluster.metadata.name, name, source.from ?? "", source.target.detail,
-            source.isUndo ? "undo" : "", source.requestID ?? "",
+            source.isUndo ? "undo" : source.isEndOfArchive ? "end" : "", source.requestID ?? "",
         ]
         // Without a timeline, the fingerprints of earlier versions still match.
         let timeline = source.timeline.map { [$0] } ?? []

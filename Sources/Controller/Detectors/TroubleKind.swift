@@ -4,7 +4,7 @@ public import Resources
 
 /// One trouble that members can have: a condition of the cluster's status, which is True while the trouble is there.
 public struct TroubleKind: Sendable {
-    /// The condition's type. `docs/troubles.md` has a part with this name in lower case.
+    /// The condition's type. `docs/guides/troubleshooting.md` has a part with this name in lower case.
     public var type: String
     /// One sentence that says what is wrong.
     public var summary: String

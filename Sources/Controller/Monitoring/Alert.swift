@@ -19,7 +19,7 @@ public struct Alert: Sendable, Hashable {
     public var summary: String
     /// What to do.
     public var advice: String
-    /// The part of `docs/troubles.md` about it: the condition's type.
+    /// The part of `docs/guides/troubleshooting.md` about it: the condition's type.
     public var part: String
     /// Whether members themselves tell of it, not the controller.
     public var isOfMembers = false
@@ -38,7 +38,7 @@ public struct Alert: Sendable, Hashable {
     }
 
     /// Where people read more: a heading's anchor is its text in lower case.
-    public var link: String { "docs/troubles.md#\(self.part.lowercased())" }
+    public var link: String { "docs/guides/troubleshooting.md#\(self.part.lowercased())" }
 
     /// As a file of rules has it.
     var node: Node {

@@ -91,7 +91,7 @@ extension Panel {
         [
             Panel(
                 "Troubles", as: .timeline, levels: Self.urgencies,
-                "Current and past problems. docs/troubles.md has a section for each.", Self.conditions),
+                "Current and past problems. docs/guides/troubleshooting.md has a section for each.", Self.conditions),
             Panel(
                 "Members", as: .timeline,
                 levels: [Level(0, "red", "silent"), Level(1, "green", "answers"), Level(2, "blue", "leads")],

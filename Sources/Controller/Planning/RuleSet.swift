@@ -54,6 +54,10 @@ struct RuleSet: Sendable {
             .security { $0.rotateAuthorities() },
         ],
         maintenance: snapshots + cleanup + [
+            .maintenance {
+                $0.followRequest()
+                return nil
+            },
             // Compaction frees the pages that defragmentation gives back.
             .maintenance { $0.compact() },
             .maintenance { $0.defragment() },

@@ -272,6 +272,8 @@ public struct RestoreSource: Sendable, Hashable {
     public var allowsDamagedLog = false
     /// The ID of the only timeline of the backups to restore from; nil to let the target decide.
     package var timeline: String?
+    /// Whether to restore everything in the cluster's own store. With quorum, the target `latest` is its newest snapshot alone.
+    package var isEndOfArchive = false
     /// Makes a request differ from an otherwise equal one that has already run.
     package var requestID: String?
 

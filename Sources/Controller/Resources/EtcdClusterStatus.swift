@@ -229,6 +229,7 @@ public struct MaintenanceStatus: Sendable, Hashable {
     /// When the running or last defragmentation cycle began; a member whose `lastDefragmentation` is older still waits.
     public var defragmentationCycle: Timestamp?
     public var lastDefragmentation: [String: Timestamp] = [:]
+    package var request: MaintenanceRequestStatus?
 
     public init() {}
 }

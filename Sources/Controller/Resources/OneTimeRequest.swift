@@ -96,7 +96,7 @@ extension EtcdRestore: OneTimeRequest {
     public var isPlan: Bool { !self.spec.approved && self.status.phase == .awaitingApproval }
 
     /// The command that carries out what this plan shows, and nothing else.
-    public var approvalCommand: String { "quorate restore \(self.spec.clusterRef) --approve \(self.metadata.name)" }
+    public var approvalCommand: String { "quorate restore \(self.spec.clusterRef) --approve --plan \(self.metadata.name)" }
 
     /// The command that shows what the same would do now.
     public var planCommand: String {
@@ -111,7 +111,7 @@ extension EtcdRestore: OneTimeRequest {
     package static func targetFlags(of source: RestoreSource) -> [String] {
         var words = source.timeline.map { ["--timeline \(Self.quoted($0))"] } ?? []
         switch source.target {
-        case .latest: break
+        case .latest: if source.isEndOfArchive { words.append("--to-end") }
         case .revision(let revision): words.append("--to-revision \(revision)")
         case .time(let time): words.append("--to-time \(time.rfc3339)")
         case .beforeDelete(let key): words.append("--before-delete \(Self.quoted(key))")

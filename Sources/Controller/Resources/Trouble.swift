@@ -16,6 +16,8 @@ public struct Trouble: Sendable, Hashable {
     public var isGrave: Bool
     /// From when on it counts. Much is mended by itself before that; nil for what counts at once.
     public var begins: Timestamp?
+    /// For a blocked action: what ends the wait.
+    package var unblockedWhen: String?
 
     public init(
         what: String, message: String, remedy: String, urgency: Int, isGrave: Bool, begins: Timestamp? = nil
@@ -68,6 +70,7 @@ extension EtcdCluster {
                     urgency: Alarm.all.count + 1, isGrave: false,
                     // A step may have to wait for the one before.
                     begins: self.isChanging ? blocked.since + .seconds(60) : nil))
+            if !blocked.unblockedWhen.isEmpty { troubles[troubles.count - 1].unblockedWhen = blocked.unblockedWhen }
         }
         // Several conditions may say the same.
         var said: Set<String> = []
@@ -162,7 +165,9 @@ private struct Alarm: Sendable {
             }),
         Alarm(
             "AlarmsActive", .true, "Data differs between members", when: { cluster, _ in cluster.status.hasAlarm(.corrupt) },
-            remedy: { _, _ in "Replace the named member, then run: etcdctl alarm disarm" }),
+            remedy: { name, _ in
+                "Replace the named member with quorate replace \(name) --member NAME, then run: etcdctl alarm disarm"
+            }),
         Alarm("MemberDiffers", .true, "Data differs between members"),
         Alarm(
             "DataLost", .true, reasons: ["LastCopy"], "Data on no disk",

@@ -51,17 +51,6 @@ public final class GRPCConnector: EtcdConnector {
         return GRPCConnection(to: endpoints, as: credentials, timeout: timeout, connector: self)
     }
 
-    /// Closes the connections to an endpoint once their calls in flight have ended. A later call opens one anew.
-    public func forget(_ endpoint: String) {
-        guard let endpoint = try? Endpoint(endpoint) else { return }
-        let channels = self.state.withLock { state in
-            let channels = state.channels.filter { $0.key.endpoint == endpoint }
-            for target in channels.keys { state.channels[target] = nil }
-            return channels.values
-        }
-        for channel in channels { channel.shutDown() }
-    }
-
     public func close() async {
         let (channels, streams) = self.state.withLock { state in
             defer {

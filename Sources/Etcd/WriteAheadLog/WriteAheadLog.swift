@@ -11,7 +11,7 @@ public final class WriteAheadLog {
     private let disk: any Disk
     private let configuration: WALConfiguration
     private let metadata: [UInt8]
-    private var segments: [(name: SegmentName, file: any DiskFile)]
+    private(set) var segments: [(name: SegmentName, file: any DiskFile)]
     private var offset: Int64
     /// The newest segment has been written up to here, with records or with zeros; see ``zeros(after:)``.
     private var preparedOffset: Int64 = 0
@@ -381,8 +381,6 @@ public final class WriteAheadLog {
         self.segments.removeFirst(self.segments.count - 1)
     }
 
-    /// How many segments are held.
-    public var segmentCount: Int { self.segments.count }
     /// The newest segment, which is being written.
     public var segment: SegmentName { self.segments[self.segments.count - 1].name }
     /// Bytes of records in it.

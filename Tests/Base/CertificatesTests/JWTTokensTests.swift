@@ -18,7 +18,7 @@ struct JWTTokensTests {
     @Test("etcd's tokens are read, and ours are the same where a signature has no chance in it", arguments: GoldenTokens.all)
     func golden(method: String, key: String, token: String) throws {
         let tokens = try JWTTokens("jwt,sign-method=\(method),priv-key=/keys/\(key)", disk: try Self.disk())
-        #expect(tokens.method == method && tokens.lifetime == .seconds(300) && tokens.canSign)
+        #expect(tokens.method == method && tokens.lifetime == .seconds(300))
         let (header, claims) = try #require(tokens.content(of: token))
         #expect(String(decoding: header, as: UTF8.self) == #"{"alg":"\#(method)","typ":"JWT"}"#)
         #expect(String(decoding: claims, as: UTF8.self).hasSuffix(#","revision":4,"username":"alice"}"#))
@@ -48,7 +48,7 @@ struct JWTTokensTests {
     func publicKey(method: String, key: String) throws {
         let tokens = try JWTTokens("jwt,sign-method=\(method),pub-key=/keys/\(key)-public,ttl=1h30m", disk: try Self.disk())
         let token = try #require(GoldenTokens.all.first { $0.method == method }?.token)
-        #expect(tokens.content(of: token) != nil && !tokens.canSign && tokens.lifetime == .seconds(5400))
+        #expect(tokens.content(of: token) != nil && tokens.lifetime == .seconds(5400))
         let error = #expect(throws: CertificateError.self) { try tokens.sign(claims: []) }
         #expect(error?.message == "auth: token signing attempted with verify-only key")
     }

@@ -89,7 +89,9 @@ struct CallFuzzTests {
         #expect(values.opened == values.closed && values.dispatched == answered + values.cancelled, "seed \(seed): \(values)")
         #expect(values.dispatched > 10 && values.messages > 10, "seed \(seed): \(values)")
         #expect(connection.budget.left == 20_000 && connection.calls.allSatisfy { $0.phase == .none }, "seed \(seed)")
-        #expect(counts.streams.withLock { $0.allSatisfy { $0.inTransitIsZero } }, "seed \(seed)")
+        #expect(
+            counts.streams.withLock { $0.allSatisfy { $0.pendingBytes == $0.atEventLoop.load(ordering: .relaxed) } },
+            "seed \(seed)")
     }
 
     /// What a client might send next; it heeds no window but sends little.

@@ -123,7 +123,7 @@ struct BackupsCommandTests {
         report.notes = ["no scheduled snapshots are taken"]
         let text = BackupsView.lines(report, of: "orders").joined(separator: "\n")
         #expect(text.contains("  2026-12-13T00:00:00Z to 2026-12-19T00:00:02Z, where there is only 1 snapshot\n"))
-        #expect(text.split(separator: "\n")[0].split(separator: " ").suffix(3) == ["UNTIL", "PROVEN", "SNAPSHOT"])
+        #expect(text.split(separator: "\n")[0].split(separator: " ").suffix(3) == ["UNTIL", "VERIFIED", "SNAPSHOT"])
         #expect(text.contains("  now  ") && text.contains("  orders-x: its hash is another\n"))
         #expect(text.hasSuffix("Note\n  no scheduled snapshots are taken"))
         report.gaps.removeFirst()

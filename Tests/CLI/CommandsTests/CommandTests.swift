@@ -257,7 +257,8 @@ struct CommandTests {
             #expect(await shown.run(["restore", "orders"], at: address) == .unsafe)
             #expect(shown.out.contains("41901 to 42000"))
             #expect(
-                shown.notes.hasSuffix("  quorate restore orders --approve orders-\(Samples.now.namePart)\n"), "\(shown.notes)")
+                shown.notes.hasSuffix("  quorate restore orders --approve --plan orders-\(Samples.now.namePart)\n"),
+                "\(shown.notes)")
             let done = Recorder()
             #expect(await done.run(["restore", "orders", "--approve"], at: address) == .done)
             #expect(done.out.contains("Moved aside"))

@@ -201,11 +201,11 @@ struct KubectlAliasTests {
     @Test(
         "Lengths of time",
         arguments: [
-            ("90s", 90), ("2m", 120), ("1h30m", 5400), ("2d", 172_800), ("", nil), ("5", nil), ("m", nil), ("5ms", nil),
+            ("90s", 90), ("2m", 120), ("1h30m", 5400), ("2d", 172_800), ("", nil), ("5", nil), ("m", nil), ("1000ms", 1),
             ("1.5h", nil), ("-2m", nil), ("99999999999d", nil), ("9999999999999999999s", nil),
         ] as [(String, Int64?)])
     func spans(text: String, seconds: Int64?) {
-        #expect(TimeSpan(argument: text)?.seconds == seconds)
+        #expect(TimeSpan(argument: text)?.duration == seconds.map { .seconds($0) })
     }
 
     @Test("A moment is a time, or how long ago it was")

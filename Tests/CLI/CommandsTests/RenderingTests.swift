@@ -39,7 +39,7 @@ struct RenderingTests {
             x y
             longer   z
             """)
-        #expect(table.lines(style: .coloured)[2] == "longer   \u{1B}[31mz\u{1B}[0m")
+        #expect(table.lines(style: Style(isColoured: true))[2] == "longer   \u{1B}[31mz\u{1B}[0m")
         #expect(table.lines(width: 5) == ["A", "x y", "long…"])
         #expect(table.lines(indent: 2, width: 12).allSatisfy { $0.count <= 12 })
     }
@@ -277,7 +277,7 @@ struct RenderingTests {
             """
               1. build the data from these sources; this was tested on a copy
                  Target    before the last deletion of /orders/2
-                 Means     revision 41950, entry 9: /orders/2 was last deleted by revision 41951
+                 Resolved  revision 41950, entry 9: /orders/2 was last deleted by revision 41951
                  When      by 2026-11-22T23:02:56Z, when the WAL archive recorded it
                            nothing was written after it until 2026-11-22T23:03:10Z
                  Snapshot  file:///srv/backups/orders/orders-20261122T225756Z.snapshot

@@ -167,7 +167,7 @@ struct RestoreCommandTests {
             let shown = Recorder()
             #expect(await shown.run(["restore", "orders", "--to-revision", "7"], at: address) == .unsafe)
             let plan = "orders-\(Samples.now.namePart)"
-            #expect(shown.notes.hasSuffix("  quorate restore orders --approve \(plan)\n"), "\(shown.notes)")
+            #expect(shown.notes.hasSuffix("  quorate restore orders --approve --plan \(plan)\n"), "\(shown.notes)")
             let done = Recorder()
             #expect(await done.run(["restore", "orders", "--approve", plan], at: address) == .done)
             #expect(done.out.contains("Moved aside"))
@@ -215,7 +215,7 @@ struct RestoreCommandTests {
             let plan = "orders-\(Samples.now.namePart)"
             let both = Recorder()
             #expect(await both.run(["restore", "orders", plan, "--to-time", "2m", "--approve"], at: address) == .usage)
-            #expect(both.notes.contains("quorate restore orders --approve \(plan)"), "\(both.notes)")
+            #expect(both.notes.contains("quorate restore orders --approve --plan \(plan)"), "\(both.notes)")
             let done = Recorder()
             #expect(await done.run(["restore", "orders", "--to-time", "120s", "--approve"], at: address) == .done)
             #expect(done.notes.contains("This approves the plan \(plan), with the target that was shown: "), "\(done.notes)")
@@ -232,7 +232,7 @@ struct RestoreCommandTests {
             #expect(await Recorder().run(["restore", "orders", "--to-revision", "7"], at: address) == .unsafe)
             let recorder = Recorder()
             #expect(await recorder.run(["restore", "orders", "--approve"], at: address) == .unsafe)
-            #expect(recorder.notes.contains("quorate restore orders --approve orders-\(Samples.now.namePart)"))
+            #expect(recorder.notes.contains("quorate restore orders --approve --plan orders-\(Samples.now.namePart)"))
             #expect(objects.all.map(\.spec.approved) == [false])
         }
     }
@@ -273,7 +273,7 @@ struct RestoreCommandTests {
                 recorder.notes.contains("the snapshot is gone")
                     && recorder.notes.contains("This is what the same restore would do now")
             )
-            #expect(recorder.notes.hasSuffix("--approve \(plan)-2\n"))
+            #expect(recorder.notes.hasSuffix("--approve --plan \(plan)-2\n"))
         }
     }
 

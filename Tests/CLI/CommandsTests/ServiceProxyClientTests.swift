@@ -1,3 +1,4 @@
+@testable import APIClient
 internal import ArgumentParser
 internal import NIOHTTP1
 internal import Platform

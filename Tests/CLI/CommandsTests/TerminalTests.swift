@@ -17,7 +17,7 @@ private func pipeOutput() -> Int32 {
 struct TerminalTests {
     @Test("Control characters are escaped, except line feeds, tabs and our own colors")
     func escaping() {
-        let red = Style.coloured.paint("é", .red)
+        let red = Style(isColoured: true).paint("é", .red)
         #expect(Terminal.escaped("\(red)\t\u{1B}[2J\r\u{9B}\u{7}\n") == "\(red)\t\\x1b[2J\\x0d\\x9b\\x07\n")
     }
 

@@ -19,7 +19,7 @@ import YAML
 
     /// Whoever gets an alert finds out what to do: the page has a part for it, and names it.
     @Test(arguments: Alert.ofClusters + Alert.ofMembers + Alert.ofRequests) func alertsAreExplained(alert: Alert) {
-        let page = TemporaryDirectory.readText(Repository.path("docs/troubles.md"))
+        let page = TemporaryDirectory.readText(Repository.path("docs/guides/troubleshooting.md"))
         #expect(page.split(separator: "\n").contains("## \(alert.part)"))
         #expect(page.contains("`\(alert.name)`"))
         #expect(alert.summary.hasSuffix(".") && alert.advice.hasSuffix("."))
@@ -59,7 +59,7 @@ import YAML
         let asked = Set(words.map { String($0) }.filter { $0.hasPrefix("quorate_") })
         #expect(asked.count > 20)
         #expect(asked.subtracting(known).sorted() == [])
-        let manual = TemporaryDirectory.readText(Repository.path("docs/metrics.md"))
+        let manual = TemporaryDirectory.readText(Repository.path("docs/guides/monitoring.md"))
         #expect(Metric.all.map(\.name).filter { !manual.contains("`\($0)`") } == [])
     }
 }

@@ -1,3 +1,4 @@
+@testable import ClusterModel
 import EtcdWire
 import Platform
 import Resources

@@ -1,3 +1,5 @@
+@testable import Detectors
+@testable import ClusterModel
 import Backups
 import ControllerRuntime
 import Domain

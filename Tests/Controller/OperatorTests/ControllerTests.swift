@@ -1,3 +1,4 @@
+@testable import ClusterModel
 import EmbeddedStore
 import EtcdAPI
 import EtcdWire

@@ -1,3 +1,4 @@
+@testable import Detectors
 import ClusterState
 import EtcdWire
 import Platform

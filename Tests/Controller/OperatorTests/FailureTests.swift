@@ -1,3 +1,4 @@
+@testable import ClusterModel
 import EtcdAPI
 import Platform
 import Resources

@@ -1,3 +1,4 @@
+@testable import ClusterModel
 import ControllerRuntime
 import Platform
 import Resources

@@ -1,3 +1,4 @@
+@testable import Detectors
 import Platform
 import Recovery
 import Resources

@@ -1,3 +1,4 @@
+@testable import ClusterModel
 import Resources
 import Runtimes
 import Testing

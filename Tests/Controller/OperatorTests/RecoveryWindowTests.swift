@@ -1,3 +1,4 @@
+@testable import ClusterModel
 import Domain
 import Platform
 import Resources

@@ -1,3 +1,4 @@
+@testable import ClusterModel
 import Backups
 import Platform
 import Resources

@@ -1,3 +1,4 @@
+@testable import ClusterModel
 import Domain
 import EtcdWire
 import Platform

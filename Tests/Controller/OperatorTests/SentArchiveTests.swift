@@ -1,3 +1,4 @@
+@testable import Detectors
 import Backups
 import Domain
 import EtcdWire

@@ -1,3 +1,4 @@
+@testable import ClusterModel
 import Platform
 import Resources
 import Testing

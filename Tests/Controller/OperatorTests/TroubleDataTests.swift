@@ -1,3 +1,5 @@
+@testable import Detectors
+@testable import ClusterModel
 import Domain
 import EtcdWire
 import Platform

@@ -448,6 +448,14 @@ struct Maker {
         status.maintenance.lastCompactionTime = self.maybe { $0.time() }
         status.maintenance.defragmentationCycle = self.maybe { $0.time() }
         for _ in 0..<3 { status.maintenance.lastDefragmentation[self.text()] = self.time() }
+        status.maintenance.request = self.maybe { make in
+            var request = MaintenanceRequestStatus.blank
+            request.value = make.text()
+            request.compactTo = make.maybe { $0.int() }
+            request.defragment = make.pick([[], ["a-1"]])
+            request.refusal = make.maybe { $0.text() }
+            return request
+        }
         status.tls = self.maybe { make in
             var tls = TLSStatus()
             for isAdopted in [true, false] {

@@ -79,7 +79,7 @@ import YAML
         ("storage: {quota: 9000000Ti}", #"5:20: spec.storage.quota: "9000000Ti": is too large"#),
         (
             "options: {heartbeatInterval: 100}",
-            "5:32: spec.options.heartbeatInterval: 100: must be a duration such as 100ms, 5m or 1h30m"
+            "5:32: spec.options.heartbeatInterval: 100: must be a duration such as 100ms, 1h30m or 7d"
         ),
         (
             "options: {electionTimeout: 51s}",
@@ -103,7 +103,7 @@ import YAML
         ),
         (
             "backup: {archive: {maxLag: 5}}",
-            "5:30: spec.backup.archive.maxLag: 5: must be a duration such as 100ms, 5m or 1h30m"
+            "5:30: spec.backup.archive.maxLag: 5: must be a duration such as 100ms, 1h30m or 7d"
         ),
         ("backup: {verification: {}}", "5:26: spec.backup.verification.schedule: required"),
         ("backup: {store: {directory: {}}}", "5:31: spec.backup.store.directory.path: required"),
@@ -156,9 +156,9 @@ import YAML
             #"5:41: spec.recovery.memberLoss.replaceAfter: "0s": must be 1s to 87600h"#
         ),
         (
-            "recovery: {memberLoss: {replaceAfter: 1d}}",
-            #"5:41: spec.recovery.memberLoss.replaceAfter: "1d": must be a duration such as 100ms, 5m or "#
-                + #"1h30m: there is no unit "d""#
+            "recovery: {memberLoss: {replaceAfter: 1w}}",
+            #"5:41: spec.recovery.memberLoss.replaceAfter: "1w": must be a duration such as 100ms, 1h30m or "#
+                + #"7d: there is no unit "w""#
         ),
         (
             "recovery: {memberLoss: {replaceAfter: 1.5h}}",
@@ -201,12 +201,12 @@ import YAML
         (
             "bootstrap: {restore: {target: {}}}",
             "5:33: spec.bootstrap.restore.target.latest: "
-                + "give exactly one of latest: true, revision, time, beforeDelete"
+                + "give exactly one of latest: true, endOfArchive: true, revision, time, beforeDelete"
         ),
         (
             "bootstrap: {restore: {target: {revision: 9, time: 2026-11-22T14:03:22Z}}}",
             "5:44: spec.bootstrap.restore.target.revision: 9: "
-                + "give exactly one of latest: true, revision, time, beforeDelete"
+                + "give exactly one of latest: true, endOfArchive: true, revision, time, beforeDelete"
         ),
         (
             "bootstrap: {restore: {target: {latest: false}}}",

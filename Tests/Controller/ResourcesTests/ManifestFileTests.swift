@@ -8,7 +8,7 @@ import YAML
 @Suite struct ManifestFileTests {
     /// With `UPDATE=1` in the environment the files are written instead.
     @Test(
-        arguments: CustomResourceDefinitions.all + Installation.files(version: Self.version)
+        arguments: CustomResourceDefinitions.all + [EditorSchema.file] + Installation.files(version: Self.version)
             + Installation.chartFiles(version: Self.version))
     func filesAreInStep(file: CustomResourceDefinitions.File) throws {
         let name = "manifests/\(file.name)"
@@ -96,7 +96,7 @@ import YAML
             of: try Schema.read(CustomResourceDefinitions.all[0].text)["spec"], at: "spec")
         // Of a restore's target only one field can stand there.
         let targets = all.filter { $0.hasPrefix("spec.bootstrap.restore.target.") }
-        #expect(targets.count == 4 && targets.intersection(shown).count == 1)
+        #expect(targets.count == 5 && targets.intersection(shown).count == 1)
         // What stands there as in a pod is Kubernetes' own: one use of it is enough.
         let parts = ["affinity", "topologySpreadConstraints", "tolerations", "securityContext"].map {
             "spec.runtime.kubernetes.\($0)"

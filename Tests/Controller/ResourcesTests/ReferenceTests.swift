@@ -38,7 +38,7 @@ import YAML
 
     /// A line `<!-- fields: KIND spec.PATH -SKIPPED… -->` stands before each table. With `UPDATE=1` the page is written.
     @Test func theTablesOfTheSpecAreGenerated() throws {
-        let page = String(decoding: try Repository.read("docs/spec.md"), as: UTF8.self)
+        let page = String(decoding: try Repository.read("docs/reference/spec.md"), as: UTF8.self)
         var (lines, rest) = ([String](), page.split(separator: "\n", omittingEmptySubsequences: false)[...])
         while let line = rest.popFirst() {
             lines.append(String(line))
@@ -51,12 +51,12 @@ import YAML
             rest = rest.drop { $0.hasPrefix("|") }
         }
         let generated = lines.joined(separator: "\n")
-        if unsafe getenv("UPDATE") != nil { try Repository.write(Array(generated.utf8), to: "docs/spec.md") }
+        if unsafe getenv("UPDATE") != nil { try Repository.write(Array(generated.utf8), to: "docs/reference/spec.md") }
         #expect(generated == page, "run again with UPDATE=1")
     }
 
     @Test func everyFieldOfTheStatusIsListed() throws {
-        let page = String(decoding: try Repository.read("docs/status.md"), as: UTF8.self)
+        let page = String(decoding: try Repository.read("docs/reference/status.md"), as: UTF8.self)
         let status = try #require(ResourceSchema.of(EtcdCluster.self)?.schema["properties"]?["status"]?["properties"]?.mapping)
         let names = status.keys.filter { $0 != "phase" && $0 != "conditions" }
         #expect(names.filter { !page.contains("`\($0)`") && !page.contains("`\($0)[]`") } == [])

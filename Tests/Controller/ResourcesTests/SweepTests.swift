@@ -193,7 +193,7 @@ import YAML
             ),
             ("recovery.quorumLoss.waitFor", ["1s", "87600h"], ["999ms", "87600h1ns"]),
             ("recovery.memberLoss.replaceAfter", ["1s", "87600h"], ["999ms", "87600h1ns"]),
-            ("recovery.keepRemoved", ["1h", "7d", "1d12h", "3650d"], ["59m", "3651d", "d", "7", "1.5d", "1h1d", "0d"]),
+            ("recovery.keepRemoved", ["1h", "7d", "1d12h", "3650d"], ["59m", "3651d", "d", "7", "1.5d", "0d"]),
             ("tls", ["{}", "{allowClearText: true}"], ["{a: {}}", "[]", "''"]),
         ] as [(String, [String], [String])])
     func edges(field: String, taken: [String], refused: [String]) {

@@ -147,8 +147,6 @@ struct FailureTests {
         let watch = Task { try await connection.watch(WatchCreateRequest(key: [1])) { responses.append($0) } }
         try await responses.wait { !$0.isEmpty }
 
-        // Forgetting lets calls in flight end, and later ones open a new connection.
-        connector.forget(etcd.clientURL)
         _ = try await connection.status()
 
         etcd.pause()

@@ -23,7 +23,7 @@ struct ResponseParserTests {
     @Test("Messages are the same however the bytes are split into frames", arguments: 1...30)
     func split(frameBytes: Int) throws {
         let messages: [[UInt8]] = [[1, 2, 3], [], [UInt8](repeating: 7, count: 11), [0]]
-        let bytes = messages.flatMap { [0, 0, 0, 0, UInt8($0.count)] + $0 }
+        let bytes = messages.flatMap { message -> [UInt8] in [0, 0, 0, 0, UInt8(message.count)] + message }
         var parser = ResponseParser()
         let found = try stride(from: 0, to: bytes.count, by: frameBytes).flatMap { start in
             try parser.messages(in: ByteBuffer(bytes: bytes[start...].prefix(frameBytes)))

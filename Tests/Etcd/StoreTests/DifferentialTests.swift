@@ -20,7 +20,7 @@ struct DifferentialTests {
         let connection = connector.connect(to: [etcd.clientURL], timeout: .seconds(20))
         let channel = MemberChannel(to: .init(endpoint: try Endpoint(etcd.clientURL)))
         do {
-            try await self.compare(connection, channel, seed: seed) { connector.forget(etcd.clientURL) }
+            try await self.compare(connection, channel, seed: seed)
         } catch {
             channel.close()
             await connector.close()
@@ -59,17 +59,13 @@ struct DifferentialTests {
         etcd.kill()
     }
 
-    /// - Parameters:
-    ///   - channel: To the same member, for answers as they are encoded.
-    ///   - reconnect: Called now and then: etcd pings with its answers, and the client's HTTP/2 takes more than 200
-    ///   pings in half a minute for an attack.
+    /// - Parameter channel: To the same member, for answers as they are encoded.
     private func compare(
-        _ connection: any EtcdConnection, _ channel: MemberChannel, seed: UInt64, reconnect: () -> Void
+        _ connection: any EtcdConnection, _ channel: MemberChannel, seed: UInt64
     ) async throws {
         var operations = Operations(seed: seed)
         var store = Store.inMemory()
         for index in UInt64(1)...400 {
-            if index % 100 == 0 { reconnect() }
             operations.revision = store.revision
             let operation = Self.certain(operations.next())
             let result = store.propose(operation, index: index)

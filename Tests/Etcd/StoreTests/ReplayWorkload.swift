@@ -50,7 +50,6 @@ struct Workload {
     mutating func run(_ count: Int) async throws {
         try await self.draw(count / 2)
         try await self.changeUsers()
-        self.connector.forget(self.etcd.clientURL)
         try await self.changeMembers()
         try await self.raiseAlarm()
         try await self.draw(count / 2)
@@ -59,8 +58,6 @@ struct Workload {
 
     private mutating func draw(_ count: Int) async throws {
         for index in 0..<count {
-            // The client takes many pings with answers for an attack, and etcd sends them.
-            if index % 100 == 0 { self.connector.forget(self.etcd.clientURL) }
             self.operations.revision = self.revision
             let operation = DifferentialTests.certain(self.operations.next())
             _ = await DifferentialTests.answer(of: self.connection, to: operation)

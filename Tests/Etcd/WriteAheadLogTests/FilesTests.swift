@@ -97,7 +97,7 @@ import Testing
         #expect(try LogReader.segments(LogWorkload.directory, disk: workload.disk) == names.suffix(5))
         try log.purge(before: newest.index, keeping: 50)
         try log.purge(before: 0)
-        #expect(log.segmentCount == 5)
+        #expect(log.segments.count == 5)
         try log.close()
         #expect(workload.problem(after: workload.disk) == nil)
     }
@@ -149,7 +149,7 @@ import Testing
         let log = try WriteAheadLog.create("/wal", metadata: WALMetadata().encoded(), disk: disk, configuration: configuration)
         let data = [UInt8](repeating: 1, count: 100_000)
         for index in UInt64(1)...70 { try log.append([RaftEntry(term: 1, index: index, data: data)]) }
-        #expect(log.segmentCount == 3)
+        #expect(log.segments.count == 3)
         try log.close()
         var entries = try LogReader.entries("/wal", after: 0, disk: disk)
         #expect(try entries.rest().count == 70)

@@ -23,6 +23,6 @@ struct PreparationTests {
             #expect(reopened.contents.entries == entries)
             log = reopened.log
         }
-        #expect(log.segmentCount > 2)
+        #expect(log.segments.count > 2)
     }
 }

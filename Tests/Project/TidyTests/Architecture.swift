@@ -1,4 +1,4 @@
-/// The rules of `docs/architecture.md` that a test can check.
+/// The rules of `docs/internals/architecture.md` that a test can check.
 enum Architecture {
     /// A module imports only from layers with the same or a lower rank. SwiftPM rejects cycles between modules.
     static let ranks: [String: Int] = [

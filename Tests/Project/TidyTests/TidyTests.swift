@@ -40,9 +40,9 @@ struct TidyTests {
         #expect((1..<100).contains(lines))
     }
 
-    @Test("docs/architecture.md lists every Swift module under its layer")
+    @Test("docs/internals/architecture.md lists every Swift module under its layer")
     func documentedModules() throws {
-        let page = try #require(self.files.first { $0.path == "docs/architecture.md" })
+        let page = try #require(self.files.first { $0.path == "docs/internals/architecture.md" })
         let sections = String(decoding: page.text, as: UTF8.self).split(separator: "\n### ")
         let missing = self.layers.filter { module, layer in
             self.manifest.dependencies[module] != nil
@@ -51,7 +51,8 @@ struct TidyTests {
         #expect(missing == [:])
     }
 
-    @Test("The files that the contributors' pages name exist", arguments: ["CONTRIBUTING.md", "docs/architecture.md"])
+    @Test(
+        "The files that the contributors' pages name exist", arguments: ["CONTRIBUTING.md", "docs/internals/architecture.md"])
     func namedFiles(path: String) throws {
         let page = try #require(self.files.first { $0.path == path })
         let names = String(decoding: page.text, as: UTF8.self).split(separator: "`").filter { $0.hasSuffix(".swift") }

@@ -4,7 +4,7 @@ package import KubernetesStorage
 internal import Platform
 
 /// The keys that consecutive revisions changed, without their values. One is stored beside each closed WAL segment, so that
-/// questions about the history need no replay. No restore depends on it. `docs/formats.md` has the encoding.
+/// questions about the history need no replay. No restore depends on it. `docs/reference/storage-formats.md` has the encoding.
 package struct KeyList: Sendable, Hashable {
     /// One change of a key.
     package struct Change: Sendable, Hashable {

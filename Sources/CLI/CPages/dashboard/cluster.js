@@ -61,6 +61,10 @@ function restoreRow(restore) {
     return [ago(timeOf(restore)), html("td", { class: "soft" }, "Preview"),
       html("td", { class: "full" }, `${restore.metadata.name} has not been approved.`)];
   }
+  // Only a request that was refused before it began has a reason. Unapproved, that is a preview which was cancelled or expired.
+  if (phase === "Failed" && restore.status.reason && (!restore.spec.approved || restore.status.reason === "Withdrawn")) {
+    return [ago(timeOf(restore)), html("td", { class: "soft" }, "Not run"), html("td", { class: "full" }, message)];
+  }
   const details = [...sources, ...timing, ...movedAside.map(path => `The old data is in ${path}`)];
   const revisions = lost && (lost.first === lost.last ? `revision ${lost.first}` : `revisions ${lost.first} to ${lost.last}`);
   return [ago(timeOf(restore)), html("td", { class: { Succeeded: "good", Failed: "bad" }[phase] ?? "warn" }, words(phase)),

@@ -19,10 +19,13 @@ struct Caller: Sendable, Hashable {
 
     static func isPlugin(_ program: String) -> Bool { program.split(separator: "/").last == "kubectl-quorate" }
 
+    /// The commands that talk to a controller.
     private static let commands: Set<String> = {
-        let names = ["Clusters", "Operations", "Machines"]
-        let groups = Quorate.configuration.groupedSubcommands.filter { names.contains($0.name) }
-        return Set(groups.flatMap(\.subcommands).map { $0._commandName }).subtracting([AgentCommand._commandName])
+        let all = Quorate.configuration.groupedSubcommands.flatMap(\.subcommands).filter { $0 is any ControllerCommand.Type }
+        let others: [any ParsableCommand.Type] = [
+            CertificatesCommand.self, Dashboard.self, DrillCommand.self, HostCommand.self,
+        ]
+        return Set((all + others).map { $0._commandName })
     }()
 
     /// The text, with each `quorate get ec` in it as this person has to type it.

@@ -1,3 +1,4 @@
+internal import CoreFoundation
 internal import Domain
 internal import Glibc
 internal import Platform

@@ -48,7 +48,7 @@ struct Adopt: ControllerCommand {
         case yaml
     }
 
-    @Argument(help: "The name to give the cluster.")
+    @Argument(help: "The name to give the cluster.", transform: clusterName)
     var name: String
 
     @Option(
@@ -60,6 +60,9 @@ struct Adopt: ControllerCommand {
 
     @Flag(name: .long, help: "Store the spec, which starts the adoption.")
     var approve = false
+
+    @Flag(inversion: .prefixedNo, help: "With --approve: wait until the adoption is complete.")
+    var wait = false
 
     @Flag(name: .long, help: "Keep the existing processes and their data in place.")
     var inPlace = false
@@ -97,6 +100,9 @@ struct Adopt: ControllerCommand {
         }
         guard !self.inPlace || self.place.engine == nil else {
             throw ValidationError("--in-place keeps the existing etcd processes, so it cannot be combined with --engine.")
+        }
+        guard !self.wait || !self.keepLastMember else {
+            throw ValidationError("With --keep-last-member the adoption ends only at --finish: remove --wait.")
         }
         guard !self.approve || self.output == nil else {
             throw ValidationError("-o only prints the spec, so it cannot be combined with --approve.")
@@ -192,6 +198,7 @@ struct Adopt: ControllerCommand {
         }
         context.note(Self.outlook(self.name))
         if request.keepsLastMember { context.note("Once the clients have moved:    quorate adopt \(self.name) --finish\n") }
+        if self.wait { try await context.waitUntilReady(self.name, timeout: nil) }
     }
 
     private func wish(in context: Context) throws(CommandError) -> AdoptionRequest {

@@ -15,7 +15,7 @@ struct Apply: ControllerCommand {
             object.
 
             Examples:
-              quorate apply -f orders.yaml
+              quorate apply -f orders.yaml --wait
               quorate apply -f specs/ -f extra.yaml
               quorate apply -f orders.yaml --dry-run
             """)
@@ -29,8 +29,11 @@ struct Apply: ControllerCommand {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "How long to wait for the deletion of an object with the same name. 0 does not wait.", valueName: "time"))
+            "How long to wait for each cluster, and for the deletion of an object with the same name.", valueName: "time"))
     var timeout = Timeout(seconds: 600)
+
+    @Flag(inversion: .prefixedNo, help: "Wait until each cluster is ready.")
+    var wait = false
 
     enum DryRun: String, CaseIterable, ExpressibleByArgument {
         case none, client, server
@@ -66,6 +69,12 @@ struct Apply: ControllerCommand {
             }
         }
         if worst != .done { throw CommandError.quietly(worst) }
+        guard self.wait, self.dryRun == .none else { return }
+        for cluster in objects where cluster is EtcdCluster {
+            var context = context
+            context.client.namespace = cluster.metadata.namespace
+            try await context.waitUntilReady(cluster.metadata.name, timeout: self.timeout)
+        }
     }
 
     /// Why an object was not applied while an older one is being deleted.

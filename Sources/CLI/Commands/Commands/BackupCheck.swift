@@ -1,3 +1,4 @@
+internal import YAML
 internal import Backups
 internal import Domain
 internal import Platform
@@ -17,8 +18,7 @@ struct BackupCheck {
     private let now: Timestamp
     private let maxAge: Duration?
     private let maxVerificationAge: Duration?
-    private(set) var lines: [String] = []
-    private(set) var hasFailed = false
+    private var findings: [(subject: String, message: String, isGood: Bool)] = []
 
     /// Nil selects the default limit.
     init(now: Timestamp, maxAge: Duration?, maxVerificationAge: Duration?) {
@@ -29,8 +29,19 @@ struct BackupCheck {
 
     private mutating func add(_ subject: String, _ finding: String, isGood: Bool) {
         let text = finding.split(whereSeparator: \.isNewline).joined(separator: " ")
-        self.lines.append("\(isGood ? "OK  " : "FAIL") \(subject): \(text)")
-        self.hasFailed = self.hasFailed || !isGood
+        self.findings.append((subject, text, isGood))
+    }
+
+    var hasFailed: Bool { self.findings.contains { !$0.isGood } }
+    var lines: [String] { self.findings.map { "\($0.isGood ? "OK  " : "FAIL") \($0.subject): \($0.message)" } }
+
+    var document: Node {
+        let findings = self.findings.map { finding in
+            Node.mapping([
+                "subject": .string(finding.subject), "message": .string(finding.message), "ok": .bool(finding.isGood),
+            ])
+        }
+        return .mapping(["ok": .bool(!self.hasFailed), "findings": .sequence(findings)])
     }
 
     private mutating func add(_ subject: String, _ what: String, at time: Timestamp, limit: Duration) {

@@ -1,3 +1,4 @@
+internal import Recovery
 internal import APIClient
 internal import ArgumentParser
 internal import ClusterState
@@ -16,7 +17,7 @@ struct BackupsCommand: ControllerCommand {
             and the commands to restore them.
 
             Retention never removes the backups of a predecessor: an earlier cluster of the same name whose data this one does \
-            not have. --remove-predecessors lists them, asks for confirmation unless --yes is given, and has the controller \
+            not have. --remove-predecessors lists them, asks for confirmation unless --approve is given, and has the controller \
             remove them with their WAL archives.
 
             After an external cluster was restored or replaced, retention keeps all its earlier backups. --accept-rollback, \
@@ -26,13 +27,14 @@ struct BackupsCommand: ControllerCommand {
             --accept-empty-store begins again there, with a new snapshot.
 
             --pin keeps a snapshot until --unpin, in the store and its copies. --remove shows the points in time that need a \
-            snapshot, asks for confirmation unless --yes is given, and removes it from the first store.
+            snapshot, asks for confirmation unless --approve is given, and removes it from the first store.
 
-            Without one of these flags, the command changes nothing.
+            Without one of these flags, the command changes nothing. A backup store is listed without a controller.
 
             Examples:
               quorate backups orders
               quorate backups orders -o json
+              quorate backups s3://backups/default/orders
               quorate backups orders --pin orders-20261122t230000z
               quorate backups orders --remove orders-20261122t230000z
               quorate backups orders --remove-predecessors
@@ -40,15 +42,13 @@ struct BackupsCommand: ControllerCommand {
               quorate backups orders --accept-empty-store
             """)
 
-    enum Output: String, CaseIterable, ExpressibleByArgument {
-        case json, yaml
-    }
+    @Argument(
+        help: ArgumentHelp("A cluster, or a backup store as a path with a slash or a URI.", valueName: "cluster-or-store"),
+        completion: .names(.clusters), transform: { try ClusterOrStore($0) })
+    var target: ClusterOrStore
 
-    @Argument(help: "The cluster's name.", completion: .names(.clusters))
-    var name: String
-
-    @Option(name: [.short, .long], help: ArgumentHelp("json or yaml.", valueName: "format"))
-    var output: Output?
+    @Option(name: .shortAndLong, help: .format)
+    var output: DocumentFormat?
 
     @Option(name: .long, help: ArgumentHelp("Keep this snapshot, whatever the retention rules say.", valueName: "snapshot"))
     var pin: String?
@@ -62,7 +62,7 @@ struct BackupsCommand: ControllerCommand {
     @Flag(name: .long, help: "Remove the backups of earlier clusters of this name.")
     var removePredecessors = false
 
-    @Flag(name: [.short, .long], help: "With --remove or --remove-predecessors: do not ask for confirmation.")
+    @Flag(name: .approveOrYes, help: "With --remove or --remove-predecessors: do not ask for confirmation.")
     var yes = false
 
     @Option(name: .long, help: ArgumentHelp("Let the backups from before this rollback expire.", valueName: "id"))
@@ -71,11 +71,14 @@ struct BackupsCommand: ControllerCommand {
     @Flag(name: .long, help: "Write to a backup store that has lost all its files.")
     var acceptEmptyStore = false
 
+    @OptionGroup(title: "Reading a store") var keyring: IdentityOptions
     @OptionGroup var server: ServerOptions
+
+    private var name: String { if case .cluster(let name) = self.target { name } else { "" } }
 
     func validate() throws {
         if self.yes, !self.removePredecessors, self.remove == nil {
-            throw ValidationError("--yes requires --remove-predecessors or --remove.")
+            throw ValidationError("--approve requires --remove-predecessors or --remove.")
         }
         let given = [
             ("--pin", self.pin != nil), ("--unpin", self.unpin != nil), ("--remove", self.remove != nil),
@@ -83,6 +86,23 @@ struct BackupsCommand: ControllerCommand {
             ("--accept-empty-store", self.acceptEmptyStore), ("--output", self.output != nil),
         ].filter(\.1).map(\.0)
         if given.count > 1 { throw ValidationError("\(given[0]) takes no \(given[1]).") }
+        if case .store = self.target {
+            guard let flag = given.first, self.output == nil else { return }
+            throw ValidationError("\(flag) needs a cluster, not a store.")
+        }
+        if let flag = self.keyring.words.first { throw ValidationError("\(flag) is for a store, not a cluster.") }
+    }
+
+    mutating func run() async throws {
+        guard case .store(let path) = self.target else { return try await self.runWithController() }
+        let (access, output) = (try self.keyring.open(), Output.standard())
+        try access.namingAlternatives(to: path) {
+            let listing = try output.run { _ throws(RecoveryError) in try StoreListing(path, disk: access.disk) }
+            guard let listing else {
+                throw CommandError(.failed, "\(path) is not a backup store: it has no snapshot and no WAL archive")
+            }
+            output.print(listing.lines, or: listing.document, as: self.output)
+        }
     }
 
     func run(in context: Context) async throws {
@@ -131,13 +151,7 @@ struct BackupsCommand: ControllerCommand {
     }
 
     private func confirm(in context: Context) throws(CommandError) {
-        guard !self.yes else { return }
-        guard let ask = context.ask else {
-            throw CommandError(.unsafe, "nothing was removed. There is no terminal for a confirmation: add --yes")
-        }
-        guard ["y", "yes"].contains((ask("Remove? [y/N] ") ?? "").lowercased()) else {
-            throw CommandError(.unsafe, "nothing was removed")
-        }
+        try context.confirm("Remove?", isApproved: self.yes, refusal: "nothing was removed")
     }
 
     private func requestRemoval(in context: Context) async throws {

@@ -37,7 +37,7 @@ struct ClientCertificateCommand: ControllerCommand {
                 --output ./gateway-client
             """)
 
-    @Argument(help: "The cluster's name.", completion: .names(.clusters))
+    @Argument(help: .cluster, completion: .names(.clusters), transform: clusterName)
     var name: String
 
     @Option(
@@ -100,8 +100,11 @@ struct RotateAuthority: ControllerCommand {
               quorate certificates rotate orders
             """)
 
-    @Argument(help: "The cluster's name.", completion: .names(.clusters))
+    @Argument(help: .cluster, completion: .names(.clusters), transform: clusterName)
     var name: String
+
+    @Flag(inversion: .prefixedNo, help: "Wait until the members use certificates of the new CA.")
+    var wait = false
 
     @OptionGroup var server: ServerOptions
 
@@ -115,6 +118,12 @@ struct RotateAuthority: ControllerCommand {
         context.print(
             "\(cluster.reference): the CA \(signer.id) is being replaced, one member at a time; to watch it:  "
                 + "quorate describe ec \(self.name)")
+        guard self.wait else { return }
+        try await context.wait(for: cluster, "Rotating", timeout: nil) { seen in
+            let current = seen.status.tls?.authorities.last { $0.signsSince != nil }
+            return current?.id == signer.id
+                ? "the members are made to trust the new CA" : Wait.state(of: "Ready", "True", in: seen)
+        }
     }
 }
 

@@ -11,7 +11,7 @@ struct Check: ControllerCommand {
             Prints one line for each finding. Exits with 1 if the newest restorable point or the last verification is too old, \
             or if the backups, a copy or the controller cannot be checked.
 
-            An argument with a slash is a backup store. That needs no controller and no identity, so cron on another host \
+            A path with a slash, or a URI, is a backup store. That needs no controller and no identity, so cron on another host \
             can run it. It reads listings and timestamps; `quorate verify` reads everything.
 
             Examples:
@@ -38,10 +38,17 @@ struct Check: ControllerCommand {
             valueName: "duration"))
     var maxVerificationAge: TimeSpan?
 
+    @Option(name: .shortAndLong, help: .format)
+    var output: DocumentFormat?
+
     @OptionGroup(title: "Reading a store") var keyring: IdentityOptions
     @OptionGroup var server: ServerOptions
 
-    private var isCluster: Bool { self.target?.contains("/") == false && self.target != "." }
+    private var cluster: String? {
+        if let target, case .cluster(let name)? = try? ClusterOrStore(target) { name } else { nil }
+    }
+
+    private var isCluster: Bool { self.cluster != nil }
 
     func validate() throws {
         if self.target == nil, self.keyring.spec == nil {
@@ -61,17 +68,17 @@ struct Check: ControllerCommand {
         let access = try self.keyring.open()
         var check = self.makeCheck(at: SystemClock().now())
         check.add(store: try Files.local(self.target ?? access.store ?? ""), access)
-        Output.standard().print(check.lines)
+        Output.standard().print(check.lines, or: check.document, as: self.output)
         if check.hasFailed { throw CommandError.quietly(.failed) }
     }
 
     func run(in context: Context) async throws {
-        let name = self.target ?? ""
+        let name = self.cluster ?? ""
         // The report comes from the controller itself. On Kubernetes, the object outlives it.
         let report = try await context.client.backups(of: name)
         var check = self.makeCheck(at: report.time)
         check.add(try await context.client.get(EtcdCluster.self, name), report)
-        context.print(check.lines)
+        context.print(check.lines, or: check.document, as: self.output)
         if check.hasFailed { throw CommandError.quietly(.failed) }
     }
 }

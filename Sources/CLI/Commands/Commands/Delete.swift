@@ -13,7 +13,7 @@ struct Delete: ControllerCommand {
         discussion: """
             Deleting a cluster stops its members. spec.deletionPolicy determines what happens to their data: Retain keeps it, \
             SnapshotThenDelete takes a final snapshot and then removes it, and Delete removes it. The command asks for \
-            confirmation unless --yes is given.
+            confirmation unless --approve is given.
 
             Deleting a cluster during an adoption aborts it: the new members leave the adopted cluster before they stop.
 
@@ -24,8 +24,8 @@ struct Delete: ControllerCommand {
 
             Examples:
               quorate delete ec orders
-              quorate delete ec/orders --yes
-              quorate delete ec/orders --yes --wait=false
+              quorate delete ec/orders --approve
+              quorate delete ec/orders --approve --no-wait
               quorate delete ec/orders --abandon-adoption
               quorate delete -f orders.yaml
             """)
@@ -43,14 +43,13 @@ struct Delete: ControllerCommand {
         completion: .file())
     var files: [String] = []
 
-    @Flag(name: [.short, .long], help: "Do not ask for confirmation.")
+    @Flag(name: .approveOrYes, help: .skipsConfirmation)
     var yes = false
 
     @Flag(name: .long, help: "Stop the new members even if they cannot leave the adopted cluster, which may cost its quorum.")
     var abandonAdoption = false
 
-    @Option(
-        name: .long, help: ArgumentHelp("Whether to wait until the object is deleted.", valueName: "true|false"))
+    @Flag(inversion: .prefixedNo, help: "Wait until the object is deleted.")
     var wait = true
 
     @Option(name: .long, help: ArgumentHelp("How long to wait, such as 60s or 10m.", valueName: "time"))
@@ -112,7 +111,7 @@ struct Delete: ControllerCommand {
         if !self.yes {
             guard let ask = context.ask else {
                 throw CommandError(
-                    .unsafe, "\(meaning)\n  There is no terminal for a confirmation: add --yes to delete without one.")
+                    .unsafe, "\(meaning)\n  There is no terminal for a confirmation: add --approve to delete without one.")
             }
             let response = ask("\(meaning)\nType the name to confirm: ")
             guard response == name else {

@@ -53,8 +53,13 @@ struct DiffCommand: ParsableCommand {
     @Flag(name: .long, help: "With --as-writes: also restore keys whose lease has expired, without a lease.")
     var endedLeases = false
 
-    @Flag(name: .long, help: "Print JSON.")
+    @Option(name: .shortAndLong, help: .format)
+    var output: DocumentFormat?
+
+    @Flag(name: .long, help: .private)
     var json = false
+
+    var format: DocumentFormat? { self.json ? .json : self.output }
 
     @OptionGroup var keyring: IdentityOptions
 
@@ -86,8 +91,8 @@ struct DiffCommand: ParsableCommand {
                 try diff.writes(extent) { output.write(String(decoding: $0.json(), as: UTF8.self) + "\n") }
             }
             for line in DiffView.notes(notes) { output.note("note: \(line)\n") }
-        } else if self.json {
-            output.print(diff.node)
+        } else if let format {
+            output.write(format.text(of: diff.node))
         } else {
             output.print(DiffView.lines(diff, style: output.terminal.style))
         }

@@ -64,11 +64,16 @@ struct DrillCommand: AsyncParsableCommand {
         })
     var runtime: DrillRuntime?
 
-    @Flag(name: [.short, .long], help: "Do not ask for confirmation before a live drill.")
+    @Flag(name: .approveOrYes, help: "Do not ask for confirmation before a live drill.")
     var yes = false
 
-    @Flag(name: .long, help: "Print the report as JSON on standard output.")
+    @Option(name: .shortAndLong, help: .format)
+    var output: DocumentFormat?
+
+    @Flag(name: .long, help: .private)
     var json = false
+
+    var format: DocumentFormat? { self.json ? .json : self.output }
 
     @Option(
         name: .long,
@@ -103,8 +108,8 @@ struct DrillCommand: AsyncParsableCommand {
         let result =
             order.spec.needsController(for: cluster, isLive: self.live)
             ? try await self.runOnController(order.spec) : try await self.runHere(order, on: cluster, output.terminal.style)
-        if self.json {
-            output.print(result.outcome.document)
+        if let format {
+            output.write(format.text(of: result.outcome.document))
         } else {
             let lines = result.outcome.summary
             output.print(Array(lines.dropLast()) + ["\(lines.last ?? "") Report: \(result.path)"])
@@ -116,7 +121,7 @@ struct DrillCommand: AsyncParsableCommand {
 extension DrillCommand {
     private func order() async throws -> DrillRequest {
         guard let scheduled else {
-            var order = try DrillRequest.read(words: self.words, files: self.files)
+            var order = try DrillRequest.read(words: self.words.map(clusterName), files: self.files)
             // A cluster in a file needs no controller.
             if order.cluster != nil, order.spec.runtime == nil { order.spec.runtime = .local }
             return order

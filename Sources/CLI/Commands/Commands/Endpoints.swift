@@ -18,7 +18,7 @@ struct Endpoints: ControllerCommand {
               ETCDCTL_ENDPOINTS=$(quorate endpoints orders) etcdctl put greeting hello
             """)
 
-    @Argument(help: "The cluster's name.", completion: .names(.clusters))
+    @Argument(help: .cluster, completion: .names(.clusters), transform: clusterName)
     var name: String
 
     @Flag(name: .long, help: "Print the ready members' own URLs. In pods, these change with replacements and restores.")

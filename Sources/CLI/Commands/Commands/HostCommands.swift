@@ -86,6 +86,9 @@ struct Drain: ControllerCommand {
     @Option(name: .long, help: ArgumentHelp("How long to wait, such as 90s or 10m. 0 does not wait.", valueName: "time"))
     var timeout = Timeout(seconds: 600)
 
+    @Flag(inversion: .prefixedNo, help: "Wait until the host has no members.")
+    var wait = true
+
     @OptionGroup var server: ServerOptions
 
     func run(in context: Context) async throws {
@@ -112,11 +115,11 @@ struct Drain: ControllerCommand {
                     if reported.insert(line).inserted { context.note("\(line). It continues when: \(blocked.unblockedWhen)\n") }
                 }
             }
-            guard context.clock.uptime() < deadline else { break }
+            guard self.wait, context.clock.uptime() < deadline else { break }
             try await context.clock.sleep(for: .seconds(1))
             host = try await context.client.get(EtcdHost.self, self.name)
         }
-        guard self.timeout.duration > .zero else { return context.print("\(host.reference) is being drained") }
+        guard self.wait, self.timeout.duration > .zero else { return context.print("\(host.reference) is being drained") }
         throw CommandError(
             .failed, "\(self.name) still has \(Human.count(last, "member")); to see why:  quorate describe ec NAME")
     }

@@ -19,7 +19,7 @@ struct InspectCommand: ParsableCommand {
               quorate inspect ./data/orders-1
               quorate inspect snapshot.db --prefix-depth 3
               quorate inspect ./data/orders-1 --entries --prefix /registry/pods/
-              quorate inspect ./data/orders-1 --entries --index 4000:4100 --json
+              quorate inspect ./data/orders-1 --entries --index 4000:4100 -o json
             """)
 
     @Argument(
@@ -43,8 +43,13 @@ struct InspectCommand: ParsableCommand {
     @Option(name: .long, help: ArgumentHelp("With --entries: only this range of indexes, inclusive.", valueName: "a:b"))
     var index: IndexRange?
 
-    @Flag(name: .long, help: "Print JSON.")
+    @Option(name: .shortAndLong, help: .format)
+    var output: DocumentFormat?
+
+    @Flag(name: .long, help: .private)
     var json = false
+
+    var format: DocumentFormat? { self.json ? .json : self.output }
 
     @OptionGroup var keyring: IdentityOptions
 
@@ -66,8 +71,8 @@ struct InspectCommand: ParsableCommand {
         let inspection = try output.run { progress throws(RecoveryError) in
             try Inspect.run(self.path, options: options, disk: disk, progress: progress)
         }
-        if self.json {
-            output.print(inspection.node)
+        if let format {
+            output.write(format.text(of: inspection.node))
         } else {
             output.print(InspectView.lines(inspection, style: output.terminal.style))
         }
@@ -81,8 +86,10 @@ struct InspectCommand: ParsableCommand {
         // Entries are written as they come: a log may have millions.
         try output.run { _ throws(RecoveryError) in
             try Inspect.entries(self.path, filter, disk: disk) { entry in
-                if self.json {
+                if self.format == .json {
                     output.write(String(decoding: entry.node.json(), as: UTF8.self) + "\n")
+                } else if self.format == .yaml {
+                    output.write("---\n\(entry.node.yaml())")
                 } else {
                     output.print(InspectView.lines(entry))
                 }

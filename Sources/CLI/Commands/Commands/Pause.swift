@@ -14,7 +14,7 @@ struct Pause: ControllerCommand {
               quorate pause orders
             """)
 
-    @Argument(help: "The cluster's name.", completion: .names(.clusters))
+    @Argument(help: .cluster, completion: .names(.clusters), transform: clusterName)
     var name: String
 
     @OptionGroup var server: ServerOptions
@@ -50,7 +50,7 @@ struct Resume: ControllerCommand {
               quorate resume orders
             """)
 
-    @Argument(help: "The cluster's name.", completion: .names(.clusters))
+    @Argument(help: .cluster, completion: .names(.clusters), transform: clusterName)
     var name: String
 
     @OptionGroup var server: ServerOptions

@@ -17,13 +17,18 @@ struct PlanCommand: ControllerCommand {
               quorate plan -f orders.yaml
             """)
 
-    @Argument(help: "A cluster's name, to show what the controller still has to do for it.", completion: .names(.clusters))
+    @Argument(
+        help: "A cluster's name, to show what the controller still has to do for it.", completion: .names(.clusters),
+        transform: clusterName)
     var name: String?
 
     @Option(
         name: [.customShort("f"), .customLong("file")],
         help: "A spec file, or - for standard input, to show what applying it would do.", completion: .file())
     var file: String?
+
+    @Option(name: .shortAndLong, help: .format)
+    var output: DocumentFormat?
 
     @OptionGroup var server: ServerOptions
 
@@ -43,12 +48,13 @@ struct PlanCommand: ControllerCommand {
         let clusters = read.objects(in: context.client.namespace).compactMap { $0 as? EtcdCluster }
         guard !clusters.isEmpty else { throw CommandError(.usage, "\(self.file ?? "") contains no \(EtcdCluster.kind)") }
         for (index, cluster) in clusters.enumerated() {
-            if index > 0 { context.print("") }
+            if index > 0, self.output != .json { context.print(self.output == nil ? "" : "---") }
             self.show(try await context.client.plan(cluster), of: cluster.metadata.name, in: context)
         }
     }
 
     private func show(_ plan: Plan, of name: String, in context: Context) {
-        context.print(PlanView.lines(plan, of: name, now: context.now, style: context.terminal.style))
+        context.print(
+            PlanView.lines(plan, of: name, now: context.now, style: context.terminal.style), or: plan.document, as: self.output)
     }
 }

@@ -28,7 +28,7 @@ struct Release: ControllerCommand {
               quorate release orders --directory ./units --units-only --server HOST:7300
             """)
 
-    @Argument(help: "The cluster's name.", completion: .names(.clusters))
+    @Argument(help: .cluster, completion: .names(.clusters), transform: clusterName)
     var name: String
 
     @Option(

@@ -11,15 +11,15 @@ struct Restart: ControllerCommand {
         abstract: "Perform a rolling restart of a cluster's members, for example after replacing their binary.",
         discussion: """
             Shows the order of the restarts and how many other members can fail meanwhile, and asks for confirmation unless \
-            --yes is given. The leader is restarted last, after it has transferred leadership. Each member must be healthy and \
+            --approve is given. The leader is restarted last, after it has transferred leadership. Each member must be healthy and \
             caught up before the next is restarted.
 
             The controller performs the restarts. Ctrl-C does not stop them; `quorate pause NAME` does.
 
             Examples:
               quorate restart orders
-              quorate restart orders --member orders-2 --yes
-              quorate restart orders --yes --wait=false
+              quorate restart orders --member orders-2 --approve
+              quorate restart orders --approve --no-wait
             """)
 
     @Argument(help: "The cluster's name, or ec/NAME.")
@@ -31,10 +31,10 @@ struct Restart: ControllerCommand {
     @Option(name: .long, help: ArgumentHelp("Restart only this member. Can be repeated.", valueName: "name"))
     var member: [String] = []
 
-    @Flag(name: [.short, .long], help: "Do not ask for confirmation.")
+    @Flag(name: .approveOrYes, help: .skipsConfirmation)
     var yes = false
 
-    @Option(name: .long, help: ArgumentHelp("Whether to wait until all members have restarted.", valueName: "true|false"))
+    @Flag(inversion: .prefixedNo, help: "Wait until all members have restarted.")
     var wait = true
 
     @OptionGroup var server: ServerOptions
@@ -57,7 +57,7 @@ struct Restart: ControllerCommand {
         let order = RestartRequest(self.member, at: context.now, after: cluster.status.restart)
         let steps = try await self.steps(for: order, cluster, in: context)
         context.print(RestartView.lines(steps, of: cluster, style: context.terminal.style))
-        try self.ask(in: context)
+        try context.confirm("Restart?", isApproved: self.yes, refusal: "nothing was restarted")
         _ = try await context.client.patch(
             EtcdCluster.self, name, #"{"metadata":{"annotations":{"\#(RestartRequest.annotation)":"\#(order.text)"}}}"#)
         guard self.wait else {
@@ -110,17 +110,6 @@ struct Restart: ControllerCommand {
                 "the controller would restart no member: none is running, or the controller is too old to support restarts")
         }
         throw CommandError(.unsafe, "nothing is restarted: \(obstacle.reason). This is blocked until \(obstacle.unblockedWhen)")
-    }
-
-    private func ask(in context: Context) throws(CommandError) {
-        if self.yes { return }
-        guard let ask = context.ask else {
-            throw CommandError(
-                .unsafe, "nothing was restarted. There is no terminal for a confirmation: add --yes to restart without one")
-        }
-        guard ["y", "yes"].contains((ask("Restart? [y/N] ") ?? "").lowercased()) else {
-            throw CommandError(.unsafe, "nothing was restarted")
-        }
     }
 
     /// Shows who is still to be restarted, until all have been and are healthy.

@@ -10,11 +10,14 @@ struct Restore: ControllerCommand {
     static let configuration = CommandConfiguration(
         abstract: "Restore a managed cluster from its backups, optionally to a point in time.",
         discussion: """
+            Without a target, a cluster that has quorum is restored from its newest snapshot alone; --to-end adds the WAL \
+            archive. After a quorum loss, everything that remains is restored.
+
             Without --approve, the controller tests the restore on a copy. The command prints the plan, its name and how to \
             approve it, and exits with code 3. A preview changes and blocks nothing; --cancel withdraws it.
 
-            --approve PLAN runs that plan; if anything has changed since, it shows a new plan instead. --approve alone runs \
-            the restore on the command line at once. The command shows each phase, and prints a report. Repeating a request \
+            --approve --plan ID runs that plan, or shows a new one if anything has changed since. --approve alone runs the \
+            restore on the command line at once. The command shows each phase, and prints a report. Repeating a request \
             does not repeat the restore. Ctrl-C withdraws a restore that has not started.
 
             The restored data is built in full before any member is stopped. The old data is moved aside, never deleted, and \
@@ -28,7 +31,8 @@ struct Restore: ControllerCommand {
 
             Examples:
               quorate restore orders
-              quorate restore orders --approve orders-20261122t230256z
+              quorate restore orders --to-end
+              quorate restore orders --approve --plan orders-20261122t230256z
               quorate restore orders --approve
               quorate restore orders --to-time 2026-11-22T14:03:22Z --approve
               quorate restore orders --to-time 2m
@@ -41,13 +45,21 @@ struct Restore: ControllerCommand {
               quorate restore orders --undo
             """)
 
-    @Argument(help: "The cluster's name.", completion: .names(.clusters))
+    @Argument(help: .cluster, completion: .names(.clusters), transform: clusterName)
     var name: String?
 
-    @Argument(
-        help: "The name of a plan that this command showed earlier. It includes the source and the target.",
+    /// `--approve PLAN`, as earlier versions printed it.
+    @Argument(help: .private, completion: .names(.plans))
+    var planArgument: String?
+
+    @Option(
+        name: [.customLong("plan"), .customLong("list")],
+        help: ArgumentHelp("The plan that a preview showed. Nothing is done if it is out of date.", valueName: "id"),
         completion: .names(.plans))
-    var plan: String?
+    var planOption: String?
+
+    @Flag(name: .long, help: "Restore the newest snapshot and all of the WAL archive after it.")
+    var toEnd = false
 
     @Option(
         name: .long,
@@ -60,6 +72,12 @@ struct Restore: ControllerCommand {
 
     @Flag(name: .long, help: "Run the restore.")
     var approve = false
+
+    @Flag(inversion: .prefixedNo, help: "Wait until the restore is complete.")
+    var wait = true
+
+    @Option(name: .shortAndLong, help: .format)
+    var output: DocumentFormat?
 
     @OptionGroup(title: "Point-in-time recovery") var moment: RestoreTargetOptions
     @OptionGroup(title: "Restoring only deleted keys") var keys: UndeleteOptions
@@ -88,17 +106,21 @@ struct Restore: ControllerCommand {
             if self.keys.isGiven, self.moment.timeline != nil {
                 throw ValidationError("--timeline and --prefix cannot be combined. Choose the timeline with --to-time.")
             }
-            let hasTarget = self.moment.target != .latest || self.moment.timeline != nil
+            if self.toEnd, self.moment.target != .latest || !self.from.isEmpty || self.keys.isGiven {
+                throw ValidationError("--to-end cannot be combined with another target, --from or --prefix.")
+            }
+            let hasTarget = self.toEnd || self.moment.target != .latest || self.moment.timeline != nil
             let hasSource = !self.from.isEmpty || hasTarget || self.keys.isGiven
             try self.takeBack.validate(hasSource: hasSource, isOrder: self.plan != nil || self.approve)
             guard self.plan == nil || self.source == RestoreSource() && !self.keys.isGiven else {
                 throw ValidationError(
                     "A plan includes its source and target, so it cannot be combined with --from, --prefix or a "
-                        + "target. To run that plan:  quorate restore \(self.cluster) --approve \(self.plan ?? "")")
+                        + "target. To run that plan:  quorate restore \(self.cluster) --approve --plan \(self.plan ?? "")")
             }
             return
         }
-        guard self.name == nil, !self.approve, self.server.server == nil, !self.keys.isGiven, !self.takeBack.undo,
+        guard self.name == nil, self.planOption == nil, !self.toEnd, !self.approve, self.server.server == nil,
+            !self.keys.isGiven, !self.takeBack.undo,
             !self.takeBack.cancel
         else {
             throw ValidationError(
@@ -112,6 +134,7 @@ struct Restore: ControllerCommand {
         guard self.files.isGiven else {
             return try await RequestCancellation.onSignal { try await command.runWithController() }
         }
+        self.files.format = self.output
         try self.files.run(from: self.from, to: self.moment)
     }
 
@@ -137,7 +160,7 @@ struct Restore: ControllerCommand {
             let (from, server) = (self.from.first, self.server)
             return try await UndeleteCommand(
                 options: self.keys, cluster: self.cluster, from: from, moment: self.moment, isApproved: self.approve,
-                server: server
+                server: server, plan: self.planOption, format: self.format
             ).run(in: context)
         }
         if self.takeBack.cancel { return try await RestoreCancellation(cluster: self.cluster).run(in: context) }
@@ -166,7 +189,7 @@ struct Restore: ControllerCommand {
                 "\(restore.reference) did this \(Human.age(of: restore.status.completedAt, at: context.now)) ago, "
                     + "so it is not repeated. To restore again, start with:  \(self.command(like: restore))\n"
             )
-            context.print(RestoreView.report(restore, now: context.now))
+            self.print(restore, in: context)
         case .unclear(let other): throw CommandError(.unsafe, RestoreView.question(about: other))
         case .late(let plan): try await self.showAnew(plan, because: plan.status.message, in: context)
         case .new:
@@ -181,9 +204,18 @@ struct Restore: ControllerCommand {
     /// Given, as ``validate()`` made sure.
     private var cluster: String { self.name ?? "" }
 
+    /// With `--prefix`, a plan is only the ID of a list of keys.
+    private var plan: String? { self.planArgument ?? (self.keys.isGiven ? nil : self.planOption) }
+    private var format: DocumentFormat? { self.files.json ? .json : self.output }
+
+    private func print(_ restore: EtcdRestore, in context: Context) {
+        context.print(RestoreView.report(restore, now: context.now), or: restore.document, as: self.format)
+    }
+
     private var source: RestoreSource {
         var source = RestoreSource(from: self.from.first.map(RestoreSource.uri), target: self.moment.target)
         source.isUndo = self.takeBack.undo
+        source.isEndOfArchive = self.toEnd
         source.timeline = self.moment.timeline
         source.allowsDamagedLog = self.moment.allowDamagedLog
         return source
@@ -215,19 +247,24 @@ struct Restore: ControllerCommand {
     /// Shows each phase of an approved restore, and its report at the end.
     /// - Parameter isOwn: Whether this command gave the order, and takes it back on Ctrl-C.
     private func follow(_ restore: EtcdRestore, isOwn: Bool, in context: Context) async throws {
+        guard self.wait else {
+            let text = "\(restore.reference) approved; to watch it:  quorate get er \(restore.metadata.name) --watch"
+            return context.print([text], or: restore.document, as: self.format)
+        }
         let end = try await RequestCancellation.guarding(restore, isOwn: isOwn, in: context) { () async throws -> EtcdRestore in
             var progress = Progress(context: context, title: restore.reference)
             while true {
                 let seen = try await context.client.get(EtcdRestore.self, restore.metadata.name)
-                progress.show(seen.status.phase.rawValue, seen.status.message)
                 if seen.isOver { return seen }
+                // The controller has not seen the approval yet.
+                if seen.status.phase != .awaitingApproval { progress.show(seen.status.phase.rawValue, seen.status.message) }
                 try await context.clock.sleep(for: Progress.interval)
             }
         }
         if end.status.reason == OneTimeRequests.Refusal.outdated.rawValue {
             return try await self.showAnew(end, because: end.status.message, in: context)
         }
-        context.print(RestoreView.report(end, now: context.now))
+        self.print(end, in: context)
         if end.status.phase == .failed { throw CommandError(.failed, "\(end.reference): \(end.status.message)") }
     }
 
@@ -263,11 +300,11 @@ struct Restore: ControllerCommand {
     private func show(_ restore: EtcdRestore, in context: Context) async throws {
         guard !restore.spec.approved, !restore.isOver else {
             context.note("\(restore.reference)  \(restore.status.phase.rawValue)\n")
-            return context.print(RestoreView.report(restore, now: context.now))
+            return self.print(restore, in: context)
         }
         let plan = try await self.proposal(restore, in: context)
         let cluster = try await context.client.get(EtcdCluster.self, self.cluster)
-        context.print(RestoreView.proposal(for: cluster, by: plan, now: context.now))
+        context.print(RestoreView.proposal(for: cluster, by: plan, now: context.now), or: plan.document, as: self.format)
         throw CommandError.preview("Nothing was done. \(RestoreView.approval(of: plan))")
     }
 

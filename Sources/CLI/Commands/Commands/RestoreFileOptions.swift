@@ -86,8 +86,11 @@ struct RestoreFileOptions: ParsableArguments {
         help: ArgumentHelp("The cluster whose backups to use, if several share the store.", valueName: "name"))
     var sourceCluster: String?
 
-    @Flag(name: .long, help: "Print the report as JSON.")
+    @Flag(name: .long, help: .private)
     var json = false
+
+    /// The command's `-o`.
+    var format: DocumentFormat?
 
     /// Whether any option is given that only a data directory has.
     private var describesDataDirectory: Bool {
@@ -99,7 +102,7 @@ struct RestoreFileOptions: ParsableArguments {
     var isGiven: Bool {
         self.describesDataDirectory || self.snapshotFile != nil || self.bumpRevision != nil || self.markCompacted != nil
             || self.etcdVersion != nil || self.skipHashCheck || self.allowForeignSources || self.sourceCluster != nil
-            || self.sourceVersion != nil || self.json || self.keyring.isGiven || self.hostFiles != nil
+            || self.sourceVersion != nil || self.keyring.isGiven || self.hostFiles != nil
     }
 
     func validate() throws {
@@ -181,8 +184,8 @@ struct RestoreFileOptions: ParsableArguments {
             if writesSnapshot { return try Recovery.Restore.writeSnapshot(request, disk: disk, progress: progress) }
             return try Recovery.Restore.run(request, disk: disk, progress: progress)
         }
-        if self.json {
-            output.print(report.node)
+        if let format = self.json ? .json : self.format {
+            output.write(format.text(of: report.node))
         } else {
             output.print(RestoreReportView.lines(report, style: output.terminal.style) + self.nextSteps(on: disk))
         }

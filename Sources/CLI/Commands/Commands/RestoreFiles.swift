@@ -52,6 +52,9 @@ struct RestoreFiles: ParsableCommand {
         completion: .file())
     var from: [String] = []
 
+    @Option(name: .shortAndLong, help: .format)
+    var output: DocumentFormat?
+
     @OptionGroup(title: "Restore target") var moment: RestoreTargetOptions
     @OptionGroup(title: "The new data directory or snapshot file") var files: RestoreFileOptions
 
@@ -60,6 +63,8 @@ struct RestoreFiles: ParsableCommand {
     }
 
     func run() throws {
-        try self.files.run(from: self.from, to: self.moment)
+        var files = self.files
+        files.format = self.output
+        try files.run(from: self.from, to: self.moment)
     }
 }

@@ -10,7 +10,7 @@ struct TimeArgument: Sendable, Hashable {
 
     init(_ word: String, now: Timestamp) throws(ValidationError) {
         self.time = try TimeSpan.moment(word, now: now)
-        self.ago = Timestamp(rfc3339: word) == nil ? TimeSpan(argument: word) : nil
+        self.ago = TimeSpan(argument: word)
     }
 }
 

@@ -10,12 +10,12 @@ struct Scale: ControllerCommand {
     static let configuration = CommandConfiguration(
         abstract: "Change the number of members of a cluster.",
         discussion: """
-            Sets spec.replicas. The controller adds or removes one member at a time, and --timeout waits for that. The \
+            Sets spec.replicas. The controller adds or removes one member at a time, and --wait waits for that. The \
             cluster's spec file is not edited: its value applies again when it changes in the file.
 
             Examples:
               quorate scale orders --replicas 5
-              quorate scale orders --replicas 5 --timeout 10m
+              quorate scale orders --replicas 5 --wait --timeout 10m
               quorate scale ec/orders --replicas 5
             """)
 
@@ -28,10 +28,10 @@ struct Scale: ControllerCommand {
     @Option(name: .long, help: ArgumentHelp("The desired number of members.", valueName: "n"))
     var replicas: Int
 
-    @Option(
-        name: .long,
-        help: ArgumentHelp("How long to wait for the cluster to have that many members, such as 10m.", valueName: "time")
-    )
+    @Flag(inversion: .prefixedNo, help: "Wait until that many members are ready. --timeout implies it.")
+    var wait = false
+
+    @Option(name: .long, help: .waitTimeout)
     var timeout: Timeout?
 
     @OptionGroup var server: ServerOptions
@@ -50,29 +50,15 @@ struct Scale: ControllerCommand {
         context.print("\(cluster.reference) scaled to \(Human.count(cluster.spec.replicas, "member"))")
         if let text = Self.file(of: cluster) { context.note("\(text)\n") }
         guard let state = Self.state(of: cluster) else { return }
+        let waits = self.wait || self.timeout != nil
         if cluster.spec.paused {
             let words = "\(name) is paused: no member is added or removed until you run  quorate resume \(name)"
-            guard self.timeout == nil else { throw CommandError(.failed, words) }
+            guard !waits else { throw CommandError(.failed, words) }
             return context.note("\(words)\n")
         }
-        guard let timeout else { return context.note("Scaling is in progress: \(state). To wait for it, add --timeout 10m.\n") }
-        try await self.awaitSize(of: cluster, for: timeout, in: context)
-    }
-
-    private func awaitSize(of changed: EtcdCluster, for timeout: Timeout, in context: Context) async throws {
-        let deadline = context.clock.uptime() + timeout.duration
-        var progress = Progress(context: context, title: changed.reference)
-        var cluster = changed
-        while let state = Self.state(of: cluster) {
-            progress.show("Scaling", state)
-            guard context.clock.uptime() < deadline else {
-                throw CommandError(
-                    .failed, "after \(Human.age(timeout.duration)), \(changed.reference) is still scaling: \(state)"
-                )
-            }
-            try await context.clock.sleep(for: Progress.interval)
-            cluster = try await context.client.get(EtcdCluster.self, changed.metadata.name)
-        }
+        guard waits else { return context.note("Scaling is in progress: \(state). To wait for it, add --wait.\n") }
+        try await context.wait(for: cluster, "Scaling", timeout: self.timeout, state: Self.state)
+        context.note("\(cluster.reference) has \(Human.count(cluster.spec.replicas, "ready member"))\n")
     }
 
     /// How far a cluster is from the members that it is to have; nil once it has them.

@@ -17,14 +17,17 @@ struct Snapshot: ControllerCommand {
               quorate get es
             """)
 
-    @Argument(help: "The cluster's name.", completion: .names(.clusters))
+    @Argument(help: .cluster, completion: .names(.clusters), transform: clusterName)
     var name: String
 
-    @Flag(name: .long, help: "Wait until the snapshot is complete, and print its revision, size and hash.")
+    @Flag(inversion: .prefixedNo, help: "Wait until the snapshot is complete, and print its revision, size and hash.")
     var wait = false
 
     @Flag(name: .long, help: "Pin the snapshot, so that retention does not remove it.")
     var pin = false
+
+    @Option(name: .shortAndLong, help: .format)
+    var output: DocumentFormat?
 
     @OptionGroup var server: ServerOptions
 
@@ -46,19 +49,20 @@ struct Snapshot: ControllerCommand {
             try await SnapshotKeeping(cluster: cluster, context: context).request(created.metadata.name, isPinned: true)
         }
         guard self.wait else {
-            context.print("\(created.reference) created; to watch it:  quorate get es \(created.metadata.name) --watch")
-            return
+            let text = "\(created.reference) created; to watch it:  quorate get es \(created.metadata.name) --watch"
+            return context.print([text], or: created.document, as: self.output)
         }
-        let artifact = try await RequestCancellation.guarding(created, in: context) {
+        let (taken, artifact) = try await RequestCancellation.guarding(created, in: context) {
             try await self.awaitEnd(of: created, in: context)
         }
         if self.pin {
             try await SnapshotKeeping(cluster: cluster, context: context).awaitPin(created.metadata.name, isPinned: true)
         }
-        context.print(DescribeView.artifact(artifact, now: context.now).map { DescribeView.field($0.0, $0.1) })
+        let lines = DescribeView.artifact(artifact, now: context.now).map { DescribeView.field($0.0, $0.1) }
+        context.print(lines, or: taken.document, as: self.output)
     }
 
-    private func awaitEnd(of created: EtcdSnapshot, in context: Context) async throws -> SnapshotArtifact {
+    private func awaitEnd(of created: EtcdSnapshot, in context: Context) async throws -> (EtcdSnapshot, SnapshotArtifact) {
         var progress = Progress(context: context, title: created.reference)
         while true {
             let seen = try await context.client.get(EtcdSnapshot.self, created.metadata.name)
@@ -72,7 +76,7 @@ struct Snapshot: ControllerCommand {
                 guard let artifact = seen.status.artifact else {
                     throw CommandError(.failed, "\(created.reference) succeeded, but names no snapshot")
                 }
-                return artifact
+                return (seen, artifact)
             }
         }
     }

@@ -1,3 +1,4 @@
+internal import YAML
 internal import APIClient
 internal import ArgumentParser
 internal import Domain
@@ -24,13 +25,6 @@ struct UndeleteOptions: ParsableArguments {
     @Flag(name: .long, help: "With --prefix: also restore keys whose lease has expired, without a lease.")
     var endedLeases = false
 
-    @Option(
-        name: .long,
-        help: ArgumentHelp(
-            "With --prefix and --approve: write only if the list of keys is still the one that was shown.", valueName: "id")
-    )
-    var list: String?
-
     @Flag(name: .long, help: "With --prefix: the same as --skip-check encryption.")
     var allowUnusedKey = false
 
@@ -40,8 +34,8 @@ struct UndeleteOptions: ParsableArguments {
     var isGiven: Bool { self.prefix != nil }
 
     func validate() throws {
-        guard self.isGiven || (self.deletedUntil == nil && !self.endedLeases && self.list == nil) else {
-            throw ValidationError("--deleted-until, --ended-leases and --list require --prefix.")
+        guard self.isGiven || (self.deletedUntil == nil && !self.endedLeases) else {
+            throw ValidationError("--deleted-until and --ended-leases require --prefix.")
         }
         guard self.isGiven || self.skippedChecks.isEmpty else {
             throw ValidationError("--skip-check and --allow-unused-key require --prefix.")
@@ -59,6 +53,9 @@ struct UndeleteCommand {
     let moment: RestoreTargetOptions
     let isApproved: Bool
     let server: ServerOptions
+    /// The ID of the list that a preview showed.
+    let plan: String?
+    let format: DocumentFormat?
 
     private var order: UndeleteRequest {
         var order = UndeleteRequest(
@@ -67,7 +64,7 @@ struct UndeleteCommand {
         order.deletedUntil = self.options.deletedUntil
         order.skippedChecks = self.options.skippedChecks
         order.isApproved = self.isApproved
-        order.list = self.options.list
+        order.list = self.plan
         return order
     }
 
@@ -77,10 +74,17 @@ struct UndeleteCommand {
         var result: UndeleteResult?
         var failure: UndeleteFailure?
         var heldBack = 0
-        if self.isApproved, self.options.list == nil, let moment = self.moment.toTime, let ago = moment.ago {
+        if self.isApproved, self.plan == nil, let moment = self.moment.toTime, let ago = moment.ago {
             context.note("\(Human.age(ago.duration)) ago is \(moment.time.rfc3339).\n")
         }
+        // With `-o`, the controller's events are printed as one document instead of the text.
+        var events: [Node] = []
+        let write = context.write
+        defer { if let format { write(format.text(of: .mapping(["events": .sequence(events)]))) } }
+        var context = context
+        if self.format != nil { context.write = { _ in } }
         try await context.client.undelete(self.order, in: self.cluster) { news in
+            if self.format != nil, news.progress == nil { events.append(news.document) }
             if let key = news.key { keys.append(key) }
             if let step = news.progress { progress.show(step.phase, UndeleteView.share(step)) }
             if let note = news.note { progress.show("Waiting", note) }
@@ -118,7 +122,7 @@ struct UndeleteCommand {
         throw CommandError(
             .failed,
             "\(Human.count(Int(result.failed + result.untried), "key")) not written\(reason)\nThe keys that were "
-                + "restored are kept. To continue, run the same command without --list.")
+                + "restored are kept. To continue, run the same command without --plan.")
     }
 
     /// The command that writes exactly what was shown.
@@ -131,7 +135,7 @@ struct UndeleteCommand {
         if let until = self.options.deletedUntil { words += ["--deleted-until", String(until)] }
         if self.options.endedLeases { words.append("--ended-leases") }
         words += self.options.skippedChecks.flatMap { ["--skip-check", $0] }
-        return (words + self.server.words + ["--approve", "--list", list]).map(Self.quoted).joined(separator: " ")
+        return (words + self.server.words + ["--approve", "--plan", list]).map(Self.quoted).joined(separator: " ")
     }
 
     /// A word as a shell takes it for one.

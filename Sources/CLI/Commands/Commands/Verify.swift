@@ -6,10 +6,10 @@ internal import Platform
 internal import Recovery
 internal import Rendering
 
-struct VerifyCommand: ParsableCommand {
+struct VerifyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "verify",
-        abstract: "Verify a snapshot, a data directory or a backup store: every page, row, record and checksum.",
+        abstract: "Verify backups or a data directory: every page, row, record and checksum.",
         discussion: """
             Reads etcd's files without a running etcd, and changes nothing. Takes a snapshot, a member/snap/db file, a data \
             directory or a directory of *.wal files. Do not verify the directory of a running member.
@@ -22,30 +22,37 @@ struct VerifyCommand: ParsableCommand {
             Exits with 0 if everything is intact, and with 1 if anything is damaged or unreadable.
 
             Examples:
+              quorate verify orders
               quorate verify backups/orders/orders-20261122T230000Z.snapshot
-              quorate verify ./data/orders-1 --json
+              quorate verify ./data/orders-1 -o json
               quorate verify s3://backups/default/orders --identity key.txt
             """)
 
     @Argument(
-        help: "A snapshot, a database, a data directory, a directory of *.wal files or a backup store, as a path or URI.",
+        help: "A cluster, for its backup store; or the path or URI of a store, a snapshot, a database or a data directory.",
         completion: .file(), transform: { try Files.local($0) })
     var path: String?
 
-    @Flag(name: .long, help: "Print the result as JSON.")
+    @Option(name: .shortAndLong, help: .format)
+    var output: DocumentFormat?
+
+    @Flag(name: .long, help: .private)
     var json = false
 
+    var format: DocumentFormat? { self.json ? .json : self.output }
+
     @OptionGroup var keyring: IdentityOptions
+    @OptionGroup var server: ServerOptions
 
     func validate() throws {
-        if self.path == nil, self.keyring.spec == nil { throw ValidationError("Give a path or URI, or --spec.") }
+        if self.path == nil, self.keyring.spec == nil { throw ValidationError("Give a cluster, a path or URI, or --spec.") }
     }
 
-    func run() throws {
-        let access = try self.keyring.open()
+    func run() async throws {
+        let (access, path, _) = try await self.keyring.open(self.path, server: self.server)
         var command = self
-        command.path = self.path.map(access.path) ?? access.store
-        try access.namingAlternatives(to: command.path) { try command.run(Output.standard(), disk: access.disk) }
+        command.path = path
+        try access.namingAlternatives(to: path) { try command.run(Output.standard(), disk: access.disk) }
     }
 
     func run(_ output: Output, disk: any Disk) throws(CommandError) {
@@ -55,8 +62,8 @@ struct VerifyCommand: ParsableCommand {
         let verdict = try output.run { progress throws(RecoveryError) in
             try Verify.run(path, disk: disk, progress: progress)
         }
-        if self.json {
-            output.print(verdict.node)
+        if let format {
+            output.write(format.text(of: verdict.node))
         } else {
             output.print(VerifyView.lines(verdict, of: path, style: output.terminal.style))
         }
@@ -70,8 +77,8 @@ struct VerifyCommand: ParsableCommand {
         let result = try output.run { progress throws(RecoveryError) in
             try StoreVerification(store, scratch: "\(scratch.path)/replay", disk: disk, progress: progress)
         }
-        if self.json {
-            output.print(StoreVerificationView.node(result))
+        if let format {
+            output.write(format.text(of: StoreVerificationView.node(result)))
         } else {
             output.print(StoreVerificationView.lines(result, of: path, style: output.terminal.style))
         }

@@ -1,3 +1,4 @@
+internal import CoreFoundation
 internal import DrillRuns
 internal import APIClient
 internal import Domain

@@ -60,7 +60,7 @@ extension DrillCommand {
         let meaning = "This will be done to \(name) itself, while \(spec.load.clients) clients write to it:\n\(steps)"
         guard Terminal.canAsk() else {
             throw CommandError(
-                .unsafe, "\(meaning)\n  There is no terminal for a confirmation: add --yes to start without one.")
+                .unsafe, "\(meaning)\n  There is no terminal for a confirmation: add --approve to start without one.")
         }
         Terminal.write("\(meaning)\nType the name to confirm: ", to: STDERR_FILENO)
         guard readLine() == name else { throw CommandError(.unsafe, "nothing was done: you did not type \"\(name)\"") }

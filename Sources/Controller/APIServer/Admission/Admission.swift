@@ -1,3 +1,4 @@
+internal import Runtimes
 internal import ClusterState
 public import ControllerRuntime
 internal import Domain
@@ -250,7 +251,11 @@ extension EtcdCluster: AdmittedResource {
             errors.append(.init("spec.engine.version", refusal))
         }
         let (before, after) = (old.spec.runtime.process, new.spec.runtime.process)
-        if before.dataDirectory != after.dataDirectory { errors.append(.init("spec.runtime.process.dataDirectory", why)) }
+        // Writing out or omitting the default names the same directory.
+        var edited = old
+        edited.spec = new.spec
+        let isMoved = ClusterPaths(old).cluster.dataDirectory != ClusterPaths(edited).cluster.dataDirectory
+        if isMoved { errors.append(.init("spec.runtime.process.dataDirectory", why)) }
         if before.host != after.host { errors.append(.init("spec.runtime.process.host", why)) }
         if old.spec.runtime.ports != new.spec.runtime.ports { errors.append(.init("spec.runtime.ports", why)) }
         return errors + refusals

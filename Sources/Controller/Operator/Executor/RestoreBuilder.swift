@@ -35,7 +35,7 @@ struct RestoreBuilder {
             report.time == nil ? report.meaning.map { ": \($0)" } ?? "" : ", the last one known to be before that time"
         var resolved = ResolvedTarget(
             revision: report.revision, snapshot: try report.snapshot ?? sources.named.map { try self.manifest(of: $0, report) },
-            meaning: "revision \(report.revision)\(report.index > 0 ? ", entry \(report.index)" : "")\(meaning)")
+            meaning: "revision \(report.revision)\(meaning)")
         resolved.writtenBy = report.writtenBy
         resolved.highestRevision = report.highestRevision
         resolved.clusterID = report.clusterOfBackups ?? ""
@@ -83,11 +83,12 @@ struct RestoreBuilder {
         backups.skipsDamagedSnapshots = !question.asker.isEmpty || !question.includesLaterWrites || !question.survivors.isEmpty
         request.backups = backups
         return Sources(
-            request: request, remedy: question.includesLaterWrites ? "" : Self.remedy(request, self.places.backups.path))
+            request: request,
+            remedy: question.includesLaterWrites ? "" : Self.remedy(request, "--to-end (target: {endOfArchive: true})"))
     }
 
-    private static func remedy(_ request: RestoreRequest, _ store: String) -> String {
-        request.target == .latest ? "; to restore everything that was backed up, use the whole store, \(store)" : ""
+    private static func remedy(_ request: RestoreRequest, _ advice: String) -> String {
+        request.target == .latest ? "; to restore everything that was backed up, use \(advice)" : ""
     }
 
     private func sources(named path: String, _ request: RestoreRequest) throws -> Sources {
@@ -104,7 +105,7 @@ struct RestoreBuilder {
             if !backups.archiveRoots.contains("\(store)/archive") { backups.archiveRoots.insert("\(store)/archive", at: 0) }
             backups.replaysArchive = false
             request.backups = backups
-            return Sources(request: request, remedy: Self.remedy(request, store))
+            return Sources(request: request, remedy: Self.remedy(request, "the whole store, \(store)"))
         }
         // What was moved aside is a member's whole directory: its data is in a directory of its own there.
         let isDirectory = try self.disk.stat(path)?.isDirectory == true

@@ -2,7 +2,7 @@ internal import Planning
 internal import Platform
 internal import Resources
 
-/// How much is kept of what is over. `docs/spec.md` states the same.
+/// How much is kept of what is over. `docs/reference/spec.md` states the same.
 enum HistoryLimits {
     /// Failed snapshots, succeeded restores and failed restores: so many of each, of each cluster.
     static let orders = 10

@@ -8,6 +8,7 @@ internal import Resources
 struct Circumstances: Sendable, Hashable {
     enum Fact: Sendable, Hashable {
         case specGeneration, isDeleted, restartRequest, timeline, voters, leader, isStoreAvailable, requestedSnapshots
+        case maintenanceRequest
         case quota(member: String)
     }
 
@@ -46,6 +47,7 @@ extension RuleContext {
         result.facts[.specGeneration] = String(metadata.generation)
         result.facts[.isDeleted] = String(metadata.deletionTimestamp != nil)
         result.facts[.restartRequest] = metadata.annotations[RestartRequest.annotation] ?? ""
+        result.facts[.maintenanceRequest] = metadata.annotations[MaintenanceRequest.annotation] ?? ""
         result.facts[.timeline] = self.status.currentTimeline
         if self.view.membershipKnown { result.facts[.voters] = "\(self.view.voters.compactMap(\.id).sorted())" }
         switch entry.action {

@@ -195,7 +195,11 @@ extension RuleContext {
         let places = lost.map { "\($0.name): \($0.process?.place.dataDirectory ?? "")" }.joined(separator: "; ")
         let gone = "A member's data directory is gone (\(places))."
         if self.hasCopy { return ("Replaceable", "\(gone) Other members have the data.") }
-        guard lost.contains(where: \.isHealthy) else { return ("NoCopy", "\(gone) No reachable member has the data.") }
+        guard lost.contains(where: \.isHealthy) else {
+            let left = self.view.voters.filter { $0.process?.data == .present && !$0.isUnreachable }.map(\.name)
+            let others = "Data remains on \(left.joined(separator: ", ")), but may lack the last writes."
+            return ("NoCopy", "\(gone) \(left.isEmpty ? "No reachable member has the data." : others)")
+        }
         return (
             "LastCopy",
             "\(gone) The data is no longer on any disk, and will be lost when the processes that still serve it exit."

@@ -7,11 +7,11 @@ struct AmountError: Error, Hashable {
 }
 
 extension Format where Value == Duration {
-    /// `100ms`, `5m`, `1h30m`.
+    /// `100ms`, `1h30m`, `7d`.
     static func duration(_ range: ClosedRange<Duration>, wholeMilliseconds: Bool = false) -> Format {
-        let schema: Mapping = ["type": "string", "pattern": "^([0-9]+(h|m|s|ms|us|ns))+$"]
+        let schema: Mapping = ["type": "string", "pattern": "^([0-9]+(d|h|m|s|ms|us|ns))+$"]
         return Format(schema: schema) { node, reading in
-            guard let text = node.string else { return reading.refuse(node, "must be a duration such as 100ms, 5m or 1h30m") }
+            guard let text = node.string else { return reading.refuse(node, "must be a duration such as 100ms, 1h30m or 7d") }
             do throws(AmountError) {
                 let value = try parseDuration(text)
                 if wholeMilliseconds, value.nanoseconds % 1_000_000 != 0 {
@@ -34,8 +34,11 @@ private let durationUnits: [(name: String, nanoseconds: Int64)] = [
     ("h", 3_600_000_000_000), ("m", 60_000_000_000), ("s", 1_000_000_000), ("ms", 1_000_000), ("us", 1_000), ("ns", 1),
 ]
 
+/// A day is read, but not written: etcd and other Go programs have no such unit.
+private let dayUnit = (name: "d", nanoseconds: Int64(86_400_000_000_000))
+
 func parseDuration(_ text: String) throws(AmountError) -> Duration {
-    let form = "must be a duration such as 100ms, 5m or 1h30m"
+    let form = "must be a duration such as 100ms, 1h30m or 7d"
     var rest = Array(text.utf8)[...]
     guard !rest.isEmpty else { throw AmountError(message: form) }
     var total: Int64 = 0
@@ -48,7 +51,7 @@ func parseDuration(_ text: String) throws(AmountError) -> Duration {
         guard !digits.isEmpty else { throw AmountError(message: form) }
         let name = String(decoding: unit, as: UTF8.self)
         guard !name.isEmpty else { throw AmountError(message: "\(form): the unit is missing") }
-        guard let factor = durationUnits.first(where: { $0.name == name })?.nanoseconds else {
+        guard let factor = (durationUnits + [dayUnit]).first(where: { $0.name == name })?.nanoseconds else {
             throw AmountError(message: "\(form): there is no unit \(quoted(name))")
         }
         let count = Int64(String(decoding: digits, as: UTF8.self))
@@ -61,6 +64,12 @@ func parseDuration(_ text: String) throws(AmountError) -> Duration {
 }
 
 extension Duration {
+    /// Reads a duration as specs and command lines have it: `500ms`, `1h30m`, `7d`.
+    package init?(text: String) {
+        guard let duration = try? parseDuration(text) else { return nil }
+        self = duration
+    }
+
     /// `1h30m`, `100ms`, `0s`: the largest units first.
     package var text: String {
         var rest = self.nanoseconds

@@ -402,8 +402,14 @@ extension RestoreSource: Fielded {
             "from", &self.from, .source,
             "A snapshot, or a backup store with its WAL archive, as a path or a file:// or s3:// URI. The default "
                 + "is the cluster's own backup store.")
-        list.field(
-            "target", &self.target, .target, "The point in time to restore. Set one of its fields; the default is latest.")
+        var target = TargetFields(self)
+        list.field("target", &target, .object, "The point in time to restore. Set one of its fields; the default is latest.")
+        self.target = target.targets.first ?? .latest
+        self.isEndOfArchive = target.endOfArchive == true
+        list.rule(
+            "target", "from",
+            message: self.isEndOfArchive && self.from != nil
+                ? "endOfArchive reads the cluster's own store; with a store in from, latest already restores all of it" : nil)
         list.field(
             "timeline", &self.timeline, .clusterID,
             "The ID of the timeline to restore from. Required if the backups have a rollback that was not accepted.")
@@ -429,11 +435,17 @@ extension Format where Value == RestoreTarget {
 
 private struct TargetFields: Fielded {
     var latest: Bool?
+    var endOfArchive: Bool?
     var revision: Int64?
     var time: Timestamp?
     var beforeDelete: String?
 
     static var blank: TargetFields { TargetFields(nil) }
+
+    init(_ source: RestoreSource) {
+        self.init(source.isEndOfArchive ? nil : source.target)
+        if source.isEndOfArchive { self.endOfArchive = true }
+    }
 
     init(_ target: RestoreTarget?) {
         switch target {
@@ -448,13 +460,16 @@ private struct TargetFields: Fielded {
     var targets: [RestoreTarget] {
         let latest: RestoreTarget? = self.latest == true ? .latest : nil
         return [
-            latest, self.revision.map { .revision($0) }, self.time.map { .time($0) },
+            latest, self.endOfArchive == true ? .latest : nil, self.revision.map { .revision($0) }, self.time.map { .time($0) },
             self.beforeDelete.map { .beforeDelete($0) },
         ].compactMap(\.self)
     }
 
     mutating func fields(_ list: inout Fields) {
-        list.field("latest", &self.latest, .bool, "The whole snapshot, or everything that remains of a lost cluster.")
+        list.field(
+            "latest", &self.latest, .bool,
+            "With quorum, the newest snapshot alone. Without quorum, everything that remains. With from, all of that source.")
+        list.field("endOfArchive", &self.endOfArchive, .bool, "The newest snapshot, and all of the WAL archive after it.")
         list.field("revision", &self.revision, .integer(1...Int64.max), "Everything up to and including this revision.")
         list.field(
             "time", &self.time, .timestamp, "The last transaction known to have been written at or before this time.")
@@ -463,10 +478,11 @@ private struct TargetFields: Fielded {
             "Everything before the last deletion of this key. Write unprintable bytes as \\xNN.")
         list.unsupported("marker", instead: "give a revision, a time or beforeDelete")
         list.rule("latest", message: self.latest == false ? "must be true; for another target, set that field instead" : nil)
+        list.rule("endOfArchive", message: self.endOfArchive == false ? "must be true, or be left out" : nil)
         let isNone = list.isEmpty
         list.rule(
-            "latest", "revision", "time", "beforeDelete",
+            "latest", "endOfArchive", "revision", "time", "beforeDelete",
             message: self.targets.count > 1 || isNone
-                ? "give exactly one of latest: true, revision, time, beforeDelete" : nil)
+                ? "give exactly one of latest: true, endOfArchive: true, revision, time, beforeDelete" : nil)
     }
 }

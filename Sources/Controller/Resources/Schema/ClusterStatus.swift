@@ -183,6 +183,7 @@ extension MaintenanceStatus: Fielded {
             "defragmentationCycle", &self.defragmentationCycle, .timestamp, "When the last round of defragmentation started.")
         list.field(
             "lastDefragmentation", &self.lastDefragmentation, .map(of: .timestamp), "When each member was last defragmented.")
+        list.field("request", &self.request, .object, "The last request of quorate compact or quorate defragment.")
     }
 }
 

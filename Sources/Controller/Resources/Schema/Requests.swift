@@ -36,7 +36,8 @@ extension EtcdRestoreSpec: Fielded {
             isOmitted: !self.source.isUndo)
         list.rule(
             "undo", "from", "target",
-            message: self.source.isUndo && (self.source.from != nil || self.source.target != .latest)
+            message: self.source.isUndo
+                && (self.source.from != nil || self.source.target != .latest || self.source.isEndOfArchive)
                 ? "undo restores all the data that the last restore moved aside: remove from and target" : nil)
         list.rule(
             "undo", "timeline",

@@ -193,7 +193,7 @@ tests:
       exp_annotations:
         summary: "shop/SlowLog: WAL fsync takes 1.019s on x."
         description: "Start a controller: it reports which member is the cause, and the fix."
-        runbook_url: "docs/troubles.md#slowlog"
+        runbook_url: "docs/guides/troubleshooting.md#slowlog"
 # Verification stays Unknown for over a day, or succeeds at the next attempt.
 - interval: 1m
   input_series:

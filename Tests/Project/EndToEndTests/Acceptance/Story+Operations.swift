@@ -65,6 +65,30 @@ extension Story {
         try #require(error.code == .outOfRange)
     }
 
+    func maintainOnRequest() async throws {
+        let key = Array("\(StoryClients.prefix)large".utf8)
+        let connection = self.clients.connection()
+        for _ in 0..<8 { _ = try await connection.put(PutRequest(key: key, value: Array(repeating: 7, count: 256 << 10))) }
+        let revision = try await connection.deleteRange(DeleteRangeRequest(key: key)).header.revision
+        let before = try await self.waitUntilReady().status.maintenance.lastDefragmentation
+        // The story's watcher must not fall behind the compaction.
+        for _ in 0..<21 { _ = try await self.clients.nextWrite() }
+        try await self.quorate("compact", Workspace.cluster, "--keep", "20", "--approve")
+        let error = try await #require(throws: EtcdError.self) { try await self.clients.list(at: revision - 1) }
+        try #require(error.code == .outOfRange)
+        try await self.quorate("defragment", Workspace.cluster, "--approve")
+        let status = try await self.cluster().status
+        try #require(status.members.allSatisfy { status.maintenance.lastDefragmentation[$0.name] != before[$0.name] })
+    }
+
+    func replaceMember() async throws {
+        let status = try await self.waitUntilReady().status
+        let leader = try #require(status.members.first { $0.name == status.leader })
+        try await self.quorate("replace", Workspace.cluster, "--member", leader.name, "--approve")
+        let after = try await self.waitUntilReady()
+        try #require(Set(status.members.map(\.id)).subtracting(after.status.members.map(\.id)) == [leader.id])
+    }
+
     /// A rolling restart, with another image where the deployment has one.
     func restartMembers() async throws {
         let before = try await self.waitUntilReady()

@@ -37,6 +37,8 @@ final class Story {
             "lose a member": self.loseMember,
             "snapshot": self.snapshot,
             "compact and defragment": self.compactAndDefragment,
+            "compact and defragment on request": self.maintainOnRequest,
+            "replace a member": self.replaceMember,
             "restart the members": self.restartMembers,
             "restart the controller": self.restartController,
             "unmount the store": self.unmountStore,

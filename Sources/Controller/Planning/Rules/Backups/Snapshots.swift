@@ -150,7 +150,12 @@ extension BackupRules {
 
     /// Creates the object of a snapshot that is due. The next turn takes it.
     private mutating func requestDueSnapshot(_ schedule: String?, _ rules: ZoneRules) -> RuleResult? {
-        guard let due = self.dueRun(schedule, rules, after: self.status.backup.lastScheduledTime) else { return nil }
+        // A schedule that was just edited has runs in the past that were never due.
+        let isEdited =
+            self.cluster.status.observedGeneration < self.cluster.metadata.generation
+            && self.status.backup.nextScheduledTime.map { $0 > self.now } == true
+        guard var due = self.dueRun(schedule, rules, after: self.status.backup.lastScheduledTime) else { return nil }
+        if isEdited { due.missed = 0 }
         guard self.view.isQuorate else { return nil }
         self.state.backup.missedRuns += due.missed
         self.state.backup.lastScheduledTime = due.time

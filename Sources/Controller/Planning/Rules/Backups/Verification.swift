@@ -60,7 +60,7 @@ extension BackupRules {
         let isRepeated = known.proofs.contains { $0.foundDamage && proof.time - $0.time < Self.snapshotPause }
         guard !isRepeated, self.spec.backup?.suspend == false, self.cluster.metadata.deletionTimestamp == nil else { return }
         var snapshot = EtcdSnapshot(
-            metadata: ObjectMeta(name: DerivedName.name(self.name, "anew-\(proof.time.namePart)")),
+            metadata: ObjectMeta(name: DerivedName.name(self.name, "replacement-\(proof.time.namePart)")),
             spec: EtcdSnapshotSpec(clusterRef: self.name))
         snapshot.metadata.namespace = self.cluster.metadata.namespace
         snapshot.metadata.labels[EtcdSnapshot.scheduleLabel] = "true"

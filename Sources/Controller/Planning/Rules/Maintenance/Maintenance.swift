@@ -7,12 +7,20 @@ internal import Runtimes
 extension MaintenanceRules {
     // MARK: Compaction
 
+    mutating func mergeCompaction() {
+        guard let done = self.memory.compaction else { return }
+        self.state.maintenance.lastCompactedRevision = max(self.status.maintenance.lastCompactedRevision, done.revision)
+        self.state.maintenance.lastCompactionTime = done.time
+    }
+
     mutating func compact() -> RuleResult? {
-        if let done = self.memory.compaction {
-            self.state.maintenance.lastCompactedRevision = max(self.status.maintenance.lastCompactedRevision, done.revision)
-            self.state.maintenance.lastCompactionTime = done.time
+        self.mergeCompaction()
+        guard self.view.isQuorate else { return nil }
+        if let revision = self.status.maintenance.request?.compactTo {
+            return self.act(
+                .compact(revision: revision, via: self.view.endpoints), why: "A compaction was requested.", yielding: true)
         }
-        guard self.view.isQuorate, let rule = self.spec.maintenance.compaction else { return nil }
+        guard let rule = self.spec.maintenance.compaction else { return nil }
         switch rule {
         case .periodic(let retention): return self.compactPeriodically(keeping: retention)
         case .revision(let retention): return self.compactByRevision(keeping: retention)
@@ -56,11 +64,12 @@ extension MaintenanceRules {
     /// One member at a time, the leader last, and only while every member is healthy.
     mutating func defragment() -> RuleResult? {
         self.mergeDefragmented()
-        guard let rule = self.spec.maintenance.defragmentation else { return nil }
-        self.openDefragmentationCycle(rule)
-        guard let cycle = self.status.maintenance.defragmentationCycle else { return nil }
+        let rule = self.spec.maintenance.defragmentation
+        if let rule { self.openDefragmentationCycle(rule) }
         let waiting = self.followersFirst.filter { member in
-            (self.status.maintenance.lastDefragmentation[member.name] ?? Timestamp(seconds: 0)) < cycle
+            if self.status.maintenance.request?.defragment.contains(member.name) == true { return true }
+            guard let rule, let cycle = self.status.maintenance.defragmentationCycle else { return false }
+            return (self.status.maintenance.lastDefragmentation[member.name] ?? Timestamp(seconds: 0)) < cycle
                 && Self.isFragmented(member, rule)
         }
         // One that did not help is only reported, and does not hold up the others.
@@ -103,6 +112,7 @@ extension MaintenanceRules {
     mutating func mergeDefragmented() {
         for name in self.memory.defragmented.keys.sorted() {
             let time = self.memory.defragmented[name] ?? self.now
+            self.state.maintenance.request?.defragment.removeAll { $0 == name }
             if self.status.maintenance.lastDefragmentation[name] ?? Timestamp(seconds: 0) < time {
                 self.state.maintenance.lastDefragmentation[name] = time
             }

@@ -291,7 +291,7 @@ extension MembershipRules {
         guard let duration = self.memory.absences.unhealthy[member.name] else { return false }
         // Its owner said that the machine is gone for good.
         if member.isUnreachable, self.isDrained(member), !self.runtime.reschedulesMembers { return true }
-        if duration >= Absences.timeout, self.isDownAndReplaceable(member) { return true }
+        if duration >= Absences.timeout, self.isDownAndReplaceable(member) || member == self.memberToReplace { return true }
         return duration >= self.spec.recovery.memberLossReplaceAfter
     }
 
@@ -540,6 +540,6 @@ extension RuleContext {
         if self.differing.contains(member) { return 1 }
         if !member.isHealthy { return 2 }
         let isMoving = self.inOtherStorageClass.contains(member) || self.stranded.contains(member)
-        return self.leaving.contains(member) ? 3 : isMoving ? 4 : 5
+        return self.leaving.contains(member) || member == self.memberToReplace ? 3 : isMoving ? 4 : 5
     }
 }

@@ -12,6 +12,7 @@ extension MembershipRules {
     private static let moveStartTimeout = Duration.seconds(300)
 
     mutating func beginPlannedMove() -> RuleResult? {
+        if let member = self.memberToReplace { return self.replaceAsRequested(member) }
         if let member = self.inOtherStorageClass.first { return self.changeStorageClass(of: member) }
         // A node pool may have no nodes until a pod waits for one, and an operator of one namespace sees none.
         if let (member, move) = self.strandedMove ?? self.misplaced.first.map({ ($0, MemberMove(.stranded)) }) {
@@ -34,6 +35,25 @@ extension MembershipRules {
             return nil
         }
         return self.begin(move, of: member, because: cause.description)
+    }
+
+    private mutating func replaceAsRequested(_ member: MemberView) -> RuleResult? {
+        guard self.mayMove(member) else { return nil }
+        let move = self.move(of: member, for: .requested)
+        guard self.spec.runtime.hosts != nil, self.availableHosts(for: move).isEmpty else {
+            return self.begin(move, of: member, because: "that was requested")
+        }
+        // Its own host is free once it has left. The data must stay on two others meanwhile.
+        let host = self.input.observed.hosts.first { $0.name == member.host }
+        guard self.view.voters.count >= 3, host?.isSchedulable == true, host?.isReady == true else {
+            self.block("Replace \(member.name)", "no other host is available", until: self.hostRemedy)
+            return nil
+        }
+        guard self.mayRemove(member) else { return nil }
+        self.begin(
+            .removeMember(member.name, id: nil, isReplaced: true), step: .removeMember,
+            intent: "Replace \(member.name) on its own host, as requested.")
+        return self.continueRemoval()
     }
 
     private mutating func changeStorageClass(of member: MemberView) -> RuleResult? {
@@ -83,6 +103,7 @@ extension MembershipRules {
         }
         switch move.reason {
         case .storageClass: return self.inOtherStorageClass.contains { $0.name == old }
+        case .requested: return self.memberToReplace?.name == old
         case .stranded: return self.stranded.contains { $0.name == old }
         case .spread: return !self.concentrations.isEmpty && (new != nil || !self.availableHosts(for: move).isEmpty)
         }
@@ -95,6 +116,14 @@ extension RuleContext {
 
     var hasGivenUpMoves: Bool { self.status.moveAttempts >= Self.maxMoveAttempts }
     var moveRetry: String { "the spec changes, as with: quorate pause \(self.name); quorate resume \(self.name)" }
+
+    /// The voter that `quorate replace` named.
+    var memberToReplace: MemberView? {
+        guard self.mode == .managed,
+            let id = self.cluster.metadata.annotations[replaceMemberAnnotation].flatMap({ UInt64($0, radix: 16) })
+        else { return nil }
+        return self.view.voters.first { $0.id == id }
+    }
 
     /// Voters whose PVC is not in the storage class of the spec, the leader last.
     var inOtherStorageClass: [MemberView] {

@@ -35,10 +35,11 @@ extension MembershipRules {
         case .manual:
             self.block("Restore", "recovery.quorumLoss.mode is Manual", until: "you restore the cluster")
         case .approve:
-            let plan = self.openRestores.last(where: \.isPlan)?.approvalCommand
+            // A plan from before the loss would be refused as outdated.
+            let plan = self.openRestores.last { $0.isPlan && $0.status.basis?.isQuorate != true }?.approvalCommand
             self.block(
                 "Restore", "a restore needs approval",
-                until: plan ?? "you approve it: quorate restore \(self.name) shows the plan and the command",
+                until: plan.map { "you run: \($0)" } ?? "you approve the plan that this shows: quorate restore \(self.name)",
                 since: since)
             if self.input.cluster.status.phase != .quorumLost {
                 self.event(

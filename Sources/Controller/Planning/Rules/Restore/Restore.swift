@@ -45,7 +45,7 @@ extension RestoreRules {
             if self.hasRun(restore.spec.source, named: restore.metadata.name) {
                 return self.outdate(
                     restore,
-                    "this request has already run, and would replace newer data. To run it again, create it anew with "
+                    "this request has already run, and would replace newer data. To run it again, create it again with "
                         + "another name or spec.requestID")
             }
         }

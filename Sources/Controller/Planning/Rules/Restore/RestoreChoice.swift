@@ -32,7 +32,8 @@ enum RestoreChoiceResult {
 extension RestoreRules {
     /// Whether the archive still lacks entries from before the request. It gets ten seconds to catch up.
     func awaitsArchive(_ restore: EtcdRestore) -> Bool {
-        guard restore.spec.source.target != .latest, self.view.isQuorate, let archive = self.input.observed.archive,
+        guard restore.spec.source.target != .latest || restore.spec.source.isEndOfArchive, self.view.isQuorate,
+            let archive = self.input.observed.archive,
             archive.failure == nil || archive.spool != nil, let asked = restore.metadata.creationTimestamp
         else { return false }
         let until = archive.spool?.completeUntil ?? archive.completeUntil ?? archive.openedAt
@@ -48,6 +49,15 @@ extension RuleContext {
     /// chooses the files, when the action is carried out.
     /// - Parameter restore: The request; nil for a cluster that is created from a backup.
     func choice(for source: RestoreSource, of restore: EtcdRestore?) -> RestoreChoiceResult {
+        var source = source
+        // Without quorum, `latest` includes the archive already, and the surviving members' data too.
+        if source.isEndOfArchive, self.view.isQuorate {
+            guard self.spec.backup?.archive != nil else {
+                return .missing("\(self.name) has no WAL archive; quorate restore \(self.name) restores its newest snapshot")
+            }
+            source.from = ClusterPaths(self.cluster).backups.path
+            source.timeline = source.timeline ?? self.status.currentTimeline
+        }
         var question = TargetQuery(
             asker: restore?.metadata.name ?? "", target: source.target, snapshots: [], clusterID: self.replacedClusterID ?? "",
             from: source.from)
