@@ -119,12 +119,14 @@ package struct IssuedCertificate {
     package var ends: String
 }
 
+/// The objects of one kind, and the version from which to watch them.
 package struct ObjectList<Object: NamedObject> {
     package var items: [Object]
     /// Where a watch that misses nothing begins.
     package var resourceVersion: String
 }
 
+/// One change that a watch reports.
 package enum WatchEvent<Object: NamedObject> {
     /// Added or changed.
     case present(Object)

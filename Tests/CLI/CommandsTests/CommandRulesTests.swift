@@ -23,7 +23,7 @@ struct CommandRulesTests {
 
     @Test("Where an argument is a cluster, ec/NAME means the same as NAME")
     func clusterNames() throws {
-        let required = ["replace": "--member a", "scale": "--replicas 3"]
+        let required = ["replace": "--member a", "scale": "--replicas 3", "adopt": "--endpoints http://a:1"]
         // These name a host, or a member too, or resolve the word when they run.
         let others: Set = ["cordon", "uncordon", "drain", "logs", "report"]
         let named = Self.commands.filter { ["name", "cluster-or-store"].contains($0.positionals.first) }
@@ -71,7 +71,7 @@ struct CommandRulesTests {
         "Whatever starts an operation can wait for it or not, in the old spellings too",
         arguments: [
             "apply -f a", "scale a --replicas 3", "snapshot a", "restore a", "restart a", "delete ec a", "drain a", "compact a",
-            "defragment a", "replace a --member b", "adopt a", "certificates rotate a",
+            "defragment a", "replace a --member b", "adopt a --endpoints http://a:1", "certificates rotate a",
         ])
     func waiting(line: String) throws {
         let (waits, returns) = (try Self.parse("\(line) --wait"), try Self.parse("\(line) --no-wait"))

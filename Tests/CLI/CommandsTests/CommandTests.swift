@@ -145,7 +145,7 @@ struct CommandTests {
         } _: { controller, address in
             let refused = Recorder()
             #expect(await refused.run(["delete", "ec", "orders"], at: address) == .unsafe)
-            #expect(refused.notes.contains("--yes"))
+            #expect(refused.notes.contains("--approve"))
             #expect(await Recorder().run(["delete", "ec", "orders"], at: address, answer: "order") == .unsafe)
             #expect(controller.requests.allSatisfy { $0.method == .GET })
             #expect(await Recorder().run(["delete", "ec", "orders"], at: address, answer: "orders") == .done)

@@ -175,7 +175,7 @@ struct ProgressOfChangesTests {
         let asked = try await Self.run([begun], "scale", "orders", "--replicas", "5")
         #expect(asked.status == .done && asked.out == "etcdcluster/orders scaled to 5 members\n")
         #expect(
-            asked.notes == "Scaling is in progress: 5 members wanted, 3 present, 3 ready. To wait for it, add --timeout 10m.\n")
+            asked.notes == "Scaling is in progress: 5 members wanted, 3 present, 3 ready. To wait for it, add --wait.\n")
         let waited = try await Self.run([begun, begun, done], "scale", "orders", "--replicas", "5", "--timeout", "1m")
         #expect(
             waited.status == .done && waited.out == asked.out && waited.notes.contains("Scaling: 5 members wanted, 3 present"))

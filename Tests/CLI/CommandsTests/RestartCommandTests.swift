@@ -47,7 +47,7 @@ struct RestartCommandTests {
         try await FakeController.run(Self.answer()) { controller, address in
             let refused = Recorder()
             #expect(await refused.run(["restart", "orders"], at: address) == .unsafe)
-            #expect(refused.notes.contains("--yes"))
+            #expect(refused.notes.contains("--approve"))
             #expect(await Recorder().run(["restart", "orders"], at: address, answer: "n") == .unsafe)
             #expect(controller.requests.allSatisfy { $0.method != .PATCH })
 

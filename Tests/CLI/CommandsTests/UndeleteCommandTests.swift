@@ -46,7 +46,7 @@ struct UndeleteCommandTests {
             #expect(shown.notes.contains("waiting for the WAL archive"))
             #expect(
                 shown.notes.hasSuffix(
-                    #"quorate restore orders --prefix /o/ --before-delete '/o/it'\''s' --approve --list abc"# + "\n"))
+                    #"quorate restore orders --prefix /o/ --before-delete '/o/it'\''s' --approve --plan abc"# + "\n"))
             let request = try #require(controller.requests.first)
             #expect(controller.requests.count == 1 && request.path == Self.path && request.method == .POST)
             let order = try UndeleteRequest(json: request.body)
@@ -106,7 +106,7 @@ struct UndeleteCommandTests {
             ([.failure("no member answers")], .failed, "no member answers"),
             (
                 [UndeleteCommandTests.findings("def"), .failure("the list has changed", isRefusal: true)], .unsafe,
-                "--approve --list def"
+                "--approve --plan def"
             ),
         ] as [([UndeleteEvent], CommandStatus, String)])
     func ends(_ news: [UndeleteEvent], _ status: CommandStatus, _ words: String) async throws {

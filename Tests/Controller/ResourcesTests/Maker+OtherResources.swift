@@ -22,6 +22,7 @@ extension Maker {
         restore.spec.source.from = self.maybe { $0.pick(["file:///a/b", "./x"]) }
         restore.spec.source.target = self.target()
         if restore.spec.source == RestoreSource() { restore.spec.source.isUndo = self.pick([true, false]) }
+        if restore.spec.source == RestoreSource() { restore.spec.source.isEndOfArchive = self.pick([true, false]) }
         restore.spec.source.allowsDamagedLog = self.pick([true, false])
         if !restore.spec.source.isUndo { restore.spec.source.timeline = self.maybe { $0.pick(["a1", "6b02f5a1c41d9e07"]) } }
         restore.spec.source.requestID = self.maybe { $0.text() }

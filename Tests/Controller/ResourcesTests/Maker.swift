@@ -305,6 +305,7 @@ struct Maker {
             if hasBackup { bootstrap.mode = make.maybe { _ in .auto } }
             bootstrap.restore = make.maybe { make in
                 var source = RestoreSource(from: make.maybe { $0.pick(["file:///a/b", "./x"]) }, target: make.target())
+                if source == RestoreSource() { source.isEndOfArchive = make.pick([true, false]) }
                 source.allowsDamagedLog = make.pick([true, false])
                 source.timeline = make.maybe { $0.pick(["a1", "6b02f5a1c41d9e07"]) }
                 source.requestID = make.maybe { $0.text() }

@@ -162,8 +162,8 @@ import YAML
         ),
         (
             "recovery: {memberLoss: {replaceAfter: 1.5h}}",
-            #"5:41: spec.recovery.memberLoss.replaceAfter: "1.5h": must be a duration such as 100ms, 5m "#
-                + #"or 1h30m, in whole numbers"#
+            #"5:41: spec.recovery.memberLoss.replaceAfter: "1.5h": must be a duration such as 100ms, 1h30m "#
+                + #"or 7d, in whole numbers"#
         ),
         (
             "bootstrap: {adopt: {endpoints: []}}",

@@ -31,7 +31,7 @@ extension EndToEnd {
         /// The command that a listing ends with, as a shell would take it.
         private static func approval(_ answer: Quorate.Answer) throws -> [String] {
             let line = try #require(
-                answer.text.split(separator: "\n").last { $0.contains("--approve --list") }, "\(answer.text)")
+                answer.text.split(separator: "\n").last { $0.contains("--approve --plan") }, "\(answer.text)")
             return line.split(separator: " ").drop { $0 != "quorate" }.dropFirst().map(String.init)
         }
 

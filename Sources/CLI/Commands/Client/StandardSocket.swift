@@ -1,4 +1,3 @@
-internal import CoreFoundation
 internal import Domain
 internal import Glibc
 internal import Platform

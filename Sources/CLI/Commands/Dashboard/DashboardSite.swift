@@ -1,4 +1,3 @@
-internal import CoreFoundation
 internal import DrillRuns
 internal import APIClient
 internal import Domain

@@ -402,10 +402,10 @@ extension RestoreSource: Fielded {
             "from", &self.from, .source,
             "A snapshot, or a backup store with its WAL archive, as a path or a file:// or s3:// URI. The default "
                 + "is the cluster's own backup store.")
-        var target = TargetFields(self)
+        var target = SourceTargetFields(target: TargetFields(self))
         list.field("target", &target, .object, "The point in time to restore. Set one of its fields; the default is latest.")
-        self.target = target.targets.first ?? .latest
-        self.isEndOfArchive = target.endOfArchive == true
+        self.target = target.target.targets.first ?? .latest
+        self.isEndOfArchive = target.target.endOfArchive == true
         list.rule(
             "target", "from",
             message: self.isEndOfArchive && self.from != nil
@@ -431,6 +431,15 @@ extension Format where Value == RestoreTarget {
             TargetFields($0)
         }
     }
+}
+
+/// The target of a restore's source, which can also be the end of the archive.
+private struct SourceTargetFields: Fielded {
+    var target: TargetFields
+
+    static var blank: Self { Self(target: .blank) }
+
+    mutating func fields(_ list: inout Fields) { self.target.fields(&list, offersEndOfArchive: true) }
 }
 
 private struct TargetFields: Fielded {
@@ -465,11 +474,13 @@ private struct TargetFields: Fielded {
         ].compactMap(\.self)
     }
 
-    mutating func fields(_ list: inout Fields) {
-        list.field(
-            "latest", &self.latest, .bool,
-            "With quorum, the newest snapshot alone. Without quorum, everything that remains. With from, all of that source.")
-        list.field("endOfArchive", &self.endOfArchive, .bool, "The newest snapshot, and all of the WAL archive after it.")
+    mutating func fields(_ list: inout Fields) { self.fields(&list, offersEndOfArchive: false) }
+
+    mutating func fields(_ list: inout Fields, offersEndOfArchive: Bool) {
+        list.field("latest", &self.latest, .bool, "The newest snapshot alone, or everything that remains after a quorum loss.")
+        if offersEndOfArchive {
+            list.field("endOfArchive", &self.endOfArchive, .bool, "The newest snapshot, and all of the WAL archive after it.")
+        }
         list.field("revision", &self.revision, .integer(1...Int64.max), "Everything up to and including this revision.")
         list.field(
             "time", &self.time, .timestamp, "The last transaction known to have been written at or before this time.")
@@ -483,6 +494,7 @@ private struct TargetFields: Fielded {
         list.rule(
             "latest", "endOfArchive", "revision", "time", "beforeDelete",
             message: self.targets.count > 1 || isNone
-                ? "give exactly one of latest: true, endOfArchive: true, revision, time, beforeDelete" : nil)
+                ? "give exactly one of latest: true, \(offersEndOfArchive ? "endOfArchive: true, " : "")revision, time, beforeDelete"
+                : nil)
     }
 }

@@ -51,7 +51,7 @@ extension RuleContext {
     func choice(for source: RestoreSource, of restore: EtcdRestore?) -> RestoreChoiceResult {
         var source = source
         // Without quorum, `latest` includes the archive already, and the surviving members' data too.
-        if source.isEndOfArchive, self.view.isQuorate {
+        if source.isEndOfArchive, restore == nil || self.view.isQuorate {
             guard self.spec.backup?.archive != nil else {
                 return .missing("\(self.name) has no WAL archive; quorate restore \(self.name) restores its newest snapshot")
             }
