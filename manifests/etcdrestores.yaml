@@ -64,7 +64,7 @@ spec:
                 properties:
                   latest:
                     type: boolean
-                    description: With quorum, the newest snapshot alone. Without quorum, everything that remains. With from, all of that source.
+                    description: The newest snapshot alone, or everything that remains after a quorum loss.
                   endOfArchive:
                     type: boolean
                     description: The newest snapshot, and all of the WAL archive after it.
@@ -196,10 +196,7 @@ spec:
                     properties:
                       latest:
                         type: boolean
-                        description: With quorum, the newest snapshot alone. Without quorum, everything that remains. With from, all of that source.
-                      endOfArchive:
-                        type: boolean
-                        description: The newest snapshot, and all of the WAL archive after it.
+                        description: The newest snapshot alone, or everything that remains after a quorum loss.
                       revision:
                         type: integer
                         format: int64

@@ -46,7 +46,8 @@ package enum RestoreView {
     package static func question(about other: EtcdRestore) -> String {
         let (name, cluster) = (other.metadata.name, other.spec.clusterRef)
         let source = other.spec.source
-        let target = source.isUndo ? "undo" : source.from.map { "\(source.target), from \($0)" } ?? "\(source.target)"
+        let point = source.isEndOfArchive ? "the end of the WAL archive" : "\(source.target)"
+        let target = source.isUndo ? "undo" : source.from.map { "\(point), from \($0)" } ?? point
         let what =
             other.spec.approved
             ? "\(name) (\(target)) is \(other.isOver ? "just completed" : "in progress")"

@@ -14,6 +14,8 @@ public struct TargetQuery: Sendable, Hashable {
     public var clusterID: String
     /// Whether the target `latest` includes the WAL archive and `survivors`. Otherwise it is a snapshot alone.
     public var includesLaterWrites = false
+    /// Whether the target `latest` includes the WAL archive although the cluster has quorum.
+    package var replaysArchive = false
     /// The data directories of the members of a cluster that lost its quorum.
     public var survivors: [String] = []
     /// The snapshot, data directory or backup store that was named. It is used instead of `snapshots`.
@@ -43,7 +45,7 @@ public struct TargetQuery: Sendable, Hashable {
     var identity: [String] {
         let source = self.aside.isEmpty ? [self.from ?? "", self.from == nil ? self.clusterID : ""] : []
         return [self.target.detail, String(self.survivors.isEmpty), String(self.stagesData)] + source
-            + (self.timeline.map { [$0] } ?? [])
+            + (self.timeline.map { [$0] } ?? []) + (self.replaysArchive ? ["archive"] : [])
     }
 
     /// The question, for people.

@@ -40,8 +40,10 @@ package struct MaintenanceRequest: Sendable, Hashable {
         }
     }
 
+    package var time: Timestamp? { Timestamp(rfc3339: self.id) }
+
     package func hasExpired(at now: Timestamp) -> Bool {
-        Timestamp(rfc3339: self.id).map { $0 < now - OneTimeRequests.timeout } ?? false
+        self.time.map { $0 < now - OneTimeRequests.timeout } ?? false
     }
 }
 
@@ -52,18 +54,23 @@ package struct MaintenanceRequestStatus: Sendable, Hashable, Fielded {
     package var compactTo: Int64?
     package var defragment: [String] = []
     package var refusal: String?
+    /// Earlier values that do not expire, oldest first. Git may bring one back after a command has replaced it.
+    package var handled: [String] = []
 
     package static var blank: Self { Self() }
 
     package var isPending: Bool { self.compactTo != nil || !self.defragment.isEmpty }
 
     package mutating func fields(_ list: inout Fields) {
-        list.field("value", &self.value, .text, "The annotation's value.")
+        list.field("value", &self.value, .text, "The value of the request's annotation.")
         list.field("compactTo", &self.compactTo, .integer, "The revision that is still to be compacted to.")
         list.field(
             "defragment", &self.defragment, .list(of: .text), "The members that are still to be defragmented.",
             isOmitted: self.defragment.isEmpty)
-        list.field("refusal", &self.refusal, .text, "Why the request was refused.")
+        list.field("refusal", &self.refusal, .text, "Why the request was refused, or was not completed.")
+        list.field(
+            "handled", &self.handled, .list(of: .text), "Earlier requests, which do not run again.",
+            isOmitted: self.handled.isEmpty)
     }
 }
 

@@ -81,9 +81,9 @@ final class CallHandler: ChannelDuplexHandler, @unchecked Sendable {
         guard !self.isFinished else { return }
         var failure = failure
         if self.request != nil { failure.error.isUnsent = true }
-        let context = self.context
+        // The frames that are being read may have closed the stream already, and resetting it then would end the connection.
+        if let stream = self.context?.channel { stream.eventLoop.execute { stream.close(promise: nil) } }
         self.finish(.failure(failure))
-        context?.close(promise: nil)
     }
 
     /// Can be called on any thread.
@@ -120,8 +120,6 @@ final class CallHandler: ChannelDuplexHandler, @unchecked Sendable {
             default: break
             }
         } catch {
-            // A stream that both sides have ended must not be reset.
-            if case .headers(let block) = Self.unwrapInboundIn(data), block.endStream { self.context = nil }
             self.fail(CallFailure(response: error))
         }
     }
@@ -138,7 +136,6 @@ final class CallHandler: ChannelDuplexHandler, @unchecked Sendable {
     }
 
     func channelInactive(context: ChannelHandlerContext) {
-        self.context = nil
         self.fail(self.transport.failure(for: ChannelError.eof))
     }
 
@@ -169,7 +166,6 @@ final class CallHandler: ChannelDuplexHandler, @unchecked Sendable {
     }
 
     private func reset(by code: HTTP2ErrorCode) {
-        self.context = nil
         // A refused stream has not been processed (RFC 9113, 8.7).
         let isRefused = code == .refusedStream
         let reason = isRefused ? "it refused the call" : "it reset the call with HTTP/2 error \(code.networkCode)"

@@ -105,8 +105,9 @@ final class MemberTransport: @unchecked Sendable {
         ]
         connection.targetWindowSize = Self.windowBytes
         // etcd estimates the bandwidth with a ping for nearly every request. The default limit would take that for an attack.
-        connection.controlFrameRateLimit.maximumCount = 200_000
-        connection.controlFrameRateLimit.windowLength = .seconds(10)
+        // The window is short, because HTTP/2 keeps the time of each frame in it.
+        connection.controlFrameRateLimit.maximumCount = 2_000
+        connection.controlFrameRateLimit.windowLength = .milliseconds(100)
         // Responses can still arrive for calls that were cancelled together.
         connection.maximumRecentlyResetStreams = 1024
         var stream = NIOHTTP2Handler.StreamConfiguration()
@@ -192,8 +193,6 @@ final class MemberTransport: @unchecked Sendable {
         func channelReadComplete(context: ChannelHandlerContext) { self.transport.readCount += 1 }
 
         func errorCaught(context: ChannelHandlerContext, error: any Error) {
-            // The error of one stream also reaches that stream's call.
-            guard !(error is NIOHTTP2Errors.StreamError) else { return }
             self.transport.close(self.transport.failure(for: error))
         }
 

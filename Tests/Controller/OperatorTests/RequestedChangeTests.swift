@@ -1,3 +1,4 @@
+import Runtimes
 @testable import ClusterModel
 import Platform
 import Testing
@@ -50,6 +51,8 @@ struct RequestedChangeTests {
         for _ in 0..<500 { _ = play.model.put() }
         Self.expectNoMoreActions(&play)
         Self.request("2 compact 5000", &play)
+        // Git brings the first request back.
+        Self.request("1 compact 100", &play)
         #expect(play.actions.isEmpty)
     }
 
@@ -72,5 +75,16 @@ struct RequestedChangeTests {
         #expect(try #require(names.firstIndex(of: "Promote")) < #require(names.firstIndex(of: "RemoveMember")))
         #expect(Set(before.map(\.id)).subtracting(play.status.members.map(\.id)) == [old.id])
         Self.expectNoMoreActions(&play)
+    }
+
+    @Test("Without a free host, a member is replaced on its own host")
+    func replaceInPlace() throws {
+        var play = Play { $0.runtime.hosts = HostsSpec() }
+        play.model.hosts = ["a", "b", "c"].map { Host(name: $0) }
+        #expect(play.run { $0.isSettled })
+        let old = try #require(play.status.members.first)
+        play.cluster.metadata.annotations[replaceMemberAnnotation] = old.id
+        #expect(play.run { $0.isSettled && !$0.status.members.contains { $0.id == old.id } })
+        #expect(play.status.members.compactMap(\.host).sorted() == ["a", "b", "c"])
     }
 }

@@ -454,6 +454,7 @@ struct Maker {
             request.value = make.text()
             request.compactTo = make.maybe { $0.int() }
             request.defragment = make.pick([[], ["a-1"]])
+            request.handled = make.pick([[], ["1 compact"]])
             request.refusal = make.maybe { $0.text() }
             return request
         }

@@ -1735,7 +1735,7 @@ spec:
                         properties:
                           latest:
                             type: boolean
-                            description: With quorum, the newest snapshot alone. Without quorum, everything that remains. With from, all of that source.
+                            description: The newest snapshot alone, or everything that remains after a quorum loss.
                           endOfArchive:
                             type: boolean
                             description: The newest snapshot, and all of the WAL archive after it.
@@ -2482,7 +2482,12 @@ spec:
                         description: The members that are still to be defragmented.
                       refusal:
                         type: string
-                        description: Why the request was refused.
+                        description: Why the request was refused, or was not completed.
+                      handled:
+                        type: array
+                        items:
+                          type: string
+                        description: Earlier requests, which do not run again.
                     description: The last request of quorate compact or quorate defragment.
                 description: The last compaction and defragmentation.
               tls:
@@ -3081,7 +3086,7 @@ spec:
                 properties:
                   latest:
                     type: boolean
-                    description: With quorum, the newest snapshot alone. Without quorum, everything that remains. With from, all of that source.
+                    description: The newest snapshot alone, or everything that remains after a quorum loss.
                   endOfArchive:
                     type: boolean
                     description: The newest snapshot, and all of the WAL archive after it.
@@ -3213,10 +3218,7 @@ spec:
                     properties:
                       latest:
                         type: boolean
-                        description: With quorum, the newest snapshot alone. Without quorum, everything that remains. With from, all of that source.
-                      endOfArchive:
-                        type: boolean
-                        description: The newest snapshot, and all of the WAL archive after it.
+                        description: The newest snapshot alone, or everything that remains after a quorum loss.
                       revision:
                         type: integer
                         format: int64

@@ -168,12 +168,14 @@ struct ChangeOptions: ParsableArguments {
         _ cluster: EtcdCluster, _ task: MaintenanceRequest.Task, in context: Context
     ) async throws -> EtcdCluster? {
         var value = MaintenanceRequest(task, at: context.now).text
-        // A new request would take the place of one that has not finished.
-        if let last = cluster.status.maintenance.request, last.isPending {
-            guard MaintenanceRequest(last.value)?.task == task else {
-                throw CommandError(.unsafe, "an earlier request is still in progress: \(last.value)")
-            }
-            value = last.value
+        // It may have changed during the prompt.
+        let cluster = try await context.client.get(EtcdCluster.self, cluster.metadata.name)
+        // A new request would take the place of one that has not started or finished.
+        if let text = cluster.metadata.annotations[MaintenanceRequest.annotation], let last = MaintenanceRequest(text),
+            cluster.status.maintenance.request.map({ $0.value != text || $0.isPending }) ?? true
+        {
+            guard last.task == task else { throw CommandError(.unsafe, "an earlier request is still in progress: \(text)") }
+            if !last.hasExpired(at: context.now), text == last.text { value = text }
         }
         let activity = task == .defragment ? "Defragmenting" : "Compacting"
         return try await self.send(MaintenanceRequest.annotation, value, to: cluster, activity, in: context) { seen in

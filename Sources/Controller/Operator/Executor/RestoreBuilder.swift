@@ -78,13 +78,13 @@ struct RestoreBuilder {
             backups = self.places.backupSource(question.snapshots, current: LogIdentity.clusterID(ofData: survivor, self.disk))
         }
         backups.results.damagedSnapshots = question.damagedSnapshots
-        backups.replaysArchive = question.includesLaterWrites
+        backups.replaysArchive = question.includesLaterWrites || question.replaysArchive
         // Nobody sees a plan of the restore that creates a cluster from its latest backup.
         backups.skipsDamagedSnapshots = !question.asker.isEmpty || !question.includesLaterWrites || !question.survivors.isEmpty
         request.backups = backups
         return Sources(
             request: request,
-            remedy: question.includesLaterWrites ? "" : Self.remedy(request, "--to-end (target: {endOfArchive: true})"))
+            remedy: backups.replaysArchive ? "" : Self.remedy(request, "--to-end (target: {endOfArchive: true})"))
     }
 
     private static func remedy(_ request: RestoreRequest, _ advice: String) -> String {

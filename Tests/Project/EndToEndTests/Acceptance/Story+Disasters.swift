@@ -25,6 +25,17 @@ extension Story {
         try #require(try await self.endpoints() == endpoints, "clients need no new configuration")
     }
 
+    /// The archive grows between the preview and the approval.
+    func restoreToEnd() async throws {
+        let kept = try await self.clients.nextWrite()
+        let plan = try await self.quorate("restore", Workspace.cluster, "--to-end", exitCode: 3)
+        let lost = try await self.clients.nextWrite()
+        try await self.waitUntilBackedUp(lost.acknowledgedAt)
+        let report = try await self.approve(plan)
+        try #require(kept.revision <= report.revision && report.revision < lost.revision)
+        self.clients.ledger.withLock { $0.discard(after: report.revision, through: report.startRevision) }
+    }
+
     private func endpoints() async throws -> Set<Substring> {
         try await self.waitUntilReady()
         return Set(try await self.quorate("endpoints", Workspace.cluster).split { $0 == "," || $0.isWhitespace })

@@ -44,6 +44,7 @@ final class Story {
             "unmount the store": self.unmountStore,
             "drill": self.drill,
             "restore to a time": self.restoreToTime,
+            "restore to the end of the archive": self.restoreToEnd,
             "undelete": self.undelete,
             "recover Kubernetes objects": self.recoverObjects,
             "dashboard": self.dashboard,

@@ -427,7 +427,7 @@ extension MembershipRules {
         if isWanted, member.isAdopted || !isReplaced && !member.isLearner {
             return self.endOperation("The spec requires \(name) again.")
         }
-        if isReplaced, member.isHealthy, !member.isLost, !self.isCondemned(member) {
+        if isReplaced, member.isHealthy, !member.isLost, !self.isCondemned(member), member != self.memberToReplace {
             return self.endOperation("\(name) is healthy.")
         }
         guard self.mayRemove(member) else {

@@ -12,7 +12,7 @@ extension MembershipRules {
     private static let moveStartTimeout = Duration.seconds(300)
 
     mutating func beginPlannedMove() -> RuleResult? {
-        if let member = self.memberToReplace { return self.replaceAsRequested(member) }
+        if let member = self.memberToReplace, let result = self.replaceAsRequested(member) { return result }
         if let member = self.inOtherStorageClass.first { return self.changeStorageClass(of: member) }
         // A node pool may have no nodes until a pod waits for one, and an operator of one namespace sees none.
         if let (member, move) = self.strandedMove ?? self.misplaced.first.map({ ($0, MemberMove(.stranded)) }) {

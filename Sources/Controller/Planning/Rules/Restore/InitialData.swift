@@ -110,6 +110,7 @@ extension RuleContext {
 
     /// Whether running a request again restores the newest data, and so loses nothing.
     private func meansLatestBackup(_ source: RestoreSource) -> Bool {
+        if source.isEndOfArchive { return true }
         guard source.target == .latest, let from = source.from, let location = try? SnapshotLocation.parse(from) else {
             return false
         }

@@ -365,6 +365,8 @@ extension RuleContext {
             lastSeen: restore == nil ? 0 : self.status.revision)
         restoration.snapshot = resolved.snapshot.map { .init(uri: $0.uri, sha256: $0.sha256, clusterID: $0.labels.clusterID) }
         restoration.target = restore?.spec.source.target ?? question.target
+        // If the staged database is lost, the archive must not be replayed further than the first time.
+        if question.replaysArchive { restoration.target = .revision(max(1, resolved.revision)) }
         restoration.from = question.from
         restoration.allowsDamagedLog = question.allowsDamagedLog
         restoration.staged = resolved.staged

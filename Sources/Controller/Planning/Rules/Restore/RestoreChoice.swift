@@ -49,15 +49,6 @@ extension RuleContext {
     /// chooses the files, when the action is carried out.
     /// - Parameter restore: The request; nil for a cluster that is created from a backup.
     func choice(for source: RestoreSource, of restore: EtcdRestore?) -> RestoreChoiceResult {
-        var source = source
-        // Without quorum, `latest` includes the archive already, and the surviving members' data too.
-        if source.isEndOfArchive, restore == nil || self.view.isQuorate {
-            guard self.spec.backup?.archive != nil else {
-                return .missing("\(self.name) has no WAL archive; quorate restore \(self.name) restores its newest snapshot")
-            }
-            source.from = ClusterPaths(self.cluster).backups.path
-            source.timeline = source.timeline ?? self.status.currentTimeline
-        }
         var question = TargetQuery(
             asker: restore?.metadata.name ?? "", target: source.target, snapshots: [], clusterID: self.replacedClusterID ?? "",
             from: source.from)
@@ -67,6 +58,10 @@ extension RuleContext {
         question.stagesData = restore?.spec.approved ?? true
         question.includesLaterWrites = restore.map(self.bringsBackAll) ?? false
         if question.includesLaterWrites { question.survivors = self.survivingData }
+        question.replaysArchive = source.isEndOfArchive && !question.includesLaterWrites
+        if question.replaysArchive, self.spec.backup?.archive == nil {
+            return .missing("\(self.name) has no WAL archive; quorate restore \(self.name) restores its newest snapshot")
+        }
         if let refusal = self.refusal(of: question) { return .missing(refusal) }
         if source.isUndo {
             question.aside = self.undoSources
@@ -96,7 +91,7 @@ extension RuleContext {
         // A store that was named may belong to a cluster that still writes to it.
         let hasGrown = question.target == .latest && question.from != nil && shown.artifact?.revision ?? .max < shown.revision
         if case .beforeDelete = question.target { question.target = .revision(shown.revision) }
-        if hasGrown, shown.revision > 1 { question.target = .revision(shown.revision) }
+        if hasGrown && shown.revision > 1 || question.replaysArchive { question.target = .revision(shown.revision) }
     }
 
     func answer(to question: TargetQuery, of restore: EtcdRestore?) -> RestoreChoiceResult {
