@@ -2466,7 +2466,7 @@ spec:
                     properties:
                       value:
                         type: string
-                        description: "The annotation's value."
+                        description: "The value of the request's annotation."
                       compactTo:
                         type: integer
                         format: int64

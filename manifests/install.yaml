@@ -2476,7 +2476,7 @@ spec:
                     properties:
                       value:
                         type: string
-                        description: "The annotation's value."
+                        description: "The value of the request's annotation."
                       compactTo:
                         type: integer
                         format: int64

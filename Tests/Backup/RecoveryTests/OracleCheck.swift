@@ -149,6 +149,7 @@ struct OracleCheck {
                     mine.removeAll { $0[0].starts(with: start) && $0[0].count == 18 }
                 }
                 #expect(theirs.count > 50)
+            case .members where version.isOutdated: continue
             case .meta where version == .v34:
                 // Before 3.5 there was less, and the index did not count what is not of the keys' own store.
                 let names = ["term", "confState", "consistent_index"].map { Array($0.utf8) }

@@ -170,7 +170,7 @@ struct DecideTests {
         for _ in 0..<50 { play.step() }
         #expect(play.actions.isEmpty)
         #expect(play.events.count { $0.reason == "QuorumLost" } == 1)
-        #expect(play.status.blocked.contains { $0.unblockedWhen.contains("quorate restore orders shows") })
+        #expect(play.status.blocked.contains { $0.unblockedWhen.hasSuffix("shows: quorate restore orders") })
         #expect(play.status.conditions.first { $0.type == "Available" }?.status == .false)
     }
 

@@ -119,6 +119,7 @@ struct ReplayTests {
                 let start = hexadecimal(RowID.start(of: compacted)).prefix(18)
                 mine.removeAll { $0.hasPrefix(start) && $0.contains("74 ") }
                 #expect(theirs.count > 10)
+            case .members where version.isOutdated: continue
             case .meta where version == .v34:
                 // Before 3.5 there was less, and the index did not count what is not of the keys' own store.
                 let names = [Meta.term, Meta.confState, Meta.consistentIndex].map(hexadecimal)

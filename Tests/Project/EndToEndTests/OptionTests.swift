@@ -49,8 +49,9 @@ extension EndToEnd {
                     try Loopback.exchange("GET", "/version", headers: [("Host", "other.test")], port: ports[0])
                 }
                 #expect(foreign.status == 421)
-                // A password that was refused once is tried again.
-                for (old, new, status) in [("secret", "other", Condition.Status.true), ("other", "secret", .false)] {
+                // A password that was refused once is tried again. An outdated etcd lets anyone observe it.
+                let changes = [("secret", "other", Condition.Status.true), ("other", "secret", .false)]
+                for (old, new, status) in changes where engine == .native || !engine.version.isOutdated {
                     let change = "echo \(new) | \(stage.tools.etcdctl) --endpoints=\(first.endpoints[0]) --user=root:\(old)"
                     try #require(
                         try await Command.run("/bin/sh", ["-c", "\(change) user passwd root --interactive=false"]).status == 0)

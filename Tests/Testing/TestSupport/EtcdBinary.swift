@@ -6,7 +6,7 @@ public enum EtcdVersion: String, Sendable, CaseIterable, CustomStringConvertible
     case v35 = "3.5"
     /// An early 3.5, for tests about its defects and about the data that it wrote.
     case v351 = "3.5.1"
-    /// Debian has no packages of these, so their tests run only where `QUORATE_ETCD_36` and `QUORATE_ETCD_37` name them.
+    /// Their tests run only where they are in `.tools`, or `QUORATE_ETCD_36` and `QUORATE_ETCD_37` name them.
     case v36 = "3.6"
     case v37 = "3.7"
 
@@ -16,6 +16,10 @@ public enum EtcdVersion: String, Sendable, CaseIterable, CustomStringConvertible
     public var isEnabled: Bool {
         unsafe EtcdBinary.found[self] != nil || getenv("CI") != nil && self != .v36 && self != .v37
     }
+
+    /// Whether this is the 3.5.16 of Debian 13, which `scripts/setup` falls back to, or another 3.5 before 3.5.30. It lacks
+    /// permission checks that native members have, and does not keep client URLs in its database.
+    public var isOutdated: Bool { EtcdBinary.found[self]?.predates35(patch: 30) ?? false }
 
     /// The releases that tests of any subject run against.
     public static let enabled = [Self.v34, .v35].filter(\.isEnabled)

@@ -129,7 +129,8 @@ struct CommandTests {
     @Test("Every command but those that change users and roles", arguments: EtcdVersion.matrix)
     func commands(version: EtcdVersion) async throws { try await self.compare(Self.commands, version) }
 
-    @Test("Commands that change users and roles, and commands by users", arguments: EtcdVersion.matrix)
+    @Test(
+        "Commands that change users and roles, and commands by users", arguments: EtcdVersion.matrix.filter { !$0.isOutdated })
     func commandsOfUsers(version: EtcdVersion) async throws { try await self.compare(Self.commandsOfUsers, version) }
 
     private func compare(_ commands: [String], _ version: EtcdVersion) async throws {

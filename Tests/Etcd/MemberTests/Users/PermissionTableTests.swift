@@ -27,7 +27,7 @@ struct PermissionTableTests {
         "election/resign": #"{"leader":{"name":"ZQ==","key":"eA==","lease":7}}"#,
     ]
 
-    @Test("Native members allow and reject what etcd does", arguments: EtcdVersion.maintained)
+    @Test("Native members allow and reject what etcd does", arguments: EtcdVersion.maintained.filter { !$0.isOutdated })
     func table(version: EtcdVersion) async throws {
         let etcd = try await EtcdProcess.start(EtcdBinary.find(version), extra: ["--bcrypt-cost=4"])
         let native = try await MemberBench.start(["--bcrypt-cost=4", "--etcd-version=\(version)"])

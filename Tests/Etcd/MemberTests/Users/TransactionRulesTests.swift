@@ -49,7 +49,7 @@ struct TransactionRulesTests {
                 try await native.etcdctl(Self.root, "get", "", "--prefix"),
             ]
         }
-        #expect(try await Self.write("first", to: etcd) == (version == .v351))
+        #expect(try await Self.write("first", to: etcd) == (version == .v351 || version.isOutdated))
         #expect(try await values().count == 1)
         // Beside any release, the native member rejects it before it is in the WAL.
         #expect(try await Self.write("second", to: native) == false)

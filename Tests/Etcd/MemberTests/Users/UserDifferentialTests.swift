@@ -19,7 +19,9 @@ struct UserDifferentialTests {
     private static let count = unsafe getenv("QUORATE_USER_CALLS").flatMap { Int(unsafe String(cString: $0)) } ?? 400
     private static let seed = unsafe getenv("QUORATE_SEED").flatMap { UInt64(unsafe String(cString: $0)) } ?? 1
 
-    @Test("Calls of every kind by users of every kind; etcd's WAL replays to its HashKV", arguments: EtcdVersion.maintained)
+    @Test(
+        "Calls of every kind by users of every kind; etcd's WAL replays to its HashKV",
+        arguments: EtcdVersion.maintained.filter { !$0.isOutdated })
     func calls(version: EtcdVersion) async throws {
         // Hashes that cost nothing, and tokens that outlive the run.
         let flags = ["--bcrypt-cost=4", "--auth-token-ttl=3600"]
