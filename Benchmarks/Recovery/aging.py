@@ -1,4 +1,4 @@
-"""Rewrites a young backup store as if its entries had arrived over a week. The formats are those of docs/reference/storage-formats.md."""
+"""Rewrites a young backup store as if its entries had arrived over a week. See docs/reference/storage-formats.md."""
 
 import argparse
 import concurrent.futures

@@ -104,6 +104,16 @@ struct DashboardPageTests {
         #expect(!page.contains("--approve"))
     }
 
+    @Test("A cancelled preview is not shown as a failed restore")
+    func cancelledPreview() async throws {
+        let cluster = self.cluster(zones: "a")
+        var preview = EtcdRestore(metadata: cluster.metadata, spec: EtcdRestoreSpec(clusterRef: "orders"))
+        preview.status.phase = .failed
+        preview.status.reason = OneTimeRequests.Refusal.withdrawn.rawValue
+        let page = try await self.page([cluster], others: [EtcdRestore.plural: [preview.json()]])
+        #expect(page.contains("Not run") && !page.contains(">Failed<"))
+    }
+
     @Test("Users' text stays text, also in a command, and an event is shown once")
     func markup() async throws {
         var fields: [String] = []

@@ -160,6 +160,15 @@ struct DecideTests {
         #expect(play.status.blocked.contains { $0.action == "AddMember" && $0.reason.contains("orders-3") })
     }
 
+    @Test("Members whose whole directory is gone have a cause in the status")
+    func missingDirectories() {
+        var play = Play()
+        #expect(play.run { $0.isSettled })
+        play.model.nodes.removeFirst(2)
+        #expect(play.run { $0.status.phase == .quorumLost })
+        #expect(play.status.members.count { $0.errors.contains("its directory was not found") } == 2)
+    }
+
     @Test("Quorum that cannot come back is said, and nothing is done before approval")
     func quorumLost() {
         var play = Play(replicas: 3)

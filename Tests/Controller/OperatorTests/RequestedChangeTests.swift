@@ -87,4 +87,5 @@ struct RequestedChangeTests {
         #expect(play.run { $0.isSettled && !$0.status.members.contains { $0.id == old.id } })
         #expect(play.status.members.compactMap(\.host).sorted() == ["a", "b", "c"])
     }
+
 }

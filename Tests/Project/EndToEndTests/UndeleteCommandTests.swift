@@ -1,3 +1,5 @@
+import Resources
+import Platform
 internal import EtcdAPI
 internal import EtcdClient
 internal import EtcdWire
@@ -87,7 +89,27 @@ extension EndToEnd {
                 #expect(again.exitCode == 0 && again.text.contains("Nothing to restore"), "\(again.text)")
                 #expect(try await stage.awaitsSettled(3).pids == cluster.pids, "nothing was stopped")
                 try await Self.afterCompaction(stage, keys)
+                try await Self.afterRestore(stage, keys)
             }
+        }
+
+        /// A deletion from before a restore is in the earlier timeline.
+        private static func afterRestore(_ stage: Stage, _ keys: Keys) async throws {
+            try await keys.put("/early/1", [1])
+            try #require(try await stage.quorate("snapshot", "orders", "--wait").exitCode == 0)
+            let time = SystemClock().now()
+            try await keys.put("/later", [])
+            try await stage.awaits("that time is archived") { $0.status.backup.recoveryWindow.map { $0.latest > time } == true }
+            try await keys.delete("/early/1")
+            try #require(try await stage.quorate("restore", "orders", "--to-end", "--approve").exitCode == 0)
+            let request = ["restore", "orders", "--prefix", "/early/", "--approve"]
+            func undelete(_ target: String...) async throws -> Quorate.Answer {
+                try await Quorate.run(request + target, in: stage.path, server: stage.controller.url)
+            }
+            let refused = try await undelete("--before-delete", "/early/1")
+            #expect(refused.exitCode != 0 && refused.text.contains("with --to-time"), "\(refused.text)")
+            let done = try await undelete("--to-time", time.rfc3339)
+            #expect(done.exitCode == 0 && done.text.contains("restored: 1 key"), "\(done.text)")
         }
 
         /// What the cluster has compacted is in the archive alone: no snapshot was taken since.

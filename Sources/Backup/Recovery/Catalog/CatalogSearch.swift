@@ -210,7 +210,11 @@ final class CatalogSearch {
         if let cause = self.storeFailure(target) ?? self.visited[0].error { return cause }
         guard let earlier = self.visited.first(where: { $0.path.clusterID != self.visited[0].path.clusterID })?.path,
             earlier.unit.continuesInNextTimeline
-        else { return error }
+        else {
+            guard self.reader.catalog.timelines.count > 1 else { return error }
+            let hint = ". Only one timeline was searched: reach a deletion from before a restore with --to-time"
+            return RecoveryError(.unreachable, error.file, error.what + hint)
+        }
         let hint = ". It may also be in the gap after revision \(earlier.lastEntry): try --to-revision \(earlier.lastEntry)"
         return RecoveryError(.unreachable, error.file, error.what + hint)
     }

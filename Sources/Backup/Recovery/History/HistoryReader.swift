@@ -203,7 +203,7 @@ package final class HistoryReader {
         let found = try self.withReplayFallback { () throws(RecoveryError) in try self.lastDeletion(ofKeyOrPrefix: key) }
         guard let deletion = found else {
             let what =
-                "the sources' history has no deletion of \(KeyText.printable(key)); a very recent one may not be archived yet"
+                "the backups have no deletion of \(KeyText.printable(key)); a very recent one may not be archived yet"
             let error = RecoveryError(.unreachable, "", what)
             throw self.catalog?.explain(noDeletion: error, target) ?? error
         }

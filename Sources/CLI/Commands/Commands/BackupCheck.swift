@@ -89,8 +89,8 @@ struct BackupCheck {
         } else if spec.verification == nil {
             self.addVerification(name, at: nil)
         } else if let created = cluster.metadata.creationTimestamp, self.maxVerificationAge != .zero {
-            let isNew = self.now - created <= self.maxVerificationAge ?? Self.verificationAge
-            self.add(name, "no snapshot has been verified yet", isGood: isNew)
+            let due = created + (self.maxVerificationAge ?? Self.verificationAge)
+            self.add(name, "no snapshot has been verified yet; the limit for the first is \(due)", isGood: self.now <= due)
         }
         for copy in report.copies {
             self.add(

@@ -25,6 +25,9 @@ struct Compact: ControllerCommand {
     @Option(name: .long, help: ArgumentHelp("How many revisions to keep before the current one.", valueName: "n"))
     var keep: Int64 = 0
 
+    @Flag(name: .long, help: "Drop a requested defragmentation that has not finished.")
+    var force = false
+
     @OptionGroup var request: ChangeOptions
     @OptionGroup var server: ServerOptions
 
@@ -38,7 +41,10 @@ struct Compact: ControllerCommand {
         let kept = self.keep == 0 ? "the current revision" : "the last \(self.keep) revisions"
         context.print("The history of \(self.name) before \(kept) will be discarded. Current keys and backups stay.")
         try context.confirm("Compact?", isApproved: self.request.approve, refusal: "nothing was compacted")
-        guard let done = try await self.request.maintain(cluster, .compact(keeping: self.keep), in: context) else { return }
+        guard
+            let done = try await self.request.maintain(
+                cluster, .compact(keeping: self.keep), replacesPending: self.force, in: context)
+        else { return }
         let revision = done.status.maintenance.lastCompactedRevision
         context.print(
             revision == cluster.status.maintenance.lastCompactedRevision
@@ -76,7 +82,7 @@ struct Defragment: ControllerCommand {
                 ? "\(self.name) has fewer than three members, so it is unavailable while one is defragmented."
                 : "The members of \(self.name) will be defragmented one at a time. The others serve clients meanwhile.")
         try context.confirm("Defragment?", isApproved: self.request.approve, refusal: "nothing was defragmented")
-        guard try await self.request.maintain(cluster, .defragment, in: context) != nil else { return }
+        guard try await self.request.maintain(cluster, .defragment, replacesPending: false, in: context) != nil else { return }
         context.print("\(cluster.reference) defragmented; to see the sizes:  quorate describe \(self.name)")
     }
 }
@@ -128,8 +134,12 @@ struct Replace: ControllerCommand {
                 : Scale.state(of: seen)
         }
         guard let done else { return }
-        let new = done.status.members.filter { member in !members.contains { $0.id == member.id } }.map(\.name)
-        context.print("\(cluster.reference): \(old.name) was replaced by \(new.joined(separator: ", "))")
+        let new = done.status.members.filter { member in !members.contains { $0.id == member.id } }
+        let names = new.map { "\($0.name) (ID \($0.id))" }.joined(separator: ", ")
+        context.print("\(cluster.reference): \(old.name) was replaced by the new member \(names)")
+        if Set(Endpoints.stableURLs(of: done)) != Set(Endpoints.stableURLs(of: cluster)) {
+            context.note("Clients may need the new endpoints:  quorate endpoints \(self.name)\n")
+        }
     }
 }
 
@@ -165,7 +175,7 @@ struct ChangeOptions: ParsableArguments {
     }
 
     fileprivate func maintain(
-        _ cluster: EtcdCluster, _ task: MaintenanceRequest.Task, in context: Context
+        _ cluster: EtcdCluster, _ task: MaintenanceRequest.Task, replacesPending: Bool, in context: Context
     ) async throws -> EtcdCluster? {
         var value = MaintenanceRequest(task, at: context.now).text
         // It may have changed during the prompt.
@@ -174,8 +184,11 @@ struct ChangeOptions: ParsableArguments {
         if let text = cluster.metadata.annotations[MaintenanceRequest.annotation], let last = MaintenanceRequest(text),
             cluster.status.maintenance.request.map({ $0.value != text || $0.isPending }) ?? true
         {
-            guard last.task == task else { throw CommandError(.unsafe, "an earlier request is still in progress: \(text)") }
-            if !last.hasExpired(at: context.now), text == last.text { value = text }
+            guard last.task == task || replacesPending else {
+                throw CommandError(
+                    .unsafe, "an earlier request is still in progress: \(text). quorate compact --force drops it")
+            }
+            if last.task == task, !last.hasExpired(at: context.now), text == last.text { value = text }
         }
         let activity = task == .defragment ? "Defragmenting" : "Compacting"
         return try await self.send(MaintenanceRequest.annotation, value, to: cluster, activity, in: context) { seen in

@@ -248,7 +248,9 @@ struct Restore: ControllerCommand {
     /// - Parameter isOwn: Whether this command gave the order, and takes it back on Ctrl-C.
     private func follow(_ restore: EtcdRestore, isOwn: Bool, in context: Context) async throws {
         guard self.wait else {
-            let text = "\(restore.reference) approved; to watch it:  quorate get er \(restore.metadata.name) --watch"
+            let text =
+                "\(restore.reference) approved. The cluster serves its old data until the restore stops it; to wait for the end:  "
+                + "quorate restore \(self.cluster) --approve --plan \(restore.metadata.name)"
             return context.print([text], or: restore.document, as: self.format)
         }
         let end = try await RequestCancellation.guarding(restore, isOwn: isOwn, in: context) { () async throws -> EtcdRestore in

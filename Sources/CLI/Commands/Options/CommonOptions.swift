@@ -113,8 +113,9 @@ extension Context {
         var progress = Progress(context: self, title: start.reference)
         var cluster = start
         while let text = try state(cluster) {
-            let blocked = cluster.status.blocked.first { !$0.goesOnByItself }
-            progress.show(activity, text + (blocked.map { "; \($0.action) is blocked: \($0.reason)" } ?? ""))
+            let blocked = cluster.status.blocked.first { !$0.goesOnByItself || self.now - $0.since >= .seconds(3) }
+            let text = text + (blocked.map { "; \($0.action) is blocked: \($0.reason)" } ?? "")
+            progress.show(activity, text)
             if let timeout, self.clock.uptime() - began >= timeout.duration {
                 throw CommandError(
                     .failed,
@@ -129,10 +130,15 @@ extension Context {
     /// Waits until a cluster is `Ready` for its latest spec.
     func waitUntilReady(_ name: String, timeout: Timeout?) async throws {
         let start = try await self.client.get(EtcdCluster.self, name)
-        try await self.wait(for: start, "Reconciling", timeout: timeout) { cluster in
+        let end = try await self.wait(for: start, "Reconciling", timeout: timeout) { cluster in
             guard Wait.state(of: "Ready", "True", in: cluster) != nil else { return nil }
             let ready = cluster.condition("Ready").flatMap { $0.status == .true ? nil : $0.message }
             return ready ?? "The controller has not seen this spec yet."
+        }
+        if end.status.lastRestore != start.status.lastRestore {
+            let events = try await self.client.events(kind: EtcdCluster.kind, name: name)
+            let details = events.last { $0.reason == "RecoverySucceeded" }?.message ?? "For details:  quorate describe \(name)"
+            self.print("\(start.reference) was restored from its backups. \(details)")
         }
         self.print("\(start.reference) is ready")
     }

@@ -120,7 +120,7 @@ private struct UndeleteWork: Sendable {
             guard let known else { return ([path], nil) }
             backups = places.backupSource([known], current: nil)
         } else {
-            backups = try await self.sources.backups(members, includesEarlierTimelines: self.order.target == .latest)
+            backups = try await self.sources.backups(members, includesEarlierTimelines: true)
             if self.order.target == .latest, backups.snapshots.isEmpty {
                 throw RecoveryError(
                     .notFound, "",

@@ -145,6 +145,9 @@ extension DecisionBuilder {
         member.isUnreachable = self.memory.reportedUnreachable[view.name] == true
         if member.isUnreachable { member.errors.append(self.unreachable(member.host)) }
         if view.process?.data == .lost { member.errors.append("its data directory is lost") }
+        if view.process == nil, view.isLost, !view.isHealthy, !view.isFormer, self.input.observed.runtimeFailure == nil {
+            member.errors.append("its directory was not found")
+        }
         member.hasDifferentData = self.differing.contains { $0.name == view.name }
         if member.hasDifferentData { member.errors.append(Self.differingData) }
         // Where it is not known, as of a machine that does not answer, it is as it was.

@@ -345,7 +345,9 @@ extension MembershipRules {
                 member.isLost
                 ? "its data is lost"
                 : member.isUnreachable
-                    ? self.unreachable(member.process?.place.host ?? "") : "it has been unhealthy for too long"
+                    ? self.unreachable(member.process?.place.host ?? "")
+                    : member == self.memberToReplace
+                        ? "it is unhealthy, and that was requested" : "it has been unhealthy for too long"
             // A member that is away may come back, and then counts; one that was removed does not.
             if member.isUnreachable, self.hasNoFreeHost {
                 self.block("Replace \(member.name)", "no other host is available", until: self.hostRemedy)

@@ -275,7 +275,7 @@ extension RestoreRules {
         // This step is stored before a new place is made. So from here on no place holds old data.
         self.state.running?.step = .restore
         self.forgetReplacedCluster(newToken: restoration.token)
-        return self.wait("The old data has been moved aside.", for: .milliseconds(10))
+        return self.wait("No old data is in the way of the restore.", for: .milliseconds(10))
     }
 
     private mutating func restoreData(_ restoration: Restoration) -> RuleResult? {
