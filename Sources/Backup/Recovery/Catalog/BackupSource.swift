@@ -116,7 +116,9 @@ public struct BackupSource: Sendable, Hashable {
                 let damage = facts.findings.first(where: \.isDamage)
                 // Entries behind the damage do not follow those before it.
                 let stretch = facts.stretches.first.flatMap { $0.firstIndex <= segment.after + 1 ? $0 : nil }
-                return (stretch?.lastIndex, damage.map { "at byte \($0.offset): \($0.what)" })
+                if let damage { return (stretch?.lastIndex, "at byte \(damage.offset): \(damage.what)") }
+                let isCut = try Self.lacksClosingRecord(segment, facts, disk)
+                return (stretch?.lastIndex, isCut ? "it is cut off after its last entry" : nil)
             } catch {
                 if error.code == .needsIdentity { throw BackupError(.needsIdentity, error.description) }
                 guard error.code == .disk else { throw BackupError(.damaged, error.what) }
@@ -127,6 +129,18 @@ public struct BackupSource: Sendable, Hashable {
         }
         inventory.skipsUnreadableFiles = self.skipsUnreadableFiles
         return inventory
+    }
+
+    /// Whether a closed segment has all its entries, but not the records after them, whose checksum the next segment continues.
+    /// The pieces that stand in for a lost segment can end there.
+    private static func lacksClosingRecord(
+        _ segment: SegmentSummary, _ facts: LogFacts, _ disk: any Disk
+    ) throws(RecoveryError) -> Bool {
+        guard facts.lastIndex == segment.end, facts.snapshots.last?.index != facts.lastIndex else { return false }
+        let manifest = try RecoveryError.inStore { () throws(BackupError) in
+            try ArchiveDirectory(segment.directory, disk: disk).manifest(of: segment.name)
+        }
+        return facts.segments.last?.usedBytes ?? 0 < manifest?.sizeBytes ?? 0
     }
 
     // MARK: Snapshots without a manifest

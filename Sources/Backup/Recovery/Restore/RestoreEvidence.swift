@@ -59,7 +59,9 @@ struct RestoreEvidence {
         let skipsSegments = others.allSatisfy { $0.log != nil }
         var segments = (backups?.segments ?? [])[...]
         while let directory = segments.first?.directory {
-            let part = segments.prefix { $0.directory == directory }
+            var part = segments.prefix { $0.directory == directory }
+            // A damaged segment may have all its entries, but the next one cannot be checked against its last checksum.
+            if let damaged = part.firstIndex(where: { $0.damage != nil }) { part = part[...damaged] }
             segments = segments.dropFirst(part.count)
             self.cataloged.insert(self.sources.count)
             let readable = part.filter { $0.last > $0.after || $0.damage == nil }

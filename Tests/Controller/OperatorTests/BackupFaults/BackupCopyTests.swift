@@ -18,7 +18,8 @@ struct BackupCopyTests {
         let first = ProcessEnvironment.variable("QUORATE_SEED").flatMap { UInt64($0) } ?? 1
         let count = ProcessEnvironment.variable("QUORATE_COPY_SEEDS").flatMap { Int($0) } ?? (isLongRun ? 500 : 6)
         var unhealed: [UInt64] = []
-        for seed in first..<first + UInt64(count) {
+        // With 103, the pieces that stand in for a lost segment lack only its closing record.
+        for seed in Set(first..<first + UInt64(count)).union([103]).sorted() {
             var world: BackupFaultWorld?
             defer { world?.killController() }
             do {
