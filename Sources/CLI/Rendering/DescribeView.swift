@@ -176,7 +176,8 @@ package struct DescribeView {
         let zone = spec.timeZone.map { " \($0)" } ?? " UTC"
         let schedule = spec.schedule.map { "\($0)\(zone)\(spec.suspend ? " (suspended)" : "")" }
         if let writer = status.writer {
-            lines.append(self.field("Writer", writer.host + (writer.isStandby ? "; this controller stands by" : ""), indent: 2))
+            let standby = "; this controller stands by, and sees changes to the backups up to a minute late"
+            lines.append(self.field("Writer", writer.host + (writer.isStandby ? standby : ""), indent: 2))
         }
         lines.append(self.field("Schedule", schedule ?? "none, only on request", indent: 2))
         if let next = status.nextScheduledTime, !spec.suspend { lines.append(self.field("Next", "\(next)", indent: 2)) }
@@ -190,7 +191,8 @@ package struct DescribeView {
             }
         }
         if let lag = status.archiveLag, lag.revisions > 0 {
-            lines.append(self.field("Archive lag", "\(lag.revisions) entries, \(lag.seconds) s", indent: 2))
+            let entries = "\(lag.revisions) \(lag.revisions == 1 ? "entry" : "entries")"
+            lines.append(self.field("Archive lag", "\(entries), \(lag.seconds) s", indent: 2))
         }
         if let proof = status.verification?.proofs.last {
             lines.append(self.field("Verified", "\(proof.snapshot), \(self.moment(proof.time)): \(proof.words)", indent: 2))

@@ -6,11 +6,7 @@ package import Resources
 package enum RestoreView {
     package static func proposal(for cluster: EtcdCluster, by restore: EtcdRestore, now: Timestamp) -> [String] {
         let status = cluster.status
-        let hasSnapshot = restore.status.report.map { $0.artifact != nil } ?? true
-        let source =
-            hasSnapshot
-            ? "these sources"
-            : restore.spec.source.isUndo ? "the data that the last restore moved aside" : "the surviving members' data and WAL"
+        let source = restore.spec.source.isUndo ? "the data that the last restore moved aside" : "these sources"
         var lines = [
             "Restoring \(cluster.metadata.name) would:", "", "  1. build the data from \(source); this was tested on a copy",
         ]

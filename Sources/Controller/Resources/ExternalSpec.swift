@@ -24,6 +24,12 @@ package struct ExternalSpec: Sendable, Hashable {
 
     package init() {}
 
+    /// Whether the backups have kubeadm's CAs and keys, so that `quorate restore-host` restores them.
+    package var isKubeadm: Bool { self.hostFiles.contains("/etc/kubernetes/pki") }
+
+    /// The command that restores this cluster's backups, without arguments.
+    package var restoreProgram: String { self.isKubeadm ? "sudo quorate restore-host" : "quorate restore-files" }
+
     static let quotaRange: ClosedRange<Int64> = (1 << 20)...(1 << 50)
 
     /// The bytes that a text such as `8Gi` stands for; nil unless it is a valid ``quota``.

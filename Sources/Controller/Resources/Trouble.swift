@@ -79,12 +79,12 @@ extension EtcdCluster {
 
     /// Replaces the remedies that assume that the controller runs the members.
     private func externalRemedy(for condition: Condition) -> String? {
-        guard self.spec.external != nil else { return nil }
+        guard let external = self.spec.external else { return nil }
         switch (condition.type, condition.reason) {
         case ("ClusterIDMismatch", _), (_, "ArchiveFailed"): return ""
         case (_, "NoSnapshot") where self.spec.paused:
             return "Let the controller take one: quorate resume \(self.metadata.name)"
-        case (_, "QuorumLost"): return "If a majority is lost for good, restore a backup: quorate restore-files --help"
+        case (_, "QuorumLost"): return "If a majority is lost for good, restore a backup: \(external.restoreProgram) --help"
         case (_, "Unreachable"): return "Check the endpoints and the credentials, and that etcd is running."
         case (_, "UnhealthyMembers"): return "Check the member's host and etcd's log. If it has another URL, add that endpoint."
         case ("AlarmsActive", _) where !self.status.hasAlarm(.corrupt):

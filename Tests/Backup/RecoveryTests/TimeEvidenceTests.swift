@@ -16,14 +16,13 @@ import Testing
         (proof.nextAt, proof.nextEvidence, proof.undecided) = (Self.at(9), "a.wal was last written to", 12)
         #expect(
             proof.sentences == [
-                "between 2026-11-22T23:02:00Z, when the member that proposed it had started, and "
-                    + "2026-11-22T23:02:56Z, when the WAL archive recorded it",
+                "by 2026-11-22T23:02:56Z, when the WAL archive recorded it",
                 "it was still the latest state at 2026-11-22T23:03:00Z, according to the WAL archive",
-                "12 later entries are not restored, although some may have been written before the target; the "
+                "any writes between then and the target are not restored; the "
                     + "next timestamp is 2026-11-22T23:03:05Z: a.wal was last written to",
             ])
         (proof.nextAt, proof.undecided) = (nil, 1)
-        #expect(proof.sentences.last == "1 later entry is not restored, although it may have been written before the target")
+        #expect(proof.sentences.last == "any writes between then and the target are not restored")
     }
 
     @Test("A target after the end of the backups is reported as a possible loss")
@@ -51,7 +50,7 @@ import Testing
             return try #require(try Restore.resolve(request, disk: disk).time).sentences.joined(separator: "; ")
         }
         let (idle, unknown) = (try sentences(after: 3), try sentences(after: 8))
-        #expect(idle.contains("nothing was written after it") && !idle.contains("may have been"), "\(idle)")
-        #expect(unknown.contains("may have been") && !unknown.contains("nothing was written after it"), "\(unknown)")
+        #expect(idle.contains("nothing was written after it") && !idle.contains("not restored"), "\(idle)")
+        #expect(unknown.contains("not restored") && !unknown.contains("nothing was written after it"), "\(unknown)")
     }
 }

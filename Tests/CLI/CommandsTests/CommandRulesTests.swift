@@ -96,4 +96,22 @@ struct CommandRulesTests {
         }
         #expect(count > 20)
     }
+
+    @Test("describe names the command that prints JSON")
+    func describeOutput() {
+        let error = #expect(throws: (any Error).self) { try Self.parse("describe orders -o json") }
+        #expect(error.map(Quorate.message(for:))?.contains("quorate get ec NAME -o json") == true)
+    }
+
+    @Test(
+        "restore-host prints a protect command that parses, for the same store and cluster",
+        arguments: [
+            ("control-plane", ["--s3-endpoint", "https://s3.example.com", "--identity", "key"]), ("cp", ["--spec", "cp.yaml"]),
+        ])
+    func protectAfterRestore(name: String, options: [String]) throws {
+        let words = try RestoreHost.parse(options).protectCommand(store: "s3://backups/a", name: name)
+        let protect = try #require(try Quorate.parseAsRoot(Array(words.dropFirst(2))) as? Protect)
+        #expect(protect.store == "s3://backups/a" && protect.name == name && protect.approve)
+        #expect(protect.keyring.words == (options.contains("--spec") ? [] : options))
+    }
 }

@@ -296,7 +296,7 @@ struct RenderingTests {
         expectLines(
             Array(lines[2..<8]),
             """
-              1. build the data from the surviving members' data and WAL; this was tested on a copy
+              1. build the data from these sources; this was tested on a copy
                  Up to     revision 42000, written at or before 2026-11-22T23:02:56Z
                  From      /srv/data/orders/orders-2/data/member/snap/db: the database
               2. stop any old members that are still running

@@ -178,6 +178,10 @@ struct ServiceProxyClientTests {
         #expect(try ServerOptions.parse([]).caller(isPlugin: false).adapt(text) == text)
         let inNamespace = try ServerOptions.parse(["-n", "shop"]).caller(isPlugin: false)
         #expect(inNamespace.adapt("quorate restore orders") == "quorate -n shop restore orders")
+        #expect(Caller.isProgram(of: "/usr/bin/quorate get ec") && !Caller.isProgram(of: "/bin/bash -c /usr/bin/quorate"))
+        #expect(
+            try ServerOptions.parse([]).caller(isPlugin: false, isSudo: true).adapt("quorate get ec; sudo quorate get es")
+                == "sudo quorate get ec; sudo quorate get es")
         #expect(try ServerOptions.parse([]).address(isPlugin: true).place?.namespace == "quorate-system")
         #expect(try ServerOptions.parse(["--server", "127.0.0.1:7300"]).address(isPlugin: true).place == nil)
     }

@@ -45,6 +45,19 @@ struct RestoreTargetTests {
         return last
     }
 
+    @Test("A plan for a point before the last restore says that the writes until that restore are lost too")
+    func beforeLastRestore() {
+        var play = Self.play()
+        let (old, sentence) = (play.status.clusterID, "between this point and the last restore")
+        #expect(Self.ask(Self.restore(.revision(25)), &play)?.report?.summary.contains(sentence) == false)
+        play.requests.restores[0].spec.approved = true
+        #expect(play.run { $0.isSettled && $0.requests.restores.isEmpty && $0.status.clusterID != old })
+        var second = Self.restore(.revision(15))
+        second.metadata.name = "second"
+        let status = Self.ask(second, &play)
+        #expect(status?.report?.summary.contains(sentence) == true, "\(status?.message ?? "")")
+    }
+
     @Test("It is tried out and shown first; approved, it is done, and the newest snapshot before it is taken")
     func revision() {
         var play = Self.play()

@@ -151,6 +151,24 @@ struct RollbackTests {
         #expect(BackupAccount.report(play.input).newestCommand?.contains("--timeline") == false)
     }
 
+    @Test("The commands and the notice of a kubeadm cluster name restore-host", arguments: [false, true])
+    func kubeadmCommands(isKubeadm: Bool) throws {
+        var play = Self.play(after: .emptied).play
+        play.cluster.spec.external?.hostFiles = [isKubeadm ? "/etc/kubernetes/pki" : "/var/lib/k0s/pki"]
+        let program = isKubeadm ? "sudo quorate restore-host " : "quorate restore-files "
+        let report = BackupAccount.report(play.input)
+        #expect(report.newestCommand?.hasPrefix("\(program)--from ") == true)
+        #expect(report.newestCommand?.contains("--snapshot-file") == !isKubeadm)
+        #expect(report.notes.contains { $0.contains("use \(program)with --timeline ") })
+    }
+
+    @Test("The command for an external cluster has no --to-end, which only `quorate restore` takes")
+    func endOfArchiveCommand() {
+        var source = RestoreSource(target: .latest)
+        source.isEndOfArchive = true
+        #expect(!DecisionBuilder(ExternalPlay().input).externalRestoreCommand(for: source).contains("--to-end"))
+    }
+
     @Test("The commands for a point in time end where the store does, because they cannot read the spool")
     func commandsWithoutSpool() throws {
         var input = ExternalPlay().input

@@ -20,11 +20,7 @@ extension EndToEnd {
                     startsController ? "unset QUORATE_SERVER" : "export QUORATE_SERVER=\(stage.controller.url)",
                     "trap 'kill $(jobs -p) 2>/dev/null' EXIT",
                 ]
-                for step in steps {
-                    script += ["echo '\(Self.separator)'", step.command]
-                    // A reader types the next command later than a script.
-                    if step.command.hasSuffix("&") { script.append("until quorate get ec >/dev/null 2>&1; do sleep 0.1; done") }
-                }
+                for step in steps { script += ["echo '\(Self.separator)'", step.command] }
                 let result = try await Command.run(
                     "/usr/bin/env", Quorate.environment(stage.path) + ["/bin/bash", "-c", script.joined(separator: "\n")],
                     timeout: .seconds(540))

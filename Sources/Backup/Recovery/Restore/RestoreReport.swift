@@ -31,20 +31,12 @@ public struct RestoreReport: Sendable, Hashable {
 
         /// In words, to be read one after the other.
         public var sentences: [String] {
-            let start = self.notBefore.map { "between \($0), when the member that proposed it had started, and" }
-            var lines = ["\(start ?? "by") \(self.notAfter), when \(self.evidence)"]
+            var lines = ["by \(self.notAfter), when \(self.evidence)"]
             if let quietUntil {
                 let fact = self.undecided == 0 ? "nothing was written after it until" : "it was still the latest state at"
                 lines.append("\(fact) \(quietUntil), according to the WAL archive")
             }
-            let undecided: String? =
-                switch self.undecided {
-                case 0: nil
-                case 1: "1 later entry is not restored, although it may have been written before the target"
-                default:
-                    "\(self.undecided) later entries are not restored, although some may have been written before "
-                        + "the target"
-                }
+            let undecided = self.undecided == 0 ? nil : "any writes between then and the target are not restored"
             let next = self.nextAt.flatMap { time in self.nextEvidence.map { "the next timestamp is \(time): \($0)" } }
             let rest = [undecided, next].compactMap(\.self)
             return lines + (rest.isEmpty ? [] : [rest.joined(separator: "; ")])

@@ -1,11 +1,16 @@
 internal import APIClient
 internal import ArgumentParser
 internal import Domain
+internal import Glibc
+internal import Platform
 
 /// What a person has typed before a command, and types again for those that this program prints.
 struct Caller: Sendable, Hashable {
     /// Whether kubectl has started this program, as `kubectl quorate`.
     static let isPlugin = Self.isPlugin(CommandLine.arguments.first ?? "")
+
+    /// Whether sudo has started this program as root, which the controller's socket then needs too.
+    static let isSudo = getuid() == 0 && Self.isProgram(of: ProcessEnvironment.variable("SUDO_COMMAND") ?? "")
 
     static let plain = Caller(words: ["quorate"])
 
@@ -18,6 +23,10 @@ struct Caller: Sendable, Hashable {
     }
 
     static func isPlugin(_ program: String) -> Bool { program.split(separator: "/").last == "kubectl-quorate" }
+
+    static func isProgram(of commandLine: String) -> Bool {
+        commandLine.prefix { $0 != " " }.split(separator: "/").last == "quorate"
+    }
 
     /// The commands that talk to a controller.
     private static let commands: Set<String> = {
@@ -36,7 +45,9 @@ struct Caller: Sendable, Hashable {
             adapted += rest[..<found.lowerBound]
             let isProgram = adapted.last.map { $0.isWhitespace || "`'\"(".contains($0) } ?? true
             let command = rest[found.upperBound...].prefix { $0.isLetter || $0 == "-" }
-            adapted += isProgram && Self.commands.contains(String(command)) ? "\(self.start) " : "quorate "
+            let isAdapted = isProgram && Self.commands.contains(String(command))
+            if isAdapted, self.start.hasPrefix("sudo "), adapted.hasSuffix("sudo ") { adapted.removeLast("sudo ".count) }
+            adapted += isAdapted ? "\(self.start) " : "quorate "
             rest = rest[found.upperBound...]
         }
         return adapted + rest
@@ -58,9 +69,9 @@ extension ServerOptions {
     /// Whether an operator in Kubernetes is asked.
     var meansOperator: Bool { self.kubernetes || Caller.isPlugin && self.server == nil }
 
-    func caller(isPlugin: Bool = Caller.isPlugin) -> Caller {
+    func caller(isPlugin: Bool = Caller.isPlugin, isSudo: Bool = Caller.isSudo) -> Caller {
         guard self.kubernetes || isPlugin else {
-            return self.namespace.map { Caller(words: ["quorate", "-n", $0]) } ?? .plain
+            return Caller(words: (isSudo ? ["sudo"] : []) + ["quorate"] + (self.namespace.map { ["-n", $0] } ?? []))
         }
         var words = isPlugin ? ["kubectl", "quorate"] : ["quorate", "--kubernetes"]
         if let kubeconfig { words += ["--kubeconfig", kubeconfig] }

@@ -22,9 +22,14 @@ struct Describe: ControllerCommand {
     @Argument(help: "The names of the objects, after their kind.", completion: .names(.ofKind))
     var names: [String] = []
 
+    /// Refused with a remedy. Undeclared, its value would be taken for an object's name.
+    @Option(name: .shortAndLong, help: .hidden)
+    var output: String?
+
     @OptionGroup var server: ServerOptions
 
     func validate() throws {
+        guard self.output == nil else { throw ValidationError("describe prints only text. Use: quorate get ec NAME -o json") }
         _ = try ObjectName.all(self.kind, self.names, mayBeCluster: true)
     }
 

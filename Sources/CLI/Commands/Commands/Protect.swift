@@ -8,6 +8,7 @@ internal import Rendering
 internal import Resources
 
 struct Protect: AsyncParsableCommand {
+    static let defaultName = "control-plane"
     static let configuration = CommandConfiguration(
         abstract: "Back up this host's Kubernetes control plane continuously, with its keys.",
         discussion: """
@@ -35,7 +36,7 @@ struct Protect: AsyncParsableCommand {
     var store: String
 
     @Option(name: .long, help: "The cluster's name in Quorate.")
-    var name = "control-plane"
+    var name = Self.defaultName
 
     @Option(name: .long, help: ArgumentHelp("An age public key to encrypt for. Can be repeated.", valueName: "key"))
     var recipient: [String] = []

@@ -90,6 +90,16 @@ struct RestoreHost: AsyncParsableCommand {
         if let host { try await restore.runInPlace(on: host) } else { try await restore.runOnNewHost(system) }
     }
 
+    /// The command that continues the backups in the store that was restored from.
+    func protectCommand(store: String, name: String) -> [String] {
+        // `protect` finds a spec in /etc/quorate by itself, and refuses `--spec`.
+        var keyring = self.keyring
+        keyring.spec = nil
+        keyring.copy = nil
+        return ["sudo", "quorate", "protect", "--store", store] + (name == Protect.defaultName ? [] : ["--name", name])
+            + keyring.words + ["--approve"]
+    }
+
     /// Blocks.
     private func open(_ system: LocalHost) throws(CommandError) -> HostRestore {
         let given = try self.from.map(Files.local)

@@ -34,6 +34,7 @@ extension HostRestore {
         defer { if self.command.approve { try? disk.deleteTree(KubeadmHost.stagingDirectory(in: host.dataDirectory)) } }
         let others = cluster.members.map(\.name).filter { $0 != host.name }.joined(separator: ", ")
         let isFirst = pins.clusterID == nil && !others.isEmpty
+        let identity = self.access.identityFiles.first.map { ", which need \($0) too" } ?? ""
         self.output.print(self.describe(report) + self.describe(cluster, excluded: excluded, observed, report))
         self.output.print(RestoreView.field("Warning", await self.changedEncryptionKeys(since: report.writtenBy)))
         guard self.command.approve else {
@@ -43,7 +44,7 @@ extension HostRestore {
             ]
             self.output.print(RestoreView.field("Would", steps) + [""])
             let command = self.pinnedCommand(report, extra: Self.pins(of: report, cluster, id: pins.clusterID))
-            let next = isFirst ? " It prints the command for \(others)." : ""
+            let next = isFirst ? " It prints the command for \(others)\(identity)." : ""
             throw CommandError.preview("Nothing was changed. To restore, run this on this host.\(next)\n  \(command)")
         }
         if try self.isRestored(host, to: report.clusterID) {
@@ -55,7 +56,6 @@ extension HostRestore {
             try await Self.waitUntilServing(host)
             return self.output.print(["Backups resume by themselves. \(self.backupsNotice)"])
         }
-        let identity = self.access.identityFiles.first.map { ", which need \($0) too" } ?? ""
         self.output.print([
             "", "It serves once \(cluster.members.count / 2 + 1) members are restored. Run this on \(others)\(identity):",
             "  \(self.pinnedCommand(report, extra: Self.pins(of: report, cluster, id: report.clusterID)))",
@@ -228,7 +228,7 @@ extension HostRestore {
                 try await clock.sleep(for: .seconds(1))
             }
         }
-        try await wait(for: "etcd's start", remedy: "See journalctl -u kubelet, and /var/log/pods") { host.isEtcdRunning }
+        try await wait(for: "etcd's start", remedy: "See sudo journalctl -u kubelet, and /var/log/pods") { host.isEtcdRunning }
         try await wait(for: "a quorum, which needs a majority of the hosts", remedy: "Run the same command on the other hosts")
         {
             try await self.observe(host).external?.revision != nil

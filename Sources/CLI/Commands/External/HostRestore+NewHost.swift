@@ -55,7 +55,8 @@ extension HostRestore {
             "  " + result.commands.map { shellCommand(["sudo"] + $0) }.joined(separator: " && "),
         ]
         lines += [
-            "", "Then delete the lost hosts' Nodes, join new hosts, and run quorate protect on each. \(self.backupsNotice)",
+            "", "Then delete the lost hosts' Nodes, and join new hosts. To resume the backups, run on this host and on those:",
+            "  \(shellCommand(self.command.protectCommand(store: self.store.path, name: self.name)))", self.backupsNotice,
         ]
         self.output.print(lines)
     }

@@ -39,7 +39,7 @@ extension ProtectionPlan {
                     throw CommandError(
                         .failed,
                         "the cluster is not protected yet: \(state)\nThe service keeps trying. See: sudo quorate describe "
-                            + "\(self.command.name), and journalctl -u quorate")
+                            + "\(self.command.name), and sudo journalctl -u quorate")
                 }
                 try await clock.sleep(for: .seconds(1))
             }

@@ -114,7 +114,8 @@ extension Context {
         var cluster = start
         while let text = try state(cluster) {
             let blocked = cluster.status.blocked.first { !$0.goesOnByItself || self.now - $0.since >= .seconds(3) }
-            let text = text + (blocked.map { "; \($0.action) is blocked: \($0.reason)" } ?? "")
+            let obstacle = blocked.flatMap { text.contains($0.reason) ? nil : "\($0.action) is blocked: \($0.reason)" }
+            let text = text + (obstacle.map { "\(text.hasSuffix(".") ? "" : ";") \($0)" } ?? "")
             progress.show(activity, text)
             if let timeout, self.clock.uptime() - began >= timeout.duration {
                 throw CommandError(

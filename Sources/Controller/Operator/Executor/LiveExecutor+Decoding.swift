@@ -3,6 +3,7 @@ internal import ClusterState
 internal import Codecs
 internal import Platform
 internal import Recovery
+internal import Resources
 internal import Runtimes
 internal import Synchronization
 
@@ -24,8 +25,8 @@ extension LiveExecutor {
         // A copy may be in a bucket of the same name elsewhere, so it is reached by its own settings.
         let own = named.filter { place in named.contains { $0.bucket == place.bucket && $0.credentialsSecret != nil } }
         for place in own { disk = (disk as? BackupDisk)?.reading(bucketOf: place) ?? disk }
-        let remedy =
-            "put its identity in spec.backup.encryption.\(places.cluster.pods == nil ? "identityFile" : "identitySecret")"
+        let field = "spec.backup.encryption.\(places.cluster.pods == nil ? "identityFile" : "identitySecret")"
+        let remedy = "put its identity in \(field)\(places.external?.isKubeadm == true ? ", or use a host that has it" : "")"
         let keyring = Keyring(remedy: remedy) { [disk = self.disk, buckets = self.buckets] () throws(CodecError) in
             try places.identity?.read(disk, buckets) ?? []
         }

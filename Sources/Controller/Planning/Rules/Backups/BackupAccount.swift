@@ -35,7 +35,7 @@ package enum BackupAccount {
 
     private static func command(_ builder: DecisionBuilder, to time: Timestamp? = nil) -> String {
         let source = RestoreSource(target: time.map { .time($0) } ?? .latest)
-        guard builder.spec.external == nil else { return builder.restoreFilesCommand(for: source) }
+        guard builder.spec.external == nil else { return builder.externalRestoreCommand(for: source) }
         var restore = EtcdRestore(metadata: ObjectMeta(name: ""), spec: EtcdRestoreSpec(clusterRef: builder.name))
         restore.spec.source = source
         return restore.planCommand

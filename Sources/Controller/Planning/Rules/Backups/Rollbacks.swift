@@ -67,11 +67,11 @@ extension RuleContext {
 
     /// What happened and what the user can do; nil if no backups are held.
     var rollbackNotice: String? {
-        guard self.spec.backup != nil, let rollback = self.unacceptedRollback,
+        guard self.spec.backup != nil, let external = self.spec.external, let rollback = self.unacceptedRollback,
             !rollback.earlierTimelines.isEmpty || self.input.observed.snapshots == nil
         else { return nil }
         let timelines = rollback.abandonedTimelines.map { "--timeline \($0)" }.joined(separator: " or ")
-        let restore = timelines.isEmpty ? "" : " To restore them, use quorate restore-files with \(timelines)."
+        let restore = timelines.isEmpty ? "" : " To restore them, use \(external.restoreProgram) with \(timelines)."
         return "The cluster was restored or replaced, and may lack data that its earlier backups have. Retention keeps "
             + "them.\(restore) To let them expire, set the annotation \(RollbackAcceptance.annotation) to \"\(rollback.id)\", "
             + "or run: quorate backups \(self.name) --accept-rollback \(rollback.id)"

@@ -123,8 +123,11 @@ extension RuleContext {
             + "replaced this one, set spec.external.clusterID: \"\(id)\""
     }
 
-    /// The command that restores an external cluster's backups into a snapshot file.
-    func restoreFilesCommand(for source: RestoreSource) -> String {
+    /// The command that restores an external cluster's backups: on a kubeadm host, or else into a snapshot file.
+    func externalRestoreCommand(for source: RestoreSource) -> String {
+        // These commands have no `--to-end`, because they replay the WAL archive by default.
+        var source = source
+        source.isEndOfArchive = false
         // After a rollback, only the user knows which timeline has the data that they want.
         let needsTimeline = !self.heldTimelines.isEmpty || self.hasUnrecordedAcceptance
         let flags = EtcdRestore.targetFlags(of: source).map { " \($0)" }.joined()
@@ -145,6 +148,7 @@ extension RuleContext {
             options.append(("--identity", "KEY_FILE"))
         }
         let words = options.map { "\($0) \(EtcdRestore.quoted($1))" }.joined(separator: " ")
+        if self.spec.external?.isKubeadm == true, store?.path == from { return "sudo quorate restore-host \(words)\(target)" }
         return "quorate restore-files \(words)\(target) --snapshot-file restored.db"
     }
 }

@@ -96,7 +96,8 @@ extension Conditions {
         }
         guard lease?.liveness == .renewing else {
             return self.make(
-                type, .true, BackupWriter.notSeenReason, "\(writer) has the lease, and has not been seen to renew it.")
+                type, .true, BackupWriter.notSeenReason,
+                "\(writer) has the lease. This one waits until that is renewed or expires.")
         }
         return self.make(
             type, .true, "WriterActive", "\(writer) writes the backups. This one takes over if it stops.")

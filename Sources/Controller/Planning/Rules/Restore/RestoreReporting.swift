@@ -128,7 +128,11 @@ extension Restoration {
                 ? ", including revision \(lost.lowerBound)" : ", including revisions \(lost.lowerBound) to \(lost.upperBound)"
         }
         let omitted = self.omitted.map { " \($0.prefix(1).uppercased())\($0.dropFirst())." }.joined()
-        return "\(point)\(undone). Any later writes \(restored == nil ? "will be" : "are") lost\(known ?? "").\(omitted)"
+        // The range names only the current timeline's revisions.
+        let isEarlier = self.undone.isEmpty && revision < self.since
+        let earlier = isEarlier ? " That also goes for any between this point and the last restore." : ""
+        let lost = "Any later writes \(restored == nil ? "will be" : "are") lost\(known ?? "")."
+        return "\(point)\(undone). \(lost)\(earlier)\(omitted)"
     }
 }
 

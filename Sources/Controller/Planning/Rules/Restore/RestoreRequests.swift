@@ -10,8 +10,8 @@ extension RestoreRules {
     mutating func expireRequests() {
         for restore in self.openRestores {
             if let refusal = self.mode.refusal(of: .restore, cluster: self.name) {
-                let command = self.restoreFilesCommand(for: restore.spec.source)
-                self.write(restore, .failed, "\(refusal). To get a snapshot file and the steps that restore it: \(command)")
+                let command = self.externalRestoreCommand(for: restore.spec.source)
+                self.write(restore, .failed, "\(refusal). To restore it yourself, start with: \(command)")
             } else if let (refusal, message) = self.refusal(of: restore) {
                 self.refuse(restore, refusal, message)
             }
