@@ -131,6 +131,8 @@ extension EndToEnd {
             _ = try await site.awaits("the old members are being stopped") { $0.status.operation?.type == .restore }
             let cancelled = try await site.run(on: "c", ["restore", "orders", "--cancel"], timeout: .seconds(60))
             #expect(cancelled.exitCode == 0 && cancelled.text.contains("Cancelled before any data"), "\(cancelled.text)")
+            // A cancellation that comes before the first stop leaves the member as it is.
+            kill(frozen, SIGCONT)
             #expect(try await asked.exitCode == 1)
             for host in site.machines.names where host != "c" {
                 #expect(!Files.exists("\(site.path)/\(host)/clusters/default.orders/removed"), "no data was moved aside")
