@@ -140,7 +140,7 @@ public struct BackupSource: Sendable, Hashable {
         let manifest = try RecoveryError.inStore { () throws(BackupError) in
             try ArchiveDirectory(segment.directory, disk: disk).manifest(of: segment.name)
         }
-        return facts.segments.last?.usedBytes ?? 0 < manifest?.sizeBytes ?? 0
+        return facts.segments.last?.usedBytes ?? 0 < manifest?.sizeBytes ?? .max
     }
 
     // MARK: Snapshots without a manifest

@@ -101,14 +101,15 @@ public struct StoreVerification: Sendable {
         let missing = reader.missingIdentity(along: path)
         guard let scratch, missing == nil, path.replays else { return (damaged, nil, missing) }
         let replay = try self.replay(path, scratch, reader)
+        let isComplete = damaged.allSatisfy { $0.damage?.lostThrough == $0.last }
         // A hash does not tell which revision is wrong, so the first segment after the snapshot counts as damaged.
-        if damaged.isEmpty, let hash, var segment = path.segments.first(where: { $0.last > snapshot.lastEntry }),
+        if isComplete, let hash, var segment = path.segments.first(where: { $0.last > snapshot.lastEntry }),
             let mismatch = try ArchiveHashCheck.mismatch(along: path, with: hash, scratch, reader)
         {
             segment.damage = .init(mismatch, lostThrough: segment.last)
             segment.last = max(segment.after, snapshot.lastEntry)
             segment.times = nil
-            damaged = [segment]
+            damaged = [segment] + damaged.filter { $0.path != segment.path }
         }
         return (damaged, replay, nil)
     }

@@ -174,10 +174,13 @@ struct RestoreEvidence {
     /// - Throws: If a segment that was only listed is damaged, or does not have exactly the entries that the listing implies.
     private mutating func compare(_ facts: LogFacts, with segments: [SegmentSummary]) throws(RecoveryError) {
         let read = Dictionary(facts.segments.map { ($0.path, $0.lastIndex) }, uniquingKeysWith: max)
+        let isAllVerified = segments.allSatisfy(\.isVerified)
         for segment in segments {
             let last = max(segment.after, read[segment.path] ?? 0)
             let damage = facts.findings.first { $0.isDamage && $0.file == segment.path }
-            guard segment.isVerified || last == segment.last && damage == nil else {
+            // A segment that is cut off makes the next one unreadable, so any that was only listed may be the cause.
+            let isExplained = segment.isVerified && (last >= segment.last || isAllVerified)
+            guard isExplained || last == segment.last && damage == nil else {
                 throw RecoveryError(.disk, segment.path, "this WAL segment differs from its listing; try again")
             }
             guard last < segment.last else { continue }

@@ -128,7 +128,7 @@ public struct ArchiveInventory {
                 reason ?? "it ends at entry \(verified.last), but held entries up to \(expected)",
                 lostThrough: isBounded ? expected : nil)
         } else if let reason, segment.damage == nil {
-            verified.damage = .init(reason, lostThrough: nil)
+            verified.damage = .init(reason, lostThrough: verified.last == segment.end ? verified.last : nil)
         }
         // Without a later segment, the last entries may only not be marked yet.
         let isShort = marks.last?.index ?? segment.after < min(segment.last, verified.last)
