@@ -24,10 +24,10 @@ struct ChangingArchiveTests {
     }
 
     /// Five segments. The key `k` is deleted twice, the second time by the last entry, at revision 12.
-    private static func backups(on disk: SimulatedDisk) async throws -> ScriptedBackups {
+    private static func backups(on disk: SimulatedDisk, lastKey: String = "k") async throws -> ScriptedBackups {
         let backups = try await ScriptedBackups(in: "/b", disk: disk, segmentBytes: 1500)
-        for _ in 0..<2 {
-            for _ in 0..<4 { try backups.put("k", bytes: 800) }
+        for lastKey in ["k", lastKey] {
+            for key in ["k", "k", "k", lastKey] { try backups.put(key, bytes: 800) }
             try backups.commit(.deleteRange(DeleteRangeRequest(key: Array("k".utf8))))
         }
         try #require(try backups.segments().count == 5)
@@ -138,11 +138,11 @@ struct ChangingArchiveTests {
         let disk = SimulatedDisk(seed: 1)
         let backups = try await Self.backups(on: disk)
         let segments = try backups.segments()
-        // The record after the last entry is cut off.
-        var end = 0
-        let (directory, name) = (String(segments[3].dropLast(38)), String(segments[3].suffix(37)))
-        _ = try LogWalk.run(directory, segments: [name], disk: disk, visit: { _, item, _ in end = Int(item.end) })
-        try disk.edit(segments[3]) { $0.removeSubrange(end...) }
+        // The same segment of a history that differs in its last entry.
+        let other = SimulatedDisk(seed: 1)
+        _ = try await Self.backups(on: other, lastKey: "x")
+        let foreign = try other.bytes(of: segments[3], limit: 1 << 20)
+        try disk.edit(segments[3]) { $0 = foreign }
 
         var request = RestoreRequest(from: [backups.path], to: "/out")
         let error = #expect(throws: RecoveryError.self) { try Restore.resolve(request, disk: disk) }

@@ -54,7 +54,9 @@ extension BackupFaultWorld {
                 try await self.idle(for: .seconds(3600))
             }
             try await self.run(for: .seconds(120))
-            guard self.copyStatus?.ready == .false, !wasReady || self.backupReady?.status == .true else {
+            // The first store may only now meet a file of its own that an earlier fault has changed, as with the seed 490.
+            let hasOwnFault = self.backupReady?.message.contains("is not what the pieces of its segment hold") == true
+            guard self.copyStatus?.ready == .false, !wasReady || hasOwnFault || self.backupReady?.status == .true else {
                 throw BrokenPromise(
                     "while the copy refuses requests, it is \(self.copyStatus?.reason ?? ""), "
                         + "and the first store is \(self.backupReady?.reason ?? "")"
