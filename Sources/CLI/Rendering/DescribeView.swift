@@ -183,9 +183,11 @@ package struct DescribeView {
         if let next = status.nextScheduledTime, !spec.suspend { lines.append(self.field("Next", "\(next)", indent: 2)) }
         if status.missedRuns > 0 { lines.append(self.field("Missed runs", "\(status.missedRuns)", indent: 2)) }
         if let window = status.recoveryWindow {
-            // Rounded up, so that the time as printed is in the window.
-            let earliest = min(window.earliest + .nanoseconds(999_999_999), window.latest)
-            lines.append(self.field("Restorable", "\(earliest) to \(window.latest)", indent: 2))
+            // Rounded up, so that the time as printed is in the window. A window may have no whole second yet.
+            let earliest = window.earliest + .nanoseconds(999_999_999)
+            let period = earliest.seconds > window.latest.seconds ? window.latest.rfc3339 : "\(earliest) to \(window.latest)"
+            let all = "for earlier and later times: quorate backups \(self.cluster.metadata.name)"
+            lines.append(self.field("Restorable", "\(period); \(all)", indent: 2))
             if let start = window.byRevision {
                 lines.append(self.field("By revision", "from revision \(start.revision), of \(start.time)", indent: 2))
             }

@@ -285,6 +285,18 @@ struct RenderingTests {
             """)
     }
 
+    @Test(
+        "describe prints only times that are in the recovery window",
+        arguments: [(900, "2026-11-22T23:02:56.9Z;"), (2500, "2026-11-22T23:02:57Z to 2026-11-22T23:02:58Z;")])
+    func restorable(milliseconds: Int, text: String) {
+        var cluster = Samples.cluster()
+        cluster.spec.backup = BackupSpec()
+        cluster.status.backup.recoveryWindow = RecoveryWindow(
+            earliest: Samples.now + .milliseconds(300), latest: Samples.now + .milliseconds(milliseconds))
+        let lines = DescribeView(cluster: cluster, events: [], snapshots: [], now: Samples.now, style: .plain).lines()
+        #expect(lines.first { $0.contains("Restorable") }?.contains(" \(text) ") == true, "\(lines)")
+    }
+
     @Test("restore of what is left of the members, before it is approved")
     func proposalWithoutSnapshot() {
         var restore = Samples.restore()

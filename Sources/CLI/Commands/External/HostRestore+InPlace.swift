@@ -34,7 +34,7 @@ extension HostRestore {
         defer { if self.command.approve { try? disk.deleteTree(KubeadmHost.stagingDirectory(in: host.dataDirectory)) } }
         let others = cluster.members.map(\.name).filter { $0 != host.name }.joined(separator: ", ")
         let isFirst = pins.clusterID == nil && !others.isEmpty
-        let identity = self.access.identityFiles.first.map { ", which need \($0) too" } ?? ""
+        let identity = self.access.identityFiles.first.map { ", with a copy of \($0) there" } ?? ""
         self.output.print(self.describe(report) + self.describe(cluster, excluded: excluded, observed, report))
         self.output.print(RestoreView.field("Warning", await self.changedEncryptionKeys(since: report.writtenBy)))
         guard self.command.approve else {
