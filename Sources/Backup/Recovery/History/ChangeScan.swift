@@ -35,11 +35,12 @@ struct ChangeScan {
         let (last, compacted, existing) = (self.revision, database.compactRevision, self.existing.take())
         let precedesPeriod = self.period.follows(snapshotAt: database.revision, time: time)
         if !precedesPeriod, max(last, 1) < compacted, compacted >= self.period.firstRevision ?? 0 {
-            let effect = existing == nil ? "changes in them may be missing" : "only their result is shown"
+            let effect = existing == nil ? "any changes in them may be missing" : "only the result of any changes is shown"
             self.notes.append(
                 last == 0
                     ? "the history starts at revision \(compacted), because earlier changes are compacted"
-                    : "revisions \(last + 1) to \(compacted) are compacted and not archived, so \(effect)")
+                    : "revisions \(last + 1) to \(compacted) were skipped by a restore, or compacted before they were archived, "
+                        + "so \(effect)")
         }
         func add(_ event: WatchEvent) {
             let revision = event.kv.modRevision

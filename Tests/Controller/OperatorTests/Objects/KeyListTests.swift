@@ -31,11 +31,11 @@ struct KeyListTests {
         let expected = try questions.map { try history.answer($0, usesLists: false).text }
         #expect(expected.count { !$0.hasPrefix("error") } >= expected.count / 2, "seed \(seed): \(expected)")
         /// - Returns: The questions that needed a replay.
-        func compare(_ stage: String) throws -> [String] {
+        func compare(_ stage: String) throws -> [ArchivedHistory.Question] {
             try zip(questions, expected).compactMap { question, text in
                 let answer = try history.answer(question, usesLists: true)
                 #expect(answer.text == text, "seed \(seed), \(stage): \(question)")
-                return answer.hasReplayed ? "\(question)" : nil
+                return answer.hasReplayed ? question : nil
             }
         }
         _ = try compare("as archived")
@@ -46,8 +46,15 @@ struct KeyListTests {
         try store.flipByte(of: lists[1], at: try store.read(lists[1]).count - 2)
         _ = try compare("damaged")
         #expect(try history.reindex() >= 2 && history.reindex() == 0, "seed \(seed)")
-        let replayed = try compare("rebuilt")
+        let replayed = try compare("rebuilt").filter { !history.reachesGap($0) }
         #expect(replayed.isEmpty, "seed \(seed): \(replayed)")
+    }
+
+    @Test("A search across a gap in the archive says which revisions it lacks")
+    func gap() async throws {
+        let notes = try await ArchivedHistory(seed: 5).notesOnAllChanges()
+        #expect(notes.count { $0.contains("or compacted before they were archived") } == 1, "\(notes)")
+        #expect(try await ArchivedHistory(seed: 1).notesOnAllChanges().isEmpty)
     }
 
     private static var seeds: [UInt64] { Array(1...(isLongRun ? 120 : 6)) }
@@ -97,6 +104,10 @@ private final class ArchivedHistory {
     private var existing: [String: Bool] = [:]
     private var times: [Timestamp] = []
     private var recent: [KeyList] = []
+    private var compactRevision: Int64 = 0
+    /// Where the archive continues after a gap. An external cluster's archive has one if the cluster compacted revisions while
+    /// the controller was not watching.
+    private var gapEnd: (revision: Int64, time: Timestamp)?
 
     init(seed: UInt64) async throws {
         self.world = try BackupFaultWorld(seed: seed)
@@ -107,16 +118,42 @@ private final class ArchivedHistory {
         self.world.startController()
         for round in 0..<6 {
             try await self.world.run(for: .seconds(Int.random(in: 50...90, using: &self.random)))
-            if round == 1, seed % 4 < 2 {
-                self.world.killController()
-                self.world.startController()
-                try await self.world.run(for: .seconds(30))
-            }
+            if round == 1, seed % 4 < 2 { try await self.restartController(leavingGap: seed % 8 == 5) }
             if round < 5 { try await self.world.idle(for: .seconds(round % 2 == 0 ? 3600 : 600)) }
         }
         try await self.world.idle(for: .seconds(30))
         try await self.world.idle(for: .seconds(30))
         self.recent = await self.world.controller?.recentKeyLists(through: self.world.source.revision) ?? []
+    }
+
+    private func restartController(leavingGap: Bool) async throws {
+        let (timeline, compactedBefore) = (self.world.status.timelineID, self.compactRevision)
+        self.world.killController()
+        if leavingGap {
+            try await self.world.run(for: .seconds(20))
+            try self.compact(self.world.source)
+        }
+        self.world.startController()
+        try await self.world.run(for: .seconds(30))
+        print(
+            "DBG", leavingGap, timeline ?? "-", self.world.status.timelineID ?? "-", compactedBefore, self.compactRevision,
+            self.world.source.revision)
+        if self.world.status.timelineID != timeline { self.gapEnd = (self.world.source.revision, self.world.clock.now()) }
+        try #require(self.gapEnd != nil || !leavingGap)
+        try #require(self.gapEnd == nil || self.world.configuration.isExternal && self.compactRevision > compactedBefore)
+    }
+
+    /// Whether a question begins before the end of a gap. Only the databases on both sides show what changed in a gap, so key
+    /// lists cannot answer it.
+    func reachesGap(_ question: Question) -> Bool {
+        guard let gapEnd, case .objects(let request) = question else { return false }
+        if let revision = request.revision ?? request.firstRevision { return revision <= gapEnd.revision }
+        return (request.since ?? request.time).map { $0 <= gapEnd.time } ?? true
+    }
+
+    private func compact(_ source: SourceCluster) throws {
+        self.compactRevision = source.revision - 1
+        try source.commitWithoutRevision(.compaction(CompactionRequest(revision: self.compactRevision)))
     }
 
     private func write(to source: SourceCluster) throws {
@@ -145,9 +182,7 @@ private final class ArchivedHistory {
             try source.write(Array(key.utf8), value())
         }
         self.times.append(self.world.clock.now())
-        if self.random.chance(0.1), source.revision > 3 {
-            try source.commitWithoutRevision(.compaction(CompactionRequest(revision: source.revision - 1)))
-        }
+        if self.random.chance(0.1), source.revision > 3 { try self.compact(source) }
     }
 
     func questions() -> [Question] {
@@ -178,6 +213,12 @@ private final class ArchivedHistory {
         input.ignoresKeyLists = !usesLists
         input.recentKeyLists = self.recent
         return try HistoryReader(input, scratch: "/scratch", disk: disk, progress: progress)
+    }
+
+    func notesOnAllChanges() throws -> [String] {
+        let reader = try self.reader(usesLists: true)
+        try reader.forEachChange(in: KeyRange(prefix: []), during: HistoryPeriod(start: self.times[5])) { _ in }
+        return reader.notes
     }
 
     func reindex() throws -> Int {
