@@ -117,7 +117,9 @@ struct HandmadeCluster: Sendable {
         if shape.gigabytes > 0 { try await cluster.fill() }
         if shape.hasUsers { try await cluster.addUsers() }
         if shape.hasMemberDown { voters.last?.kill() }
-        let response = try await cluster.connect().memberList(MemberListRequest())
+        // This timeout only guards against a hang. That of `connect` is short, so that a client leaves a member that is down.
+        let connection = stage.connector.connect(to: cluster.endpoints, timeout: .seconds(120), as: cluster.app)
+        let response = try await connection.memberList(MemberListRequest())
         cluster.id = String(response.header.clusterID, radix: 16)
         return cluster
     }
