@@ -157,7 +157,7 @@ struct HostRestore: Sendable {
     /// The fields of a preview and of a report that describe the data.
     func describe(_ report: RestoreReport) -> [String] {
         let fields = [
-            ("Restored to", [RestoreView.recoveryPoint(report.revision, report.writtenBy)]),
+            ("Up to", [RestoreView.recoveryPoint(report.revision, report.writtenBy)]),
             (
                 "From",
                 report.snapshot == nil

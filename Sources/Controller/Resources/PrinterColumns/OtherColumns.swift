@@ -47,7 +47,7 @@ extension EtcdRestore: ShownResource {
             .word(restore.spec.clusterRef)
         },
         Row("Phase", "Its phase.", printed: PrinterColumn("string", ".status.phase", isLast: true)) { restore, _ in
-            .word(restore.status.phase.rawValue, restore.status.phase.tone)
+            .word(restore.status.phase.rawValue, restore.wasAbandoned ? nil : restore.status.phase.tone)
         },
         Row(
             "Approved", "Whether it was approved.", printed: PrinterColumn("boolean", ".spec.approved")
@@ -66,7 +66,16 @@ extension EtcdRestore: ShownResource {
             .text(restore.spec.source.from ?? restore.status.report?.artifact?.uri)
         },
         Row("Message", "Its result.", commands: .wide, api: .wide) { restore, _ in .filled(restore.status.message) },
+        Row("Reason", "Why it never started.", api: .never, where: { !$0.status.reason.isEmpty }) { restore, _ in
+            .filled(restore.status.reason)
+        },
     ]
+
+    /// Whether it was cancelled, or is a preview that nobody approved. Its phase is Failed, but nothing went wrong.
+    private var wasAbandoned: Bool {
+        let reason = OneTimeRequests.Refusal(rawValue: self.status.reason)
+        return reason == .withdrawn || reason != nil && !self.spec.approved
+    }
 }
 
 extension EtcdDrill: ShownResource {
