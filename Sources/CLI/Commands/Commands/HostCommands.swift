@@ -92,8 +92,7 @@ struct Drain: ControllerCommand {
     @OptionGroup var server: ServerOptions
 
     func run(in context: Context) async throws {
-        let affected = await self.clusters(in: context).filter { $0.status.members.contains { $0.host == self.name } }
-            .map(\.metadata.uid)
+        let affected = await self.clustersOnHost(in: context).map(\.metadata.uid)
         var reported: Set<String> = []
         var host = try await context.client.patch(EtcdHost.self, self.name, #"{"spec":{"unschedulable":true,"drain":true}}"#)
         let deadline = context.clock.uptime() + self.timeout.duration
@@ -120,8 +119,13 @@ struct Drain: ControllerCommand {
             host = try await context.client.get(EtcdHost.self, self.name)
         }
         guard self.wait, self.timeout.duration > .zero else { return context.print("\(host.reference) is being drained") }
+        let subject = await self.clustersOnHost(in: context).first.map { "ec \($0.metadata.name)" } ?? "host \(self.name)"
         throw CommandError(
-            .failed, "\(self.name) still has \(Human.count(last, "member")); to see why:  quorate describe ec NAME")
+            .failed, "\(self.name) still has \(Human.count(last, "member")); to see why:  quorate describe \(subject)")
+    }
+
+    private func clustersOnHost(in context: Context) async -> [EtcdCluster] {
+        await self.clusters(in: context).filter { $0.status.members.contains { $0.host == self.name } }
     }
 
     /// Only for warnings, so a failure to list them does not fail the drain.
