@@ -23,7 +23,14 @@ struct CertificateTests {
         var idle = 0
         for _ in 0..<400 where idle < 20 {
             let count = play.actions.count
+            let issuers = Set(play.model.nodes.compactMap { $0.certificates?.authority })
             play.step()
+            // `certificates rotate --wait` relies on this.
+            if let signer = play.status.tls?.authorities.last(where: { $0.signsSince != nil }), play.cluster.spec.tls != nil,
+                !issuers.isSubset(of: [signer.id])
+            {
+                #expect(play.status.blocked.contains { $0.action == "ChangeAuthority" }, "\(label): \(issuers)")
+            }
             idle = play.actions.count == count ? idle + 1 : 0
             let isWritten = play.model.put()
             #expect(isWritten, "\(label): no quorum after \(play.actions.last?.description ?? "")")

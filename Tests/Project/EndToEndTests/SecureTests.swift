@@ -34,9 +34,10 @@ extension EndToEnd {
                     }
                     let first = try #require(secure.status.tls?.authorities.first)
                     try await Self.expectRefusals(stage, secure)
+                    try await Self.expectRenewalKeepsPermissions(stage)
 
-                    let asked = try await stage.quorate("certificates", "rotate", "orders")
-                    #expect(asked.exitCode == 0, "\(asked.text)")
+                    let asked = try await stage.quorate("certificates", "rotate", "orders", "--wait")
+                    #expect(asked.exitCode == 0 && asked.text.contains("all members use certificates"), "\(asked.text)")
                     try await stage.awaits("another authority has taken over") { cluster in
                         let authorities = cluster.status.tls?.authorities ?? []
                         return authorities.count == 1 && authorities[0].id != first.id && cluster.isSettled(3)
@@ -48,6 +49,18 @@ extension EndToEnd {
                 #expect(client.repeated.count <= (engine == .native ? 0 : 20), "\(client.repeated)")
                 #expect(client.count > 100)
             }
+        }
+
+        private static func expectRenewalKeepsPermissions(_ stage: Stage) async throws {
+            let (directory, key) = ("\(stage.path)/shared-client", "\(stage.path)/shared-client/client.key")
+            func renewedMode() async throws -> String {
+                let renewal = try await stage.quorate("certificates", "client", "orders", "--output", directory)
+                try #require(renewal.exitCode == 0, "\(renewal.text)")
+                return try await Command.run("/usr/bin/stat", ["--printf=%a", key]).text
+            }
+            #expect(try await renewedMode() == "600")
+            _ = try await Command.run("/bin/chmod", ["640", key])
+            #expect(try await renewedMode() == "640")
         }
 
         private static func awaitsTLS(_ stage: Stage) async throws -> EtcdCluster {

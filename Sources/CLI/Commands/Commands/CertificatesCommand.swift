@@ -3,6 +3,7 @@ internal import ArgumentParser
 internal import Certificates
 internal import ClusterState
 internal import Domain
+internal import Glibc
 internal import Platform
 internal import Resources
 
@@ -28,7 +29,8 @@ struct ClientCertificateCommand: ControllerCommand {
         discussion: """
             Writes ca.crt, client.crt and client.key. The key is generated locally, and never leaves this host. The \
             certificate is valid for spec.tls.certificateLifetime; run the command again before it expires. Clients that read \
-            the files for each connection, such as etcdctl and the Go client, need no restart.
+            the files for each connection, such as etcdctl and the Go client, need no restart. Renewed files keep their owner \
+            and permissions.
 
             Examples:
               quorate certificates client orders
@@ -79,7 +81,7 @@ struct ClientCertificateCommand: ControllerCommand {
         let urls = Endpoints.stableURLs(of: cluster)
         let endpoints = urls.isEmpty ? "$(quorate endpoints \(self.name))" : urls.joined(separator: ",")
         context.print(
-            "etcdctl --endpoints \(endpoints) --cacert \(directory)/ca.crt --cert \(directory)/client.crt "
+            "\(Caller.isSudo ? "sudo " : "")etcdctl --endpoints \(endpoints) --cacert \(directory)/ca.crt --cert \(directory)/client.crt "
                 + "--key \(directory)/client.key")
     }
 }
@@ -93,8 +95,8 @@ struct RotateAuthority: ControllerCommand {
             one at a time. Then the new CA issues their certificates. The old CA stays trusted until every certificate that it \
             issued has expired. `quorate describe ec NAME` shows the progress.
 
-            After this command, clients need new files at once, from `quorate certificates client NAME`, because their old \
-            files do not trust the new CA. An automatic rotation gives clients time to renew their files.
+            Clients keep working with their old files until those expire, because the old CA also signs the new one. If the \
+            old CA's key is lost, it cannot: give the clients new files first, from `quorate certificates client NAME`.
 
             Examples:
               quorate certificates rotate orders
@@ -110,7 +112,7 @@ struct RotateAuthority: ControllerCommand {
 
     func run(in context: Context) async throws {
         let cluster = try await context.client.get(EtcdCluster.self, self.name)
-        guard let signer = cluster.status.tls?.authorities.last(where: { $0.signsSince != nil }) else {
+        guard let signer = cluster.signingAuthority else {
             throw CommandError(.failed, "\(self.name) has no CA that the controller manages")
         }
         _ = try await context.client.patch(
@@ -119,16 +121,23 @@ struct RotateAuthority: ControllerCommand {
             "\(cluster.reference): the CA \(signer.id) is being replaced, one member at a time; to watch it:  "
                 + "quorate describe ec \(self.name)")
         guard self.wait else { return }
-        try await context.wait(for: cluster, "Rotating", timeout: nil) { seen in
-            let current = seen.status.tls?.authorities.last { $0.signsSince != nil }
-            return current?.id == signer.id
-                ? "the members are made to trust the new CA" : Wait.state(of: "Ready", "True", in: seen)
+        let rotated = try await context.wait(for: cluster, "Rotating", timeout: nil) { seen in
+            guard seen.signingAuthority?.id != signer.id else { return "the members are made to trust the new CA" }
+            let pending = seen.status.blocked.first { $0.action == ActionID.Kind.changeAuthority.rawValue }
+            return pending?.reason ?? Wait.state(of: "Ready", "True", in: seen)
         }
+        guard let current = rotated.signingAuthority else { throw CommandError(.failed, "\(self.name) no longer has a CA") }
+        context.print("\(cluster.reference): all members use certificates of the CA \(current.id)")
     }
 }
 
+extension EtcdCluster {
+    fileprivate var signingAuthority: AuthorityStatus? { self.status.tls?.authorities.last { $0.signsSince != nil } }
+}
+
 extension RealDisk {
-    /// Puts a file in place whole. Only its owner can read it.
+    /// Replaces a file atomically. It keeps its owner and permissions, so that a renewal by root does not lock its client out.
+    /// Only the owner can read a new file.
     fileprivate func write(_ text: String, to path: String) throws(DiskError) {
         let directory = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
         try self.makeDirectory(directory)
@@ -137,7 +146,18 @@ extension RealDisk {
         try file.write(Array(text.utf8), at: 0)
         try file.sync()
         try file.close()
+        Self.copyAccess(from: path, to: path + ".new")
         try self.rename(path + ".new", to: path)
         try self.syncDirectory(directory)
+    }
+
+    /// The permissions are copied only if the owner could be, so they never apply to another user or group.
+    private static func copyAccess(from source: String, to target: String) {
+        var old = Glibc.stat()
+        guard unsafe lstat(source, &old) == 0, old.st_mode & S_IFMT == S_IFREG else { return }
+        let descriptor = unsafe Glibc.open(target, O_RDONLY | O_NOFOLLOW | O_CLOEXEC)
+        guard descriptor >= 0 else { return }
+        defer { Glibc.close(descriptor) }
+        if fchown(descriptor, old.st_uid, old.st_gid) == 0 { fchmod(descriptor, old.st_mode & 0o777) }
     }
 }

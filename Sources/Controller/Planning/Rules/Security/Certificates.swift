@@ -192,6 +192,14 @@ extension SecurityRules {
         let issued = self.issuesCertificates ? self.places.compactMap { $0.process?.certificates?.ends } : []
         status.certificateExpiry = (issued + self.input.observed.certificateFiles.values).min() ?? status.certificateExpiry
         self.state.tls = status
+        guard self.mayIssue, let signer = status.authorities.last(where: { $0.signsSince != nil }) else { return }
+        // A status that names a new CA must not suggest that the members already use it.
+        let behind = self.places.filter { $0.process?.certificates.map { $0.authority != signer.id } == true }.map(\.name)
+        guard !behind.isEmpty else { return }
+        self.block(
+            ActionID.Kind.changeAuthority.rawValue,
+            "the certificates of \(behind.joined(separator: ", ")) are not from the CA \(signer.id) yet",
+            until: "they are reissued", isTransient: true)
     }
 }
 
