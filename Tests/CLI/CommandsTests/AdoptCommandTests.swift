@@ -7,6 +7,7 @@ internal import NIOHTTP1
 internal import Resources
 internal import Runtimes
 internal import Synchronization
+internal import TestSupport
 internal import Testing
 
 @testable import Adoption
@@ -326,23 +327,48 @@ struct AdoptCommandTests {
     }
 
     @Test("--finish refuses before the new members are complete, and while clients are connected")
-    func finish() throws {
+    func finish() async throws {
         var cluster = Samples.cluster()
         func isAllowed(force: Bool = false) -> Bool { (try? AdoptionApproval.checkFinish(of: cluster, isForced: force)) != nil }
         #expect(!isAllowed(force: true))
         cluster.spec.bootstrap = BootstrapSpec()
         cluster.spec.bootstrap?.adopt = AdoptSpec()
         cluster.spec.bootstrap?.adopt?.keepLastMember = true
+        cluster.spec.bootstrap?.adopt?.endpoints = ["http://10.0.0.1:2379"]
         cluster.status.clusterID = "1"
-        cluster.status.adoption = AdoptionStatus(source: AdoptSpec())
+        cluster.status.adoption = AdoptionStatus(source: try #require(cluster.spec.bootstrap?.adopt))
         cluster.status.adoption?.members = [FormerMember(id: "a", name: "a", peerURLs: [])]
         #expect(!isAllowed())
         try #require(!cluster.status.conditions.isEmpty)
         cluster.status.conditions[0].type = "Adopting"
         cluster.status.conditions[0].reason = "WaitingForClients"
         #expect(isAllowed())
+        let unused = cluster
         cluster.status.adoption?.members[0].clients = ["10.0.0.9"]
         #expect(!isAllowed() && isAllowed(force: true))
+
+        #expect(try await Self.finishes(unused, fromSecond: 7, unused))
+        #expect(try await !Self.finishes(unused, fromSecond: 7, cluster), "a client that only the next scan finds")
+    }
+
+    /// Whether `--finish` changes the spec of a cluster whose status changes while it runs.
+    private static func finishes(_ first: EtcdCluster, fromSecond second: Int, _ later: EtcdCluster) async throws -> Bool {
+        let clock = Recorder().clock
+        let change = clock.uptime() + .seconds(second)
+        var isPatched = false
+        try await FakeController.run { _ in
+            .ok((clock.uptime() < change ? first : later).json())
+        } _: { controller, address in
+            let command = try #require(try Quorate.parseAsRoot(["adopt", "orders", "--finish"]) as? Adopt)
+            try await ControllerClient.with(address) { client in
+                let context = Context(client: client, clock: clock, terminal: .none, write: { _ in }, note: { _ in })
+                do { try await command.run(in: context) } catch let error as CommandError {
+                    #expect(error.status == .unsafe, "\(error.message)")
+                }
+            }
+            isPatched = controller.requests.contains { $0.method == .PATCH }
+        }
+        return isPatched
     }
 
     @Test("With something in the way --approve stores nothing")

@@ -158,7 +158,13 @@ struct Adopt: ControllerCommand {
     }
 
     private func finishAdoption(in context: Context) async throws {
-        try AdoptionApproval.checkFinish(of: try await context.client.get(EtcdCluster.self, self.name), isForced: self.force)
+        // The controller lists connections every five seconds, so the present status may lack a client that has just connected.
+        for second in 0...(self.force ? 0 : 10) {
+            if second == 1 { context.note("Checking for 10 s that no client is connected to the old member.\n") }
+            if second > 0 { try await context.clock.sleep(for: .seconds(1)) }
+            let cluster = try await context.client.get(EtcdCluster.self, self.name)
+            try AdoptionApproval.checkFinish(of: cluster, isForced: self.force)
+        }
         let patch = #"{"spec":{"bootstrap":{"adopt":{"keepLastMember":false}}}}"#
         let cluster = try await context.client.patch(EtcdCluster.self, self.name, patch)
         context.print("\(cluster.reference): the last old member will be removed")
