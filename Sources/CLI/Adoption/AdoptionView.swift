@@ -9,7 +9,7 @@ package enum AdoptionView {
         let tolerance = old.tolerance < 0 ? "no quorum" : "\(Human.count(old.tolerance, "member")) can fail"
         let size = [Human.bytes(old.size), old.quota.map { "quota \(Human.bytes($0))" }].compactMap(\.self)
         let fields = [
-            ("Cluster ID", old.id), ("Releases", old.versions.map { "etcd \($0)" }.joined(separator: ", ")),
+            ("Cluster ID", old.id), ("Versions", old.versions.map { "etcd \($0)" }.joined(separator: ", ")),
             ("Members", "\(old.members.count); \(tolerance)"), ("Size", size.joined(separator: ", ")),
             ("Revision", String(old.revision)), ("TLS", Self.security(old)), ("Users", old.hasUsers ? "enabled" : "none"),
             ("Alarms", old.alarms.isEmpty ? "none" : old.alarms.map { Self.text($0, old) }.joined(separator: ", ")),

@@ -28,7 +28,7 @@ package enum ReleaseView {
 
     /// - Parameter far: The members that do not run on this machine.
     package static func proposal(_ cluster: EtcdCluster, far: Set<String>, now: Timestamp) -> [String] {
-        var table = TextTable(header: ["MEMBER", "MACHINE", "PID", "CLIENT URL", "DATA"])
+        var table = TextTable(header: ["MEMBER", "HOST", "PID", "CLIENT URL", "DATA"])
         table.rows = cluster.status.members.map { member in
             let machine = !far.contains(member.name) ? "this one" : member.host.isEmpty ? "the controller's" : member.host
             return [

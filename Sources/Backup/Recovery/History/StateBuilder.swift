@@ -79,9 +79,10 @@ struct StateBuilder {
         let candidates = self.evidence.logs.map(\.stretch)
         for (place, candidate) in candidates.enumerated() {
             guard let chosen = self.part.log?.log else { break }
-            let (path, end) = (
-                self.evidence.logs[place].facts.directory, "entry \(candidate.lastIndex) of term \(candidate.lastTerm)"
-            )
+            let path = self.evidence.logs[place].facts.directory
+            let end =
+                self.evidence.hasRevisionRecords
+                ? "revision \(candidate.lastIndex)" : "entry \(candidate.lastIndex) of term \(candidate.lastTerm)"
             if place != chosen {
                 self.report.notes.append("\(path) ends at \(end)")
             } else if candidates.count == 1 {
@@ -233,17 +234,22 @@ struct StateBuilder {
         return true
     }
 
+    /// An external cluster's WAL archive is numbered by revision, and knows no Raft entries or terms.
+    private func name(_ entries: ClosedRange<UInt64>) -> String {
+        "\(self.evidence.hasRevisionRecords ? "revisions" : "entries") \(entries.lowerBound) to \(entries.upperBound)"
+    }
+
     private mutating func describe(_ outcome: Replay.Outcome, _ last: UInt64, commit: UInt64) {
         if outcome.index > 0 {
             self.report.index = outcome.index
-            self.report.term = outcome.term
+            self.report.term = self.evidence.hasRevisionRecords ? 0 : outcome.term
         }
         for origin in self.part.log?.parts ?? [] where max(origin.first, outcome.first) <= min(origin.last, outcome.index) {
             let entries = max(origin.first, outcome.first)...min(origin.last, outcome.index)
             self.report.parts.append(
                 .init(
                     file: self.evidence.logs[origin.log].facts.directory, entries: entries,
-                    what: "entries \(entries.lowerBound) to \(entries.upperBound)"))
+                    what: self.name(entries)))
         }
         let known = max(commit, self.evidence.databases.map(\.index).max() ?? 0)
         if outcome.index > known {
@@ -257,7 +263,7 @@ struct StateBuilder {
             let leftOut = self.report.index + 1...last
             self.report.leftOut = leftOut
             let why = self.time == nil ? "after the target" : "not known to be before the target"
-            self.report.losses.append("entries \(leftOut.lowerBound) to \(leftOut.upperBound) are \(why), and are not restored")
+            self.report.losses.append("\(self.name(leftOut)) are \(why), and are not restored")
         }
     }
 

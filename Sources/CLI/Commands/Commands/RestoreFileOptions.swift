@@ -22,7 +22,9 @@ struct RestoreFileOptions: ParsableArguments {
     var snapshotFile: String?
 
     @Option(
-        name: .long, help: "With --snapshot-file, the distribution whose restore steps to print. The default is this host's.")
+        name: .long,
+        help:
+            "With --snapshot-file, the distribution whose restore steps to print. The default is this host's, or else kubeadm.")
     var distribution: KubernetesDistribution?
 
     @Option(

@@ -136,8 +136,10 @@ extension Conditions {
             others.isEmpty
             ? "with outdated options" : "an engine other than \(self.builder.engineDescription), or outdated options"
         let names = outdated.map(\.name).joined(separator: ", ")
-        return self.make(
-            "AllMembersUpdated", .false, Self.notUpdated, "\(names) run \(what); they are restarted one at a time.")
+        let message =
+            outdated.count == 1
+            ? "\(names) runs \(what); it is due for a restart." : "\(names) run \(what); they are restarted one at a time."
+        return self.make("AllMembersUpdated", .false, Self.notUpdated, message)
     }
 
     /// `AllMembersUpdated` for members that differ from the spec, and that a rolling restart does not change.
