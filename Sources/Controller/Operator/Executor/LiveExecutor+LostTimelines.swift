@@ -14,25 +14,27 @@ extension LiveExecutor {
     ) async throws {
         guard question.asker.isEmpty || question.includesLaterWrites, !resolved.usesSurvivors, let base = resolved.snapshot
         else { return }
-        let clusterIDs: [String]
+        let timelines: [(clusterID: String, hasSegments: Bool)]
         do {
-            clusterIDs = try await self.timelinesWithoutSnapshot(after: base, known: question.snapshots, places, disk)
+            timelines = try await self.timelinesWithoutSnapshot(after: base, known: question.snapshots, places, disk)
         } catch {
             // An automatic bootstrap waits for its store anyway. Other restores must work without it.
             if question.asker.isEmpty, question.from == nil { throw error }
             return
         }
-        let skipped = Int64(clusterIDs.count) * RevisionBump.marginWithoutMajority
+        let skipped = Int64(timelines.count) * RevisionBump.marginWithoutMajority
         resolved.highestRevision = min(resolved.highestRevision, .max - skipped) + skipped
-        resolved.omitted += clusterIDs.map {
-            "the later cluster \($0) has a WAL archive but no snapshot, so what was written to it is not restored"
+        // An empty directory is usually what retention left of an earlier cluster. Skipping revisions for it does no harm, but
+        // it shows no loss.
+        resolved.omitted += timelines.filter(\.hasSegments).map {
+            "the later cluster \($0.clusterID) has a WAL archive but no snapshot, so what was written to it is not restored"
         }
     }
 
-    /// The IDs of the etcd clusters that have no snapshot in the store, and a WAL archive that may be newer than `base`.
+    /// The etcd clusters that have no snapshot in the store, and a WAL archive that may be newer than `base`.
     private func timelinesWithoutSnapshot(
         after base: SnapshotManifest, known: [SnapshotManifest], _ places: ClusterPaths, _ disk: any Disk
-    ) async throws -> [String] {
+    ) async throws -> [(clusterID: String, hasSegments: Bool)] {
         let locations = try await blocking { try ArchiveRoot(places.archives, disk: disk).locations() }
         let archived = Set(locations.map { String($0.clusterID, radix: 16) })
         let unknown = archived.subtracting((known + [base]).map(\.labels.clusterID))
@@ -43,9 +45,10 @@ extension LiveExecutor {
             var source = BackupSource(snapshots: [], archiveRoots: [places.archives])
             source.clusterIDs = ids
             let segments = CatalogReader(source, disk: disk).contents.segments
-            return ids.sorted().filter { id in
-                let end = segments.filter { $0.clusterID == id }.compactMap { $0.times?.upperBound }.max()
-                return end.map { $0 > base.labels.takenAt } ?? true
+            return ids.sorted().compactMap { id in
+                let own = segments.filter { $0.clusterID == id }
+                if let end = own.compactMap({ $0.times?.upperBound }).max(), end <= base.labels.takenAt { return nil }
+                return (id, !own.isEmpty)
             }
         }
     }

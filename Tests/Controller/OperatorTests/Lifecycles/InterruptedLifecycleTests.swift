@@ -129,7 +129,10 @@ struct InterruptedLifecycleTests {
             guard case .restorable(let resolved) = resolution else { return nil }
             return resolved
         }
+        // Retention leaves the empty directory of an earlier cluster's archive.
+        if !isInBucket { try controller.disk.makeDirectory("\(paths.archives)/0000000000000def-0000000000000001") }
         let first = try #require(try await resolve())
+        #expect(!first.omitted.contains { $0.contains("later cluster") }, "\(first.omitted)")
         try controller.writeLog(of: "orders-2", id: 2, through: 3)
         try await controller.finishDeletion()
         let second = try #require(try await resolve())
