@@ -53,10 +53,16 @@ struct Restore: ControllerCommand {
     var planArgument: String?
 
     @Option(
-        name: [.customLong("plan"), .customLong("list")],
+        name: .customLong("plan"),
         help: ArgumentHelp("The plan that a preview showed. Nothing is done if it is out of date.", valueName: "id"),
         completion: .names(.plans))
-    var planOption: String?
+    private var planID: String?
+
+    /// The earlier name of `--plan`.
+    @Option(name: .customLong("list"), help: .private)
+    private var list: String?
+
+    var planOption: String? { self.planID ?? self.list }
 
     @Flag(name: .long, help: "Restore the newest snapshot and all of the WAL archive after it.")
     var toEnd = false
