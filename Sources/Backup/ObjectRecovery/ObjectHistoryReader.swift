@@ -123,7 +123,9 @@ package struct ObjectHistoryReader {
         for key in keys {
             guard let deletion = try self.history.lastDeletion(of: key.bytes, since: self.request.since) else {
                 var error = self.notFound("no deletion of \(key.argument)")
-                error.what += ". If it was not archived, give a time or revision at which the object existed"
+                error.what +=
+                    ". If the deletion was not archived, or a restore of the cluster removed the object, give a --to-time at which "
+                    + "it existed"
                 throw error
             }
             deletions.append(deletion)

@@ -165,6 +165,28 @@ import WALArchive
         #expect(report.revision == 283 && report.hashKV == 4_109_343_648 && report.snapshot == source.snapshots.last)
     }
 
+    @Test("The changes of an external cluster continue across a gap, but not across a rollback")
+    func changesAfterRollback() throws {
+        let directory = try TemporaryDirectory()
+        let (bucket, scratch) = (try self.load("e64fa0d", in: directory), "\(directory.path)/scratch")
+        let disk = BackupDisk(RealDisk(), stores: bucket, scratch: scratch, keeps: nil)
+        let source = try #require(try BackupSource(store: "s3://backups", disk: disk))
+        let timelines = CatalogReader(source, disk: disk).catalog.timelines
+        let rolledBackAt = try #require(timelines[1].windows.last?.upperBound)
+        func changes(until end: Timestamp?) throws -> (times: [Timestamp], mentionsRestore: Bool) {
+            let history = try HistoryReader(HistoryInput(["s3://backups"]), scratch: "\(directory.path)/state", disk: disk)
+            var times: [Timestamp] = []
+            try history.forEachChange(in: KeyRange(prefix: []), during: HistoryPeriod(end: end)) { change in
+                if let time = change.time { times.append(time) }
+            }
+            return (times, history.notes.contains { $0.contains("before the cluster's restore was not read") })
+        }
+        let (after, before) = (try changes(until: nil), try changes(until: rolledBackAt))
+        #expect(after.mentionsRestore && after.times.allSatisfy { $0 > rolledBackAt }, "\(after)")
+        let gapEnd = try #require(timelines[1].startTime)
+        #expect(!before.mentionsRestore && before.times.contains { $0 < gapEnd } && before.times.contains { $0 > gapEnd })
+    }
+
     @Test("A store with key lists and a marked outage restores to the hash that etcd reported, and its lists are read")
     func keyLists() throws {
         let directory = try TemporaryDirectory()

@@ -178,12 +178,12 @@ final class CatalogSearch {
         }
         // Any key may have been deleted anywhere, so this target has a path from each snapshot.
         let target = RestoreTarget.beforeDelete("")
-        let (timeline, limits) = period.map { self.timeline(from: $0.start, to: $0.end) } ?? (nil, [])
+        let (timelines, limits) = period.map { self.timelines(of: $0, isSearch: newestFirst) } ?? ([], [])
         let refusesDamage = period == nil && !self.input.toleratesHiddenDeletions && !self.input.allowsDamagedLog
         var notes: [String] = []
         let isStopped = try self.walk(to: target, skipsShortPaths: false, isListed: isListed) { catalog in
-            let paths = self.paths(in: catalog, to: target, preferring: timeline).filter { path in
-                (timeline ?? path.clusterID) == path.clusterID && period?.end.map(path.starts(by:)) != false
+            let paths = self.paths(in: catalog, to: target, preferring: timelines.last).filter { path in
+                (timelines.isEmpty || timelines.contains(path.clusterID)) && period?.end.map(path.starts(by:)) != false
             }
             let first =
                 paths.firstIndex { period?.follows(snapshotAt: $0.startRevision, time: $0.snapshotTime) == true } ?? paths.count
@@ -226,21 +226,32 @@ final class CatalogSearch {
             ? self.nothing(reaches: target) : self.reader.unreadableRoots.first.map { RecoveryError($0) }
     }
 
-    /// The timeline at the end of a period, and a note if the period begins in an earlier one. The ID is nil if the
-    /// history continues across timelines.
-    private func timeline(from start: Timestamp?, to end: Timestamp?) -> (id: String?, notes: [String]) {
+    /// The timelines that lead to the end of a period without a restore, oldest first, and a note if the period begins before
+    /// them. Changes before a restore may have been undone by it, so they do not explain the later state.
+    /// - Parameter isSearch: Whether only the last deletion of a key is wanted.
+    /// - Returns: No timelines if all of them are to be read.
+    private func timelines(of period: HistoryPeriod, isSearch: Bool) -> (ids: [String], notes: [String]) {
         let (catalog, current) = (self.reader.catalog, self.source.currentClusterID)
-        if let chosen = self.input.timeline { return (chosen, []) }
-        guard catalog.usableSnapshots.last?.labels.unit.continuesInNextTimeline != true else { return (nil, []) }
-        let atEnd = end.flatMap { catalog.paths(to: .time($0), preferring: current).first?.clusterID }
-        let id = atEnd ?? current ?? catalog.paths(to: .latest).first?.clusterID
-        guard let earlier = catalog.timelines.prefix(while: { $0.clusterID != id }).last,
-            let last = earlier.windows.last?.upperBound ?? earlier.snapshots.last.map(earlier.time), start ?? last <= last
-        else { return (id, []) }
+        if let chosen = self.input.timeline { return ([chosen], []) }
+        let atEnd = period.end.flatMap { catalog.paths(to: .time($0), preferring: current).first?.clusterID }
+        var ids = [atEnd ?? current ?? catalog.paths(to: .latest).first?.clusterID].compactMap(\.self)
+        if catalog.usableSnapshots.last?.labels.unit.continuesInNextTimeline == true {
+            // An external cluster's history continues across gaps. A last revision says by itself which history is meant.
+            guard !isSearch, period.lastRevision == nil, let abandoned = catalog.lastRollback()?.abandonedTimelines else {
+                return ([], [])
+            }
+            let all = catalog.timelines.map(\.clusterID)
+            let end = atEnd.flatMap(all.firstIndex) ?? all.count - 1
+            ids = Array(all[(all[..<end].lastIndex(where: abandoned.contains).map { $0 + 1 } ?? 0)...end])
+        }
+        guard let earlier = catalog.timelines.prefix(while: { $0.clusterID != ids.first }).last,
+            let last = earlier.windows.last?.upperBound ?? earlier.snapshots.last.map(earlier.time),
+            period.start ?? last <= last
+        else { return (ids, []) }
         let note =
             "the history from before the cluster's restore was not read. List it with --until \(last), and select a point in "
             + "it by time"
-        return (id, [note])
+        return (ids, [note])
     }
 
     /// The error of a file that could not be read, if the path may end earlier because of it. Nil if the user accepts that.
