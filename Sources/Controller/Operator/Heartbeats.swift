@@ -47,8 +47,12 @@ final class Heartbeats: Sendable {
     /// - Parameter cluster: With the status that was just decided.
     @discardableResult
     func sendIfDue(for cluster: EtcdCluster, _ observed: ObservedCluster) -> Task<Void, Never>? {
-        guard let spec = cluster.spec.backup?.heartbeat, Self.areBackupsGood(cluster, observed) else { return nil }
         let (uid, uptime) = (cluster.metadata.uid, self.clock.uptime())
+        guard let spec = cluster.spec.backup?.heartbeat, Self.areBackupsGood(cluster, observed) else {
+            // No request is made that would show whether the last failure still holds.
+            self.entries.withLock { $0[uid]?.failure = nil }
+            return nil
+        }
         let isDue = self.entries.withLock { entries in
             let last = entries[uid].flatMap { $0.spec == spec ? $0 : nil }
             if let last, last.isRunning || uptime < last.dueAt { return false }

@@ -91,6 +91,15 @@ struct HeartbeatTests {
         #expect((failure == nil) == isAllowed && failure?.contains("token") != true)
     }
 
+    @Test("A failure is no longer reported once bad backups have stopped the requests")
+    func staleFailure() async {
+        let heartbeats = self.heartbeats(Service(url: ""), allowing: nil)
+        await heartbeats.sendIfDue(for: self.cluster(file: "/missing"), ObservedCluster())?.value
+        #expect(heartbeats.failure(of: self.cluster(file: "/missing")) != nil)
+        await heartbeats.sendIfDue(for: self.cluster(["BackupReady": .false], file: "/missing"), ObservedCluster())?.value
+        #expect(heartbeats.failure(of: self.cluster(file: "/missing")) == nil)
+    }
+
     @Test("A file is read as editors save it, but never for a tenant", arguments: [true, false])
     func file(isTenant: Bool) async throws {
         let (service, disk) = (Service(url: "https://ping.example/token"), SimulatedDisk(seed: 1))
