@@ -79,7 +79,7 @@ package enum BackupsView {
         table.rows = report.snapshots.map { row in
             var cells: [TextTable.Cell] = [
                 .init("\(row.takenAt)"), .init(String(row.revision)), .init(Human.bytes(row.storedBytes ?? row.sizeBytes)),
-                .init(row.keptBy.isEmpty ? "-" : row.keptBy.joined(separator: ",")),
+                .init(self.keptBy(row)),
                 .init(self.end(of: row), row.isRemovedNext ? .yellow : nil),
             ]
             if showsVerified { cells.append(.init(row.verifiedAt.map { "\($0)" } ?? "-")) }
@@ -88,6 +88,12 @@ package enum BackupsView {
             return cells + [.init(row.uri)]
         }
         return table
+    }
+
+    /// The controller names only the rollback for the snapshots before one, but their pins outlast its acceptance.
+    private static func keptBy(_ row: BackupRow) -> String {
+        let reasons = row.keptBy + (row.isPinned && !row.keptBy.contains("pinned") ? ["pinned"] : [])
+        return reasons.isEmpty ? "-" : reasons.joined(separator: ",")
     }
 
     private static func end(of row: BackupRow) -> String {

@@ -53,6 +53,20 @@ struct BackupsCommandTests {
         }
     }
 
+    @Test("A pin is shown also on a snapshot from before a rollback")
+    func pinBeforeRollback() async throws {
+        var report = Self.report
+        (report.snapshots[0].keptBy, report.snapshots[0].isPinned) = ([RollbackAcceptance.keptBy], true)
+        let response = report.json()
+        try await FakeController.run { _ in
+            .ok(response)
+        } _: { _, address in
+            let recorder = Recorder()
+            #expect(await recorder.run(["backups", "orders"], at: address) == .done)
+            #expect(recorder.out.contains(" rollback,pinned "), "\(recorder.out)")
+        }
+    }
+
     @Test("A predecessor's backups are removed only after a preview and a confirmation")
     func removal() async throws {
         var report = Self.report
