@@ -66,6 +66,11 @@ struct ProtectionPlan: Sendable {
             self.cluster.spec.external?.hostFiles = hostFiles
             try self.chooseEncryption(stored: lease?.recipients ?? [], on: system)
             try self.addSpec(on: system)
+            if lease != nil {
+                self.warnings.append(
+                    "This host gets a new spec, with the default schedule and retention, and no heartbeat. If you edited the "
+                        + "spec on another host, repeat that in \(self.path("yaml")).")
+            }
         } else {
             self.recipientSource = "as in the spec"
         }
