@@ -36,6 +36,10 @@ package struct ObjectsView {
         lines += Self.omission("first", groups.count, of: report.totalGroups, "row") + [""]
         lines += self.table(["TIME", "REVISION", "CHANGE", "NAMESPACE", "OBJECT"], objects)
         lines += Self.omission("last", objects.count, of: report.totalObjects, "object")
+        if !self.request.isDeletedOnly {
+            lines.append(
+                "A row sums up the period, and has the time of the last write or deletion; `objects history` lists each.")
+        }
         lines += Self.undated(report.objects.map(\.time))
         let bursts = report.bursts ?? []
         for burst in bursts.suffix(Self.maxBursts) {

@@ -38,7 +38,7 @@ struct ChangeScan {
             let effect = existing == nil ? "any changes in them may be missing" : "only the result of any changes is shown"
             self.notes.append(
                 last == 0
-                    ? "the history starts at revision \(compacted), because earlier changes are compacted"
+                    ? "the history starts at revision \(compacted), because earlier changes are compacted or precede a restore"
                     : "revisions \(last + 1) to \(compacted) were skipped by a restore, or compacted before they were archived, "
                         + "so \(effect)")
         }

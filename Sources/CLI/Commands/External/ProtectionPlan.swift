@@ -69,7 +69,7 @@ struct ProtectionPlan: Sendable {
             if lease != nil {
                 self.warnings.append(
                     "This host gets a new spec, with the default schedule and retention, and no heartbeat. If you edited the "
-                        + "spec on another host, repeat that in \(self.path("yaml")).")
+                        + "spec on another host, repeat that in \(self.path("yaml")), and copy the files that it names.")
             }
         } else {
             self.recipientSource = "as in the spec"
