@@ -73,7 +73,7 @@ struct RestoreSafetyTests {
         #expect(play.run { $0.requests.restores.first?.status.phase == .awaitingApproval })
         let plan = try #require(play.requests.restores.first?.status.report)
         let point = "up to revision 15, written at or before \(time)."
-        #expect(plan.summary == "Restores \(point) Any later writes will be lost, including revisions 16 to 20.")
+        #expect(plan.summary == "Restores \(point) Writes after that revision will be lost, including revisions 16 to 20.")
         play.requests.restores[0].spec.approved = true
         let report = try #require(Self.end(of: "r", &play)?.report)
         let planned = play.actions.compactMap { if case .resolveTarget(let question) = $0 { question } else { nil } }

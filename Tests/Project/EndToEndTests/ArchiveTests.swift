@@ -129,7 +129,7 @@ extension EndToEnd {
             #expect(asked.exitCode == 3 && !asked.text.contains("error:"), "\(asked.text)")
             for words in [
                 "before the last deletion of precious", "precious was last deleted by revision \(last + 1)",
-                "Any later writes will be lost, including revisions \(last + 1) to \(seen).",
+                "Writes after that revision will be lost, including revisions \(last + 1) to \(seen).",
             ] {
                 #expect(asked.text.contains(words), "\(words): \(asked.text)")
             }

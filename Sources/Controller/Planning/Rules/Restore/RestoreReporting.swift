@@ -131,7 +131,7 @@ extension Restoration {
         // The range names only the current timeline's revisions.
         let isEarlier = self.undone.isEmpty && revision < self.since
         let earlier = isEarlier ? " That also goes for any between this point and the last restore." : ""
-        let lost = "Any later writes \(restored == nil ? "will be" : "are") lost\(known ?? "")."
+        let lost = "Writes after that revision \(restored == nil ? "will be" : "are") lost\(known ?? "")."
         return "\(point)\(undone). \(lost)\(earlier)\(omitted)"
     }
 }
