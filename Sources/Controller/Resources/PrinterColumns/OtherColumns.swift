@@ -66,12 +66,12 @@ extension EtcdRestore: ShownResource {
             .text(restore.spec.source.from ?? restore.status.report?.artifact?.uri)
         },
         Row("Message", "Its result.", commands: .wide, api: .wide) { restore, _ in .filled(restore.status.message) },
-        Row("Reason", "Why it never started.", api: .never, where: { !$0.status.reason.isEmpty }) { restore, _ in
+        Row("Reason", "Why it was cancelled or refused.", api: .never, where: { !$0.status.reason.isEmpty }) { restore, _ in
             .filled(restore.status.reason)
         },
     ]
 
-    /// Whether it was cancelled, or is a preview that nobody approved. Its phase is Failed, but nothing went wrong.
+    /// Whether it was cancelled, or is a preview that expired or was refused. Its phase is Failed, but no restore failed.
     private var wasAbandoned: Bool {
         let reason = OneTimeRequests.Refusal(rawValue: self.status.reason)
         return reason == .withdrawn || reason != nil && !self.spec.approved

@@ -135,9 +135,6 @@ private final class ArchivedHistory {
         }
         self.world.startController()
         try await self.world.run(for: .seconds(30))
-        print(
-            "DBG", leavingGap, timeline ?? "-", self.world.status.timelineID ?? "-", compactedBefore, self.compactRevision,
-            self.world.source.revision)
         if self.world.status.timelineID != timeline { self.gapEnd = (self.world.source.revision, self.world.clock.now()) }
         try #require(self.gapEnd != nil || !leavingGap)
         try #require(self.gapEnd == nil || self.world.configuration.isExternal && self.compactRevision > compactedBefore)
