@@ -83,7 +83,7 @@ public struct FileSnapshotStore: SnapshotStore {
             .refused,
             "\(path): has \(free) bytes free, and \(need) are needed: \(sizeBytes) for the snapshot, and \(Self.reserve) "
                 + "that stay free so that manifests can be written and old snapshots removed; free \(need - free) bytes there, "
-                + "or lower spec.backup.retention")
+                + "or lower spec.backup.retention and approve that with quorate backups --apply-retention")
     }
 
     public func begin(_ name: String, streaming: SnapshotStreaming?) async throws(BackupError) -> any SnapshotWriter {

@@ -23,11 +23,13 @@ extension Retention {
     public struct Verdict: Sendable, Hashable {
         public var snapshot: SnapshotManifest
         public var reasons: [Reason]
+        /// Whether it and the WAL after it stay only until the grace period of a ``RetentionChange`` ends.
+        package var isInGracePeriod = false
 
-        public var isKept: Bool { !self.reasons.isEmpty }
+        public var isKept: Bool { self.isInGracePeriod || !self.reasons.isEmpty }
 
         /// Whether the WAL after it is kept too.
-        package var keepsWAL: Bool { self.reasons.contains { $0 != .pinned } }
+        package var keepsWAL: Bool { self.isInGracePeriod || self.reasons.contains { $0 != .pinned } }
     }
 
     /// The rules that keep the newest of each span of time, and of how many spans.

@@ -55,6 +55,7 @@ package struct SnapshotDirectory: Sendable {
         /// The snapshots that have an owner mark.
         var owned: Set<String> = []
         var pinned: Set<String> = []
+        var retentionRecords: [String: RetentionRecord.Stored] = [:]
         /// When the newest file was written.
         var newest = Timestamp(nanoseconds: .min)
         /// Whether somebody changed the store while it was looked at.
@@ -63,6 +64,7 @@ package struct SnapshotDirectory: Sendable {
         var listing: SnapshotListing {
             var listing = SnapshotListing(snapshots: self.whole.compactMap { self.links[$0]?.manifest }, damaged: self.damaged)
             listing.pinned = self.pinned.intersection(self.whole)
+            listing.retentionRecords = self.retentionRecords
             return listing
         }
 
@@ -111,7 +113,7 @@ package struct SnapshotDirectory: Sendable {
                 continue
             }
             // What was wrong may have been the disk's mood: it is looked at again.
-            let isSound = catalog.damaged.isEmpty && !catalog.isMoving
+            let isSound = catalog.damaged.isEmpty && !catalog.isMoving && !catalog.retentionRecords.values.contains(.unreadable)
             var known = KnownManifests.Directory(files: files, links: catalog.links, catalog: isSound ? catalog : nil)
             let added = catalog.links.filter { before.links[$0.key] != $0.value }.keys.compactMap { files[Self.manifest($0)] }
             known.unindexedCount = before.unindexedCount + added.count { index[$0] == nil }
@@ -139,6 +141,13 @@ package struct SnapshotDirectory: Sendable {
                 if let name = Self.name(in: entry.name, ".", "\(Self.manifestSuffix).tmp") { catalog.marks[name] = entry }
                 if let name = Self.name(in: entry.name, ".", Self.ownerSuffix) { catalog.owned.insert(name) }
                 if let name = Self.name(in: entry.name, ".", Self.pinSuffix) { catalog.pinned.insert(name) }
+                if let uid = Self.name(in: entry.name, RetentionRecord.prefix, RetentionRecord.suffix) {
+                    let isSame = !entry.tag.isEmpty && before.files[entry.name] == entry
+                    catalog.retentionRecords[uid] =
+                        if isSame, let known = before.catalog?.retentionRecords[uid] { known } else {
+                            try self.readRetention(entry)
+                        }
+                }
             } else if entry.name == Self.chainName {
                 try self.readChain(entry, into: &catalog)
             } else if let name = Self.name(in: entry.name, "", Self.manifestSuffix), let link = links[name] {
@@ -254,6 +263,16 @@ package struct SnapshotDirectory: Sendable {
             throw BackupError(.damaged, "\(path): describes \(manifest.name), which does not match its name")
         }
         return Link(manifest: manifest, sha256: Backups.sha256(bytes))
+    }
+
+    private func readRetention(_ file: BackupFile) throws(BackupError) -> RetentionRecord.Stored {
+        do throws(BackupError) {
+            return .readable(try RetentionRecord(decoding: try self.read(file.name), of: self.path(file.name)))
+        } catch {
+            if error.code == .unavailable { throw error }
+            // No restore needs it, so the listing continues.
+            return .unreadable
+        }
     }
 
     private func readChain(_ file: BackupFile, into catalog: inout Catalog) throws(BackupError) {

@@ -23,6 +23,9 @@ public struct SnapshotOwner: Sendable, Hashable {
     package var hasUsedStore = false
     /// The snapshots that ``SnapshotStore/tend(_:)`` pins (true) or unpins (false), by name.
     package var pinChanges: [String: Bool] = [:]
+    /// What the store's ``RetentionRecord`` is to say, and the IDs of the changes that the user has approved.
+    package var retentionPolicy: RetentionPolicy?
+    package var retentionApprovals: Set<String> = []
 
     /// The mark of its snapshots.
     public var uid: String { self.writer.uid }

@@ -17,6 +17,10 @@ package enum BackupsView {
                 lines += ["", style.paint("To restore", .bold)] + table.lines(indent: 2).dropFirst()
             }
         }
+        if !report.pendingRemovals.isEmpty {
+            lines += ["", style.paint("Pending removal", .bold)] + self.pending(report.pendingRemovals, listsFirstStore: false)
+            lines.append("  \(PendingRemoval.remedy(cluster: cluster))")
+        }
         if !report.copies.isEmpty { lines += ["", style.paint("Copies", .bold)] + self.copies(report.copies) }
         if !report.damaged.isEmpty {
             lines += ["", style.paint("Damaged, and not used for restores", .bold)]
@@ -32,6 +36,16 @@ package enum BackupsView {
         }
         if !report.notes.isEmpty { lines += ["", style.paint("Note", .bold)] + report.notes.map { "  \($0)" } }
         return lines
+    }
+
+    /// What changed retention policies will remove, and when.
+    /// - Parameter listsFirstStore: False if the first store's snapshots are in a table already.
+    package static func pending(_ removals: [PendingRemovalReport], listsFirstStore: Bool = true) -> [String] {
+        removals.flatMap { removal in
+            let rows = listsFirstStore || removal.summary.copy != nil ? removal.snapshots : []
+            return ["  \(removal.summary.id.map { "\($0): " } ?? "")\(removal.summary.message)"]
+                + rows.map { "    \($0.takenAt)  revision \($0.revision)  \($0.uri)" }
+        }
     }
 
     /// The preview of a request to remove predecessors' backups.

@@ -16,6 +16,9 @@ package enum PlanView {
             lines += [""] + table.lines(style: style, indent: 2)
             lines += ["", "  TOLERANCE is how many members can fail without losing quorum, before and after the step."]
         }
+        if !plan.pendingRemovals.isEmpty {
+            lines += ["", style.paint("Pending removal", .bold)] + BackupsView.pending(plan.pendingRemovals)
+        }
         if !plan.notes.isEmpty {
             lines += ["", style.paint("Spec file", .bold)] + plan.notes.map { "  \(style.paint($0, .yellow))" }
         }

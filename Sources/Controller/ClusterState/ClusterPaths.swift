@@ -156,6 +156,8 @@ extension SnapshotOwner {
         self.writer.replacesEarlierTerm = RecoveredStore(cluster)?.isAt(store) != false || spec.backup?.supersedes == place.uid
         self.pinChanges = PinRequest(in: cluster.metadata).changes
         guard let backup = spec.backup else { return }
+        self.retentionPolicy = RetentionPolicy(backup, status)
+        self.retentionApprovals = PendingRemoval.approvals(in: cluster.metadata)
         self.hasUsedStore = EmptyStoreAcceptance.isRequired(for: cluster, at: store)
         // Whoever gave the cluster its data has already chosen what becomes of a lost cluster of this name.
         // With a bootstrap mode, the conflict tells which cluster was lost.

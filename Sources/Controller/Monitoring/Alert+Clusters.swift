@@ -138,6 +138,10 @@ extension Alert {
             "EtcdRolledBack", Self.holds("RollbackDetected", "true"), minutes: 0, .critical,
             "The cluster was restored or replaced, and may lack data that its earlier backups have.",
             advice: "Restore the earlier timeline, or accept the rollback as the condition says.", part: "RollbackDetected"),
+        Alert(
+            "EtcdBackupRemovalPending", Self.holds("BackupRemovalPending", "true"), minutes: 15, .warning,
+            "A changed retention policy will remove backups within 24 hours.",
+            advice: "Revert the change, or approve it as the condition says.", part: "BackupRemovalPending"),
         // Longer than a day, so that a daily verification has had another attempt.
         Alert(
             "EtcdBackupUnverified", Self.holds("BackupVerified", "unknown"), minutes: 25 * 60, .warning,

@@ -1,3 +1,4 @@
+internal import Backups
 public import ClusterState
 internal import Platform
 public import Resources
@@ -9,6 +10,16 @@ public enum Planner {
     public static let limit = 200
 
     public static func plan(_ start: DecisionInput) -> Plan {
+        var plan = self.simulate(start)
+        plan.pendingRemovals = DecisionBuilder(start).pendingRemovals
+        if !plan.pendingRemovals.isEmpty {
+            if plan.summary == RuleResult.idle.why { plan.summary = "No step is due now." }
+            plan.summary += " Backups will be removed after a grace period."
+        }
+        return plan
+    }
+
+    private static func simulate(_ start: DecisionInput) -> Plan {
         var input = start.forPlan
         var model = ModelCluster(name: start.cluster.metadata.name, observed: start.observed, status: start.cluster.status)
         model.trustsSources = true
@@ -140,6 +151,11 @@ extension ObservedCluster {
     fileprivate mutating func keepUnmodelled(of start: ObservedCluster) {
         self.engineRefusal = start.engineRefusal
         self.hosts = start.hosts
+        self.copies = start.copies
+        self.archives = start.archives
+        self.snapshots?.others = start.snapshots?.others ?? []
+        self.snapshots?.pinned = start.snapshots?.pinned ?? []
+        self.snapshots?.retentionRecords = start.snapshots?.retentionRecords
         self.volumes = start.volumes
         if self.found.isEmpty { self.found = start.found.filter { $0.pod != nil } }
         for (index, process) in self.processes.enumerated() {

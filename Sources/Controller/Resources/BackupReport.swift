@@ -33,6 +33,7 @@ public struct BackupReport: Sendable, Hashable {
     /// Whether the snapshots are from an earlier listing, because the store cannot be listed now.
     package var isOutOfDate = false
     package var copies: [BackupCopyStatus] = []
+    package var pendingRemovals: [PendingRemovalReport] = []
     /// What a reader must know besides: a sentence each.
     public var notes: [String] = []
 

@@ -151,6 +151,9 @@ public struct BackupStatus: Sendable, Hashable {
     /// Nil unless the cluster is external, and its backup store has a lease.
     package var writer: BackupWriter?
     package var copies: [BackupCopyStatus] = []
+    package var pendingRemovals: [PendingRemoval] = []
+    /// The names of the snapshots that planned and running restores begin with. Retention spares them in every store.
+    package var restoreSnapshots: [String] = []
 
     public init() {}
 }

@@ -11,10 +11,18 @@ package struct PinRequest: Sendable, Hashable {
 
     package init(in metadata: ObjectMeta) {
         func names(_ annotation: String) -> [String] {
-            (metadata.annotations[annotation] ?? "").split { $0.isWhitespace || $0 == "," }.map(String.init)
+            (metadata.annotations[annotation] ?? "").split { $0.isWhitespace || $0 == "," }.map {
+                Self.snapshotName(String($0))
+            }
         }
         self.pinned = names(Self.pinAnnotation)
         self.unpinned = names(Self.unpinAnnotation)
+    }
+
+    /// The name of a snapshot that is given by its name, its file's name, its path or its URI.
+    package static func snapshotName(_ reference: String) -> String {
+        let file = reference.split(separator: "/").last ?? reference[...]
+        return String(file.hasSuffix(".snapshot") ? file.dropLast(".snapshot".count) : file)
     }
 
     /// Whether each named snapshot is to be pinned. One that is in both lists is.

@@ -7,6 +7,7 @@ public struct Plan: Sendable, Hashable {
     public var summary: String
     /// In what the spec that is planned for is not what the cluster's spec file says, and why.
     public var notes: [String] = []
+    package var pendingRemovals: [PendingRemovalReport] = []
 
     public init(steps: [PlanStep], blocked: [BlockedAction], summary: String) {
         self.steps = steps

@@ -272,7 +272,8 @@ private struct Alarm: Sendable {
                 case "StoreUnavailable":
                     "Check that the backup store is running and reachable. The controller retries automatically."
                 case "StoreDenied": "Allow the controller to list, read, write and delete there, and check its clock."
-                case "StoreFull": "Free space in the backup store, or keep fewer snapshots with spec.backup.retention."
+                case "StoreFull":
+                    "Free space in the backup store, or shorten spec.backup.retention and run: quorate backups \(name) --apply-retention"
                 case "StoreChanged":
                     "Check what else writes there, and give this cluster its own location in spec.backup.store."
                 default: "Fix the backup store, then take a snapshot: quorate snapshot \(name)"
@@ -328,6 +329,8 @@ private struct Alarm: Sendable {
         Alarm("SlowCommits", .true, "Slow disk"), Alarm("SlowNetwork", .true, "Slow network"),
         Alarm("Overloaded", .true, "Overloaded"), Alarm("LogGrowing", .true, "WAL growing"),
         Alarm("Fragmented", .true, "Database fragmented"),
+        Alarm(PendingRemoval.condition, .true, "Backups will be removed"),
+        Alarm("RetentionDiffers", .true, "Retention differs"),
     ]
 
     private static let ofSpecs: [Alarm] = [

@@ -38,6 +38,8 @@ public struct VerificationStatus: Sendable, Hashable {
     /// Proofs that the schedule has begun.
     public var runs: Int64 = 0
     public var underWay: Order?
+    /// When `spec.backup.verification` was removed, while the damage that it found is still remembered.
+    package var disabledAt: Timestamp?
     /// The last of each snapshot, in the order in which they were made.
     public var proofs: [SnapshotVerification] = []
 

@@ -162,7 +162,35 @@ struct RestoreSafetyTests {
         #expect(play.model.agreements.last?.revision == 20 && play.requests.restores.isEmpty)
     }
 
+    @Test("Retention spares the snapshot of a plan while a person reads it")
+    func sparedSnapshot() {
+        var play = Self.play { $0.retention = Retention(keepLast: 2) }
+        Self.ask("look", from: RestoreSource(from: play.model.snapshots[0].uri), approved: false, in: &play)
+        #expect(play.run { $0.status.backup.restoreSnapshots == ["s10"] })
+        Self.snapshot("s20", &play)
+        for _ in 0..<10 { play.step() }
+        #expect(play.model.snapshots.count == 3 && BackupAccount.report(play.input).snapshots[0].keptBy == ["restore"])
+        play.now = play.now + .seconds(600)
+        #expect(play.run { $0.model.snapshots.map(\.name) == ["s15", "s20"] })
+    }
+
     // MARK: Damage
+
+    @Test("Damage is remembered for 24 hours after verification has left the spec")
+    func verificationRemoved() {
+        var play = Self.play {
+            $0.retention = Retention(keepLast: 2)
+            $0.verification = VerificationSpec(schedule: "* * * * *")
+        }
+        play.model.damagedSnapshots = ["s15"]
+        play.now = play.now + .seconds(120)
+        #expect(play.run { $0.status.backup.verification?.lastGood != nil })
+        play.cluster.spec.backup?.verification = nil
+        for _ in 0..<10 { play.step() }
+        #expect(play.model.snapshots.first?.name == "s10")
+        play.now = play.now + .seconds(24 * 3600)
+        #expect(play.run { $0.status.backup.verification == nil })
+    }
 
     @Test("A snapshot that verification found damaged is not counted by retention, and is listed as damaged")
     func damagedSnapshot() {

@@ -434,12 +434,15 @@ struct Maker {
         status.backup.nextScheduledTime = self.maybe { $0.time() }
         status.backup.missedRuns = self.int()
         status.backup.copies = self.list { $0.copyStatus() }
+        status.backup.restoreSnapshots = self.list { $0.text() }
+        status.backup.pendingRemovals = self.list { $0.pendingRemoval() }
         status.backup.lastFailure = self.maybe { $0.text() }
         status.backup.failedSnapshots = self.int()
         status.backup.recoveryWindow = self.maybe { RecoveryWindow(earliest: $0.time(), latest: $0.time()) }
         status.backup.recoveryWindow?.byRevision = self.maybe { RevisionWindow(revision: $0.int(), time: $0.time()) }
         status.backup.archiveLag = self.maybe { ArchiveLag(revisions: $0.int(), seconds: $0.int()) }
         status.backup.verification = self.maybe { $0.verification() }
+        status.backup.verification?.disabledAt = self.maybe { $0.time() }
         status.backup.lastAgreement = self.maybe { DataAgreement(timelineID: $0.text(), revision: $0.int(), time: $0.time()) }
         var divergence = DivergenceStatus(member: self.text(), timelineID: self.text(), foundAt: self.time())
         divergence.lastAgreement = status.backup.lastAgreement

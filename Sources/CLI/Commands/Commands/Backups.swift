@@ -16,6 +16,9 @@ struct BackupsCommand: ControllerCommand {
             Lists each snapshot with the retention rules that keep it, the points in time that can be restored and any gaps, \
             and the commands to restore them.
 
+            What only a changed retention policy would remove is kept for 24 hours. --apply-retention lists it, asks for \
+            confirmation unless --approve is given, and ends that grace period in the store and its copies.
+
             Retention never removes the backups of a predecessor: an earlier cluster of the same name whose data this one does \
             not have. --remove-predecessors lists them, asks for confirmation unless --approve is given, and has the controller \
             remove them with their WAL archives.
@@ -37,6 +40,7 @@ struct BackupsCommand: ControllerCommand {
               quorate backups s3://backups/default/orders
               quorate backups orders --pin orders-20261122t230000z
               quorate backups orders --remove orders-20261122t230000z
+              quorate backups orders --apply-retention
               quorate backups orders --remove-predecessors
               quorate backups control-plane --accept-rollback 6b02f7d35a80c2e4
               quorate backups orders --accept-empty-store
@@ -62,7 +66,10 @@ struct BackupsCommand: ControllerCommand {
     @Flag(name: .long, help: "Remove the backups of earlier clusters of this name.")
     var removePredecessors = false
 
-    @Flag(name: .approveOrYes, help: "With --remove or --remove-predecessors: do not ask for confirmation.")
+    @Flag(name: .long, help: "Remove now what a changed retention policy would remove after 24 hours.")
+    var applyRetention = false
+
+    @Flag(name: .approveOrYes, help: "With --remove, --remove-predecessors or --apply-retention: do not ask for confirmation.")
     var yes = false
 
     @Option(name: .long, help: ArgumentHelp("Let the backups from before this rollback expire.", valueName: "id"))
@@ -77,13 +84,14 @@ struct BackupsCommand: ControllerCommand {
     private var name: String { if case .cluster(let name) = self.target { name } else { "" } }
 
     func validate() throws {
-        if self.yes, !self.removePredecessors, self.remove == nil {
-            throw ValidationError("--approve requires --remove-predecessors or --remove.")
+        if self.yes, !self.removePredecessors, !self.applyRetention, self.remove == nil {
+            throw ValidationError("--approve requires --remove-predecessors, --remove or --apply-retention.")
         }
         let given = [
             ("--pin", self.pin != nil), ("--unpin", self.unpin != nil), ("--remove", self.remove != nil),
             ("--remove-predecessors", self.removePredecessors), ("--accept-rollback", self.acceptRollback != nil),
-            ("--accept-empty-store", self.acceptEmptyStore), ("--output", self.output != nil),
+            ("--accept-empty-store", self.acceptEmptyStore), ("--apply-retention", self.applyRetention),
+            ("--output", self.output != nil),
         ].filter(\.1).map(\.0)
         if given.count > 1 { throw ValidationError("\(given[0]) takes no \(given[1]).") }
         if case .store = self.target {
@@ -109,6 +117,7 @@ struct BackupsCommand: ControllerCommand {
         let keeping = SnapshotKeeping(cluster: self.name, context: context)
         if let name = self.pin ?? self.unpin { return try await keeping.setPinned(self.pin != nil, name) }
         if let remove { return try await keeping.remove(remove) { try self.confirm(in: context) } }
+        if self.applyRetention { return try await keeping.applyRetention { try self.confirm(in: context) } }
         if self.removePredecessors { return try await self.requestRemoval(in: context) }
         if let id = self.acceptRollback { return try await self.accept(rollback: id, in: context) }
         if self.acceptEmptyStore { return try await self.acceptStore(in: context) }

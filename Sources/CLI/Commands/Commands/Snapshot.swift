@@ -71,7 +71,13 @@ struct Snapshot: ControllerCommand {
             case .pending, .inProgress:
                 if seen.status.reason == EtcdSnapshotStatus.refusedByStore { throw Self.refusal(of: seen) }
                 try await context.clock.sleep(for: Progress.interval)
-            case .failed: throw CommandError(.failed, "\(created.reference): \(seen.status.message)")
+            case .failed:
+                // A pin without a snapshot would pause retention.
+                if self.pin {
+                    try? await SnapshotKeeping(cluster: self.name, context: context).request(
+                        created.metadata.name, isPinned: false)
+                }
+                throw CommandError(.failed, "\(created.reference): \(seen.status.message)")
             case .succeeded:
                 guard let artifact = seen.status.artifact else {
                     throw CommandError(.failed, "\(created.reference) succeeded, but names no snapshot")

@@ -5,7 +5,7 @@ internal import Rendering
 internal import Resources
 internal import YAML
 
-/// Pins, unpins and removes single snapshots of a cluster, through its annotations.
+/// Pins, unpins and removes snapshots of a cluster, through its annotations.
 struct SnapshotKeeping {
     /// How long the controller may take to change the backup store.
     private static let timeout = Duration.seconds(60)
@@ -17,19 +17,24 @@ struct SnapshotKeeping {
         let report = try await self.context.client.backups(of: self.cluster)
         let object = try await self.context.client.get(EtcdCluster.self, self.cluster)
         // A copy may have a pinned snapshot that the first store has lost.
-        let isRequested = !isPinned && PinRequest(in: object.metadata).pinned.contains(name)
-        let name = isRequested ? name : try self.row(name, in: report).name
+        let isRequested = !isPinned && PinRequest(in: object.metadata).pinned.contains(PinRequest.snapshotName(name))
+        let name = isRequested ? PinRequest.snapshotName(name) : try self.row(name, in: report).name
         try await self.request(name, isPinned: isPinned)
         try await self.awaitPin(name, isPinned: isPinned)
         self.context.print(isPinned ? "\(name) is pinned" : "\(name) is unpinned; retention may remove it at once")
     }
 
-    func request(_ name: String, isPinned: Bool) async throws {
+    /// The cluster's object, if this controller is the one that writes its backups.
+    private func writersObject() async throws -> EtcdCluster {
         let object = try await self.context.client.get(EtcdCluster.self, self.cluster)
         if let writer = object.status.backup.writer, writer.isStandby {
             throw CommandError(.failed, "nothing was changed: this controller stands by. Run this command on \(writer.host)")
         }
-        var request = PinRequest(in: object.metadata)
+        return object
+    }
+
+    func request(_ name: String, isPinned: Bool) async throws {
+        var request = PinRequest(in: try await self.writersObject().metadata)
         request.set(name, isPinned: isPinned)
         try await self.annotate(request.annotations)
     }
@@ -57,11 +62,49 @@ struct SnapshotKeeping {
         self.context.print("\(row.name) is removed")
     }
 
+    /// Shows the pending removals, and ends their grace periods once `confirm` has returned.
+    func applyRetention(confirm: () throws -> Void) async throws {
+        let object = try await self.writersObject()
+        var pending: [PendingRemovalReport] = []
+        try await self.wait(for: "nothing was removed: the changed policy is not recorded yet, so a store may refuse writes") {
+            report in
+            let failing = report.copies.filter { $0.ready == .false }.map(\.name)
+            pending = report.pendingRemovals.filter { $0.summary.id != nil || !failing.contains($0.summary.copy ?? "") }
+            return pending.allSatisfy { $0.summary.id != nil }
+        }
+        for removal in object.status.backup.pendingRemovals where !pending.contains(where: { $0.summary.copy == removal.copy })
+        {
+            if let copy = removal.copy {
+                self.context.note("note: the copy \(copy) cannot be read or written, and is left out\n")
+            }
+        }
+        guard !pending.isEmpty else { return self.context.print("\(object.reference): no removal is pending") }
+        self.context.print(["These backups will be removed now. This cannot be undone."] + BackupsView.pending(pending))
+        try confirm()
+        let ids = pending.compactMap(\.summary.id)
+        try await self.annotate([(PendingRemoval.approvalAnnotation, ids.joined(separator: " "))])
+        let uris = Set(pending.flatMap(\.snapshots).map(\.uri))
+        var isChanged = false
+        try await self.wait(for: "the removal is approved, but not complete") { report in
+            let rows = report.snapshots.filter { uris.contains($0.uri) }
+            isChanged = !report.pendingRemovals.isEmpty || !rows.isEmpty
+            return !report.pendingRemovals.contains { ids.contains($0.summary.id ?? "") }
+                && !rows.contains(where: \.keptBy.isEmpty)
+        }
+        guard !isChanged else {
+            throw CommandError(.failed, "some of these backups are still kept. To see why:  quorate backups \(self.cluster)")
+        }
+        self.context.print("\(object.reference): the new retention is in force")
+    }
+
     private func refusal(toRemove row: BackupRow, _ report: BackupReport, _ object: EtcdCluster) -> String? {
         if row.isPinned || PinRequest(in: object.metadata).pinned.contains(row.name) {
             return "it is pinned. To unpin it:  quorate backups \(self.cluster) --unpin \(row.name)"
         }
         if row == report.snapshots.last { return "it is the newest snapshot. Take another:  quorate snapshot \(self.cluster)" }
+        if object.status.backup.restoreSnapshots.contains(row.name) {
+            return "a restore needs it. To cancel that:  quorate restore \(self.cluster) --cancel"
+        }
         if row.keptBy == [BackupRow.predecessor] { return "it is a predecessor's. Use --remove-predecessors" }
         if row.keptBy == [RollbackAcceptance.keptBy] { return "it is from before a rollback that was not accepted" }
         if let writer = object.status.backup.writer, writer.isStandby { return "run this command on \(writer.host)" }

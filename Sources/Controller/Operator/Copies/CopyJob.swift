@@ -11,7 +11,6 @@ struct CopyJob: Sendable {
     let cluster: EtcdCluster
     let paths: ClusterPaths
     let location: CopyLocation
-    let retention: Retention
     /// The first store's snapshots that may be copied, oldest first.
     let snapshots: [SnapshotManifest]
     let archive: ArchiveObservation?
@@ -27,17 +26,16 @@ struct CopyJob: Sendable {
         self.cluster = cluster
         self.paths = paths
         self.location = location
-        self.retention = cluster.spec.backup.map { $0.copies[place].retention ?? $0.retention } ?? Retention()
         self.snapshots = SnapshotLineage(cluster, status, listing).own.filter { damaged[$0.name] == nil }
         self.archive = observed.archive.flatMap { $0.clusterID == status.currentTimeline ? $0 : nil }
         self.mayCopy = listing != nil && listing?.conflict == nil && status.currentTimeline != nil
         self.mayRemove =
-            self.mayCopy && observed.storeTrouble == nil && !observed.hasIdentityMismatch && !cluster.spec.paused
-            && status.rollbackID == nil && status.backup.verification?.damage == nil && status.operation?.type != .restore
-            && paths.snapshotOwner.claimsStore
+            self.mayCopy && RetentionPause(cluster, status, observed) == nil && !observed.hasIdentityMismatch
+            && status.rollbackID == nil && paths.snapshotOwner.claimsStore
 
         var owner = paths.snapshotOwner
         owner.claimsStore = owner.claimsStore && self.mayCopy
+        owner.retentionPolicy = cluster.spec.backup.map { RetentionPolicy($0, status, copy: location.name) }
         owner.hasUsedStore = status.backup.copies.contains {
             $0.name == location.name && $0.store == location.store.path && $0.lastSnapshotTime != nil
         }
@@ -58,6 +56,7 @@ struct CopyJob: Sendable {
     /// Timelines are ordered by the chain of manifests, so none is copied after a later one. Within one, the newest is first.
     /// Checkpoints come last, because the first store may remove one before it is copied.
     func missing(from listing: SnapshotListing) -> [SnapshotManifest] {
+        guard let rules = self.retention(listing)?.effectiveRules else { return [] }
         let present = Set((listing.snapshots + listing.others).map(\.name))
         let copied = Set(listing.snapshots.map(\.labels.clusterID))
         var timelines: [String] = []
@@ -74,7 +73,7 @@ struct CopyJob: Sendable {
             union[place].number = Int64(timelines.firstIndex(of: union[place].labels.clusterID) ?? -1)
         }
         let pinned = listing.pins(of: self.cluster).union(self.owner.pinChanges.filter(\.value).keys)
-        let kept = Set(self.retention.verdicts(on: union, pinned: pinned).filter(\.isKept).map(\.snapshot.name))
+        let kept = Set(rules.verdicts(on: union, pinned: pinned).filter(\.isKept).map(\.snapshot.name))
         let wanted = absent.filter { kept.contains($0.name) || self.cluster.status.rollbackID != nil }.reversed()
         return timelines.flatMap { id in
             let own = wanted.filter { $0.labels.clusterID == id }
@@ -85,24 +84,27 @@ struct CopyJob: Sendable {
     /// The snapshots that the copy's retention no longer keeps, oldest first.
     func expired(in copy: CopyObservation) -> [SnapshotManifest] {
         guard self.mayRemove, let listing = copy.snapshots, copy.archives.isCurrent else { return [] }
-        var counted = copy
-        counted.snapshots?.snapshots = SnapshotLineage(self.cluster, self.cluster.status, listing).own
-        let verdicts = counted.catalog(self.cluster.status).verdicts(of: self.retention, pinned: listing.pins(of: self.cluster))
-        return verdicts.filter { !$0.isKept }.map(\.snapshot)
+        return self.retention(listing)?.expired(in: copy.catalogUnderRetention(self.cluster, self.cluster.status)) ?? []
+    }
+
+    private func retention(_ listing: SnapshotListing) -> StoreRetention? {
+        var listing = listing
+        listing.pinned.formUnion(self.owner.pinChanges.filter(\.value).keys)
+        return StoreRetention(self.cluster, self.cluster.status, listing, copy: self.location.name)
     }
 
     /// What the WAL in the copy is kept for; nil while none of it may go.
     func kept(in listing: SnapshotListing, missing: [SnapshotManifest]) -> KeptSnapshots? {
-        guard self.mayRemove else { return nil }
+        guard self.mayRemove, let retention = self.retention(listing) else { return nil }
         var all = listing
         all.snapshots += missing
-        all.pinned.formUnion(self.owner.pinChanges.filter(\.value).keys)
         // Damage was found in the first store's file. This one may be intact, so its WAL stays for as long as usual.
         var cluster = self.cluster
         let own = SnapshotLineage(cluster, cluster.status, all).own
-        let kept = Set(self.retention.verdicts(on: own, pinned: all.pinned).filter(\.isKept).map(\.snapshot.name))
+        let kept = Set(
+            retention.verdicts(in: BackupCatalog(StoreContents(snapshots: own))).filter(\.isKept).map(\.snapshot.name))
         cluster.status.backup.verification?.proofs.removeAll { $0.result == .damaged && kept.contains($0.snapshot) }
-        return KeptSnapshots(all, cluster, retention: self.retention)
+        return KeptSnapshots(all, cluster, retention: retention)
     }
 
     /// - Returns: Nil if there is no WAL to copy.

@@ -1,6 +1,5 @@
 internal import Backups
 internal import ClusterState
-internal import Domain
 internal import ExternalBackups
 internal import Platform
 internal import Resources
@@ -40,7 +39,7 @@ final class CopyWorker: Sendable {
     private struct SnapshotInput: Equatable {
         var snapshots: [String]
         var owner: SnapshotOwner
-        var retention: Retention
+        var restoreSnapshots: [String]
         var permissions: [Bool]
         var changes: Int
         var runStart: TimeMark?
@@ -74,6 +73,7 @@ final class CopyWorker: Sendable {
     private let openStore: @Sendable (BackupLocation) -> any SnapshotStore
     private let openFiles: @Sendable (BackupLocation) throws(BackupError) -> any BackupFiles
     private let holds: BackupStoreHolds
+    private let recorder: RetentionRecorder
     private let listings: ArchiveListings
     private let disk: any Disk
     private let clock: any WallClock
@@ -86,6 +86,7 @@ final class CopyWorker: Sendable {
         self.openStore = executor.store
         self.openFiles = { store throws(BackupError) in try store.files(on: disk, buckets: buckets) }
         self.holds = executor.archives.holds
+        self.recorder = executor.retentionRecorder
         self.listings = ArchiveListings(disk: disk, clock: executor.clock)
         self.disk = disk
         self.clock = executor.clock
@@ -186,7 +187,8 @@ final class CopyWorker: Sendable {
         let isStarted = self.state.withLock { state in
             guard let job = state.job else { return false }
             let input = SnapshotInput(
-                snapshots: job.snapshots.map(\.name), owner: job.owner, retention: job.retention,
+                snapshots: job.snapshots.map(\.name), owner: job.owner,
+                restoreSnapshots: job.cluster.status.backup.restoreSnapshots,
                 permissions: [job.mayCopy, job.mayRemove, job.archive == nil], changes: state.changes,
                 runStart: state.observation.archive?.runStart)
             return state.snapshotLane.begin(input, at: uptime)
@@ -204,7 +206,8 @@ final class CopyWorker: Sendable {
     /// Lists the copy, and makes one change.
     /// - Returns: Whether it has changed the snapshots, so that they must be listed again.
     private func step(_ job: CopyJob) async throws -> Bool {
-        let listing = try await self.list(job)
+        let listing = await self.recorder.update(
+            try await self.list(job), in: self.openStore(self.location.store), for: job.owner)
         let uptime = self.clock.uptime()
         let damaged = self.state.withLock { state in
             state.damaged = state.damaged.filter { uptime - $0.value.at < Self.retryInterval }
@@ -228,10 +231,13 @@ final class CopyWorker: Sendable {
 
     /// - Returns: Whether it has removed snapshots.
     private func applyRetention(
-        _ listing: SnapshotListing, _ copy: CopyObservation, missing: [SnapshotManifest], _ job: CopyJob
+        _ listing: SnapshotListing, _ copy: CopyObservation, missing: [SnapshotManifest], _ listedJob: CopyJob
     ) async throws -> Bool {
         if let failure = copy.archives.failure { throw BackupError(.unavailable, failure) }
-        guard !self.holds.isHeld(self.location.store.path) else { return false }
+        // Copying may have taken minutes, in which the policy, the pins or the restores have changed.
+        guard !self.holds.isHeld(self.location.store.path), let job = self.state.withLock({ $0.job }),
+            job.owner.retentionPolicy == listedJob.owner.retentionPolicy
+        else { return false }
         let expired = job.expired(in: copy)
         if !expired.isEmpty { try await self.openStore(self.location.store).claimed(by: job.owner).remove(expired) }
         var rest = listing

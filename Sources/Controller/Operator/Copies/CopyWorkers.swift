@@ -29,6 +29,8 @@ final class CopyWorkers: Sendable {
             workers[uid] = kept.isEmpty ? nil : kept
             return kept
         }
+        var observed = observed
+        observed.copies = current.map(\.observation)
         for (place, worker) in current.enumerated() {
             worker.update(CopyJob(cluster, paths, observed, copy: place))
             guard !self.isAwaited else {

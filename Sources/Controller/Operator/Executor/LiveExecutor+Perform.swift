@@ -80,7 +80,9 @@ extension LiveExecutor {
                 try await self.takeSnapshot(name, labels, endpoint, places, isWithoutQuorum: isWithoutQuorum, report))
         case .removeSnapshots(let manifests):
             defer { self.listings.change(places.backups) }
-            try await self.store(places.backups).claimed(by: places.snapshotOwner).remove(manifests)
+            let store = try await self.store(places.backups).claimed(by: places.snapshotOwner)
+            try self.requireNoReader(of: places.backups)
+            try await store.remove(manifests)
         case .clearRemoved(let data):
             try await self.runtime.clearRemoved(data.map(\.path), of: places.cluster)
         case .discardStagedData:
@@ -118,6 +120,11 @@ extension LiveExecutor {
             try await self.call(action)
         }
         return .done
+    }
+
+    /// A restore may have begun since a removal was decided.
+    private func requireNoReader(of store: BackupLocation) throws(BackupError) {
+        if self.archives.holds.isHeld(store.path) { throw BackupError(.conflict, "\(store.path): a restore is reading it") }
     }
 
     /// Suspends retention in a cluster's backup store while `work` reads it.
@@ -293,6 +300,7 @@ extension LiveExecutor {
                 root = ArchiveRoot(of: files, disk: disk)
             }
             for location in try root.locations() where ids.contains(String(location.clusterID, radix: 16)) {
+                try self.requireNoReader(of: places.backups)
                 try root.retire(location)
             }
             try root.sweep()

@@ -22,6 +22,7 @@ public struct LiveExecutor: ActionExecutor {
     /// Nil where external clusters hold no election.
     var externalTasks: ExternalTasks?
     let copies: CopyWorkers
+    let retentionRecorder: RetentionRecorder
     /// Nil if no heartbeats are sent.
     var heartbeats: Heartbeats?
     let previews = PreviewedDatabases()
@@ -58,6 +59,7 @@ public struct LiveExecutor: ActionExecutor {
         self.store = store
         self.listings = RemoteListings(clock, isBounded: boundsStoreWaits)
         self.archiveListings = ArchiveListings(disk: disk, clock: clock)
+        self.retentionRecorder = RetentionRecorder(clock: clock)
         self.copies = CopyWorkers(isAwaited: !boundsStoreWaits)
         self.archives = archives
         self.clock = clock
@@ -167,7 +169,8 @@ extension LiveObserver {
             cluster: "\(places.cluster.key)/\(places.snapshotOwner.uid)", root: places.spool,
             store: places.backups, log: "", endpoints: [], maxLag: spec.maxLag,
             kept: observed.storeTrouble == nil
-                ? KeptSnapshots(observed.snapshots, cluster, retention: cluster.spec.backup?.retention) : nil,
+                ? KeptSnapshots(
+                    observed.snapshots, cluster, retention: StoreRetention(cluster, cluster.status, observed.snapshots)) : nil,
             writer: places.snapshotOwner.writer)
         source.encoding = places.encoding
         source.spoolLimit = spec.spoolLimit

@@ -67,6 +67,9 @@ final class ArchiveListings: Sendable {
         self.startedAt = clock.uptime()
     }
 
+    /// For another store of the same clusters.
+    var withoutCache: ArchiveListings { ArchiveListings(disk: self.disk, clock: self.clock) }
+
     /// - Parameters:
     ///   - damaged: The paths of the segments that verification found damaged.
     ///   - waits: Whether to wait for the listing, however long it takes.

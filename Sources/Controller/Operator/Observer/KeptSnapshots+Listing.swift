@@ -1,30 +1,26 @@
 internal import Platform
 internal import Backups
 internal import ClusterState
-internal import Domain
 internal import Resources
 internal import WALArchive
 
 extension KeptSnapshots {
     /// Nil if there are none, or one of them cannot be read: it may be the oldest.
     ///
-    /// A predecessor's snapshots are left out, so that its archives are not pruned. So are the oldest ones if only their pins
-    /// keep them: a pin from last year must not keep a year of WAL.
-    init?(_ listing: SnapshotListing?, _ cluster: EtcdCluster, retention: Retention?) {
+    /// A predecessor's snapshots are left out, so that its archives are not pruned.
+    init?(_ listing: SnapshotListing?, _ cluster: EtcdCluster, retention: StoreRetention?) {
         // A cluster that is giving up its store may no longer list the snapshots that it has already released.
         guard let listing, listing.damaged.isEmpty, cluster.metadata.deletionTimestamp == nil,
             !ReleaseRequest.isGiven(to: cluster.metadata)
         else { return nil }
         let verification = cluster.status.backup.verification
         let own = SnapshotLineage(cluster, cluster.status, listing).own
-        var usable = BackupCatalog(StoreContents(snapshots: own), verification?.results(for: []) ?? VerificationResults())
-            .usableSnapshots
-        // While retention is paused, it would keep them without their pins too.
+        let catalog = BackupCatalog(StoreContents(snapshots: own), verification?.results(for: []) ?? VerificationResults())
+        // While retention is paused, it would keep pinned snapshots without their pins too.
         let isPaused = cluster.spec.paused || cluster.status.rollbackID != nil || verification?.damage != nil
-        if let retention, !listing.pinned.isEmpty, !isPaused {
-            usable = retention.verdicts(on: usable, pinned: listing.pinned).drop { $0.reasons == [.pinned] }.map(\.snapshot)
-        }
-        guard let since = usable.map(\.labels.takenAt).min() else { return nil }
+        guard let usable = isPaused ? catalog.usableSnapshots : retention?.walBases(in: catalog),
+            let since = usable.map(\.labels.takenAt).min()
+        else { return nil }
         var oldest: [UInt64: UInt64] = [:]
         for snapshot in usable {
             guard let id = UInt64(snapshot.labels.clusterID, radix: 16) else { return nil }

@@ -246,10 +246,10 @@ extension LiveExecutor {
     private var followedArchives: FollowedArchives { FollowedArchives(archives: self.archives, connector: self.connector) }
 
     private func observer(_ archives: any ArchiveReader) -> LiveObserver {
-        let store = self.store
+        let (store, recorder) = (self.store, self.retentionRecorder)
         var observer = LiveObserver(
             runtime: ClaimingRuntimeReader(runtime: self.runtime), connector: self.connector,
-            store: { ClaimingSnapshotReader(store: store($0)) }, listings: { [listings] _ in listings },
+            store: { ClaimingSnapshotReader(store: store($0), recorder: recorder) }, listings: { [listings] _ in listings },
             archives: archives, authorities: self.authorities,
             credentials: self.credentials, clock: self.clock, clientScans: self.clientScans)
         observer.archiveListings = self.archiveListings
@@ -292,9 +292,12 @@ private struct ClaimingRuntimeReader: RuntimeReader {
 /// Lists snapshots for the reconciler, and lets the store repair ownership marks on the way.
 private struct ClaimingSnapshotReader: SnapshotReader {
     let store: any SnapshotStore
+    let recorder: RetentionRecorder
 
     func list() async throws(BackupError) -> SnapshotListing { try await self.store.list() }
-    func list(of owner: SnapshotOwner) async throws(BackupError) -> SnapshotListing { try await self.store.tend(owner) }
+    func list(of owner: SnapshotOwner) async throws(BackupError) -> SnapshotListing {
+        await self.recorder.update(try await self.store.tend(owner), in: self.store, for: owner)
+    }
 }
 
 private struct FollowedArchives: ArchiveReader {

@@ -16,6 +16,7 @@ extension ClusterPlans {
         guard let snapshots = input.observed.snapshots?.snapshots, !snapshots.isEmpty else {
             return BackupAccount.report(input)
         }
+        input.observed.copies = await (self.observer as? LiveObserver)?.observeCopies(of: input.cluster) ?? []
         let places = ClusterPaths(input.cluster)
         let source = places.backupSource(snapshots, current: cluster.status.currentTimeline)
         // Segments that do not match their manifests are read, which a listing does without identities.

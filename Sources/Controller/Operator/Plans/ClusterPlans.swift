@@ -39,6 +39,7 @@ public struct ClusterPlans: Sendable {
         }
         var input = try await self.input(for: cluster)
         input.observed.engineRefusal = await self.observer.engineRefusal(of: cluster)
+        input.observed.copies = await (self.observer as? LiveObserver)?.observeCopies(of: input.cluster) ?? []
         var plan = Planner.plan(input)
         if dropsAuth {
             plan.summary +=

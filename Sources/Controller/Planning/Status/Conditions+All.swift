@@ -38,6 +38,8 @@ extension Conditions {
         case .backupStoreLimited: ifAny(self.backupStoreLimited())
         case .backupCopiesReady: ifAny(self.backupCopiesReady())
         case .heartbeatSent: ifAny(self.heartbeatSent())
+        case .backupRemovalPending: ifAny(self.backupRemovalPending())
+        case .retentionDiffers: ifAny(self.retentionDiffers())
         case .predecessorBackups: ifAny(self.predecessorBackups())
         case .rollbackDetected: ifAny(self.rollbackDetected())
         case .standby: ifAny(self.standby())

@@ -34,6 +34,7 @@ extension Conditions {
     /// Whether the last snapshot that was put to the proof is good; nil where the spec asks for no proofs.
     func backupVerified() -> Condition? {
         guard let known = self.status.backup.verification else { return nil }
+        if let notice = known.disabledNotice { return self.make("BackupVerified", .false, "VerificationDisabled", notice) }
         if let damage = known.damage {
             return self.make(
                 "BackupVerified", .false, "SnapshotDamaged",

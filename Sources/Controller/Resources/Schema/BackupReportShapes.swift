@@ -21,6 +21,7 @@ extension BackupReport: Fielded, Documented {
         list.field("storeUnreadable", &self.isStoreUnreadable, .bool, "", isOmitted: !self.isStoreUnreadable)
         list.field("outOfDate", &self.isOutOfDate, .bool, "", isOmitted: !self.isOutOfDate)
         list.field("copies", &self.copies, .list(of: .object), "", isOmitted: self.copies.isEmpty)
+        list.field("pendingRemovals", &self.pendingRemovals, .list(of: .object), "", isOmitted: self.pendingRemovals.isEmpty)
         list.field("newestCommand", &self.newestCommand, .text, "")
         list.field("notes", &self.notes, .list(of: .text), "")
     }

@@ -118,6 +118,13 @@ extension BackupStatus: Fielded {
             isOmitted: self.divergences.isEmpty)
         list.field("writer", &self.writer, .object, "For an external cluster, which of its controllers writes the backups.")
         list.field("copies", &self.copies, .list(of: .object), "Each copy of the backups.", isOmitted: self.copies.isEmpty)
+        list.field(
+            "pendingRemovals", &self.pendingRemovals, .list(of: .object),
+            "For each store, what a changed retention policy will remove after its grace period.",
+            isOmitted: self.pendingRemovals.isEmpty)
+        list.field(
+            "restoreSnapshots", &self.restoreSnapshots, .list(of: .text),
+            "The snapshots that retention spares because a restore needs them.", isOmitted: self.restoreSnapshots.isEmpty)
     }
 }
 

@@ -96,6 +96,7 @@ extension Plan: Fielded {
         list.field("steps", &self.steps, .list(of: .object), "")
         list.field("blocked", &self.blocked, .list(of: .object), "")
         list.field("notes", &self.notes, .list(of: .text), "", isOmitted: self.notes.isEmpty)
+        list.field("pendingRemovals", &self.pendingRemovals, .list(of: .object), "", isOmitted: self.pendingRemovals.isEmpty)
     }
 }
 

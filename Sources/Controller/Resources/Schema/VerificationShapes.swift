@@ -21,6 +21,7 @@ extension VerificationStatus: Fielded {
         list.field("lastScheduledTime", &self.lastScheduledTime, .timestamp, "When the last scheduled verification started.")
         list.field("nextScheduledTime", &self.nextScheduledTime, .timestamp, "When the next verification is due.")
         list.field("runs", &self.runs, .integer, "The number of scheduled verifications that have started.")
+        list.field("disabledAt", &self.disabledAt, .timestamp, "When verification was removed from the spec.")
         list.field("underWay", &self.underWay, .object, "The verification in progress.")
         list.field("proofs", &self.proofs, .list(of: .object), "The last verification of each snapshot, the most recent last.")
     }

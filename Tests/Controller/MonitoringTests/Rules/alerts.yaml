@@ -15,6 +15,7 @@ tests:
   - {series: "quorate_backup_copy_ready{namespace='shop',cluster='BackupCopyBehind',copy='offsite'}", values: "0+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='BackupCopyBehind',type='BackupReady',status='true'}", values: "1+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='RolledBack',type='RollbackDetected',status='true'}", values: "1+0x30"}
+  - {series: "quorate_cluster_condition{namespace='shop',cluster='BackupRemovalPending',type='BackupRemovalPending',status='true'}", values: "1+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='Alarm',type='AlarmsActive',status='true'}", values: "1+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='MemberDown',type='Degraded',status='true'}", values: "1+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='MemberDown',type='Quorate',status='true'}", values: "1+0x30"}
@@ -106,6 +107,7 @@ tests:
     - {labels: "{alertname='EtcdClusterMixed',namespace='shop',cluster='ClusterMixed'}", value: 1}
     - {labels: "{alertname='EtcdBackupCopyBehind',namespace='shop',cluster='BackupCopyBehind'}", value: 1}
     - {labels: "{alertname='EtcdRolledBack',namespace='shop',cluster='RolledBack'}", value: 1}
+    - {labels: "{alertname='EtcdBackupRemovalPending',namespace='shop',cluster='BackupRemovalPending'}", value: 1}
     - {labels: "{alertname='EtcdAlarm',namespace='shop',cluster='Alarm'}", value: 1}
     - {labels: "{alertname='EtcdMemberDown',namespace='shop',cluster='MemberDown'}", value: 1}
     - {labels: "{alertname='EtcdUnobserved',namespace='shop',cluster='Unobserved'}", value: 1}

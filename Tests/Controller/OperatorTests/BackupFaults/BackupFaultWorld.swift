@@ -209,7 +209,7 @@ final class BackupFaultWorld {
         if let ready = self.backupReady, ready.reason != readyBefore?.reason {
             self.note("BackupReady is \(ready.status), \(ready.reason): \(ready.message)")
         }
-        for event in decision.events where event.reason.contains("Proven") || event.reason.contains("Damaged") {
+        for event in decision.events where ["Proven", "Damaged", "Removal"].contains(where: { event.reason.contains($0) }) {
             self.note("\(event.reason): \(event.message)")
         }
         guard let action = decision.action else { return }

@@ -149,9 +149,16 @@ extension Story {
 
     func shortenRetention() async throws {
         try await self.readStore(["verify"])
+        let before = try await self.backups().snapshots.filter { $0.keptBy.contains("keepLast") }.map(\.uri)
         self.keepLast = 1
         try await self.apply()
         try await self.snapshot()
+        _ = try await self.wait(until: "the removal is announced") { $0.condition(PendingRemoval.condition)?.status == .true }
+        let plan = try await self.quorate("plan", Workspace.cluster)
+        try #require(!before.isEmpty && before.allSatisfy { plan.contains($0) }, "\(plan)")
+        try await self.quorate("backups", Workspace.cluster, "--apply-retention", exitCode: 3)
+        try #require(Set(try await self.backups().snapshots.map(\.uri)).isSuperset(of: before))
+        try await self.quorate("backups", Workspace.cluster, "--apply-retention", "--approve")
         try await poll(every: .seconds(1), "one snapshot is left") { try await self.backups().snapshots.count == 1 ? () : nil }
     }
 }

@@ -26,6 +26,8 @@ package enum BackupAccount {
         self.addDamage(catalog, builder, to: &report)
         self.addSnapshots(catalog, builder, to: &report)
         self.addVerifications(builder, to: &report)
+        self.addPause(builder, to: &report)
+        report.pendingRemovals = builder.pendingRemovals
         self.addDependentPoints(catalog, pinned: listing.pinned, to: &report)
         self.addTimes(builder.restorablePoints(input.observed, includesSpool: true), builder, to: &report)
         if !catalog.usableSnapshots.isEmpty { report.newestCommand = self.command(builder) }
@@ -47,16 +49,8 @@ package enum BackupAccount {
             let reason = builder.status.backup.verification?[snapshot.name]?.message ?? ""
             report.damaged.append(DamagedSnapshot(name: snapshot.name, reason: reason))
         }
-        let gaps = self.stored(builder).timelines.flatMap(\.gaps).filter { $0.cause == .damagedArchive }
+        let gaps = builder.catalog.timelines.flatMap(\.gaps).filter { $0.cause == .damagedArchive }
         report.damaged += gaps.map { DamagedSnapshot(name: DamagedSnapshot.archiveName, reason: $0.message) }
-    }
-
-    /// The catalog without the copies that only the controller's host has.
-    /// - Parameter isForRetention: Whether to leave out the snapshots that retention does not apply to.
-    private static func stored(_ builder: DecisionBuilder, isForRetention: Bool = false) -> BackupCatalog {
-        var observed = builder.input.observed
-        if isForRetention { observed.snapshots?.snapshots = builder.snapshotsUnderRetention }
-        return BackupCatalog(observed, builder.status)
     }
 
     /// The input as the reconciler sees it, whose listing has only the store's segments.
@@ -75,30 +69,43 @@ package enum BackupAccount {
 
     private static func addSnapshots(_ catalog: BackupCatalog, _ builder: DecisionBuilder, to report: inout BackupReport) {
         let snapshots = catalog.usableSnapshots
-        guard let spec = builder.spec.backup else {
+        guard let retention = builder.retention else {
             report.snapshots = snapshots.map(BackupRow.init)
             return
         }
-        let retention = spec.retention
-        let verdicts = stored(builder, isForRetention: true).verdicts(of: retention, pinned: builder.pins)
+        let counted = builder.catalogUnderRetention
+        let verdicts = retention.verdicts(in: counted)
         let runs = builder.snapshotRuns
         report.nextRun = runs?.next
-        var ends = [Timestamp?](repeating: nil, count: verdicts.count)
-        if let runs {
-            var forecast = RetentionForecast(retention, next: runs.next, following: runs.following)
-            ends = forecast.ends(of: verdicts)
+        func forecast(_ rules: Retention) -> [Timestamp?] {
+            guard let runs else { return verdicts.map { _ in nil } }
+            var forecast = RetentionForecast(rules, next: runs.next, following: runs.following)
+            return forecast.ends(of: counted.verdicts(of: rules, pinned: builder.pins))
+        }
+        var ends = forecast(retention.record.policy.rules)
+        if let change = retention.record.change {
+            let deadline = change.deadline ?? builder.now + PendingRemoval.gracePeriod
+            for (index, earlier) in forecast(retention.effectiveRules).enumerated() where verdicts[index].isKept {
+                let end = retention.isHeldByChange(verdicts[index].snapshot) ? deadline : min(earlier ?? deadline, deadline)
+                ends[index] = verdicts[index].reasons.isEmpty ? end : ends[index].map { max($0, end) }
+            }
         }
         // One that is taken by hand counts as any other.
         let next = self.next(after: verdicts.map(\.snapshot), of: builder.status.currentTimeline, at: runs?.next ?? builder.now)
         var later = builder.input
         later.observed.snapshots?.snapshots.append(next)
-        let laterVerdicts = self.stored(DecisionBuilder(later), isForRetention: true).verdicts(
-            of: retention, pinned: builder.pins)
-        let kept = Set(laterVerdicts.filter(\.isKept).map(\.snapshot.uri))
+        // The grace period may end before that.
+        let isChangeOver = runs.flatMap { runs in retention.record.change?.deadline.map { $0 <= runs.next } } ?? false
+        let laterVerdicts = retention.verdicts(in: DecisionBuilder(later).catalogUnderRetention)
+        let kept = Set(laterVerdicts.filter { isChangeOver ? !$0.reasons.isEmpty : $0.isKept }.map(\.snapshot.uri))
         report.snapshots = zip(verdicts, ends).map { verdict, end in
             var row = BackupRow(verdict.snapshot)
-            row.keptBy = verdict.reasons.map(\.field)
-            row.isRemovedNext = !kept.contains(row.uri)
+            row.keptBy = verdict.reasons.map(\.field) + (verdict.isInGracePeriod ? [PendingRemoval.keptBy] : [])
+            if !verdict.isKept, builder.status.backup.restoreSnapshots.contains(row.name) {
+                row.keptBy = ["restore"]
+                return row
+            }
+            row.isRemovedNext = !kept.contains(row.uri) && !(isChangeOver && verdict.isInGracePeriod)
             row.keptUntil = row.isRemovedNext && verdict.isKept ? runs?.next : end
             // It stays for as long as an older snapshot does.
             if verdict.reasons == [.recoveryWindow], !row.isRemovedNext { row.keptUntil = nil }
@@ -139,20 +146,32 @@ package enum BackupAccount {
         }
     }
 
-    /// When each was last proven to restore. While the newest proof is one of damage, nothing is removed.
+    /// When each snapshot was last verified.
     private static func addVerifications(_ builder: DecisionBuilder, to report: inout BackupReport) {
         guard let known = builder.status.backup.verification else { return }
         for place in report.snapshots.indices {
             guard let proof = known[report.snapshots[place].name], proof.result.isGood else { continue }
             report.snapshots[place].verifiedAt = proof.time
         }
-        guard let damage = known.damage else { return }
+    }
+
+    /// While retention waits for a verification or a person, no removal has a date.
+    private static func addPause(_ builder: DecisionBuilder, to report: inout BackupReport) {
+        if let notice = builder.status.backup.verification?.disabledNotice {
+            report.notes.append(notice)
+        } else if let damage = builder.status.backup.verification?.damage {
+            report.notes.append("\(damage.snapshot) is damaged: no snapshot is removed until a newer one has been verified")
+        } else if let pin = builder.unresolvedPins.first {
+            report.notes.append(
+                "the pin \(pin) names no snapshot: none expires until you correct or remove it in the annotation "
+                    + PinRequest.pinAnnotation)
+        } else {
+            return
+        }
         for place in report.snapshots.indices {
             report.snapshots[place].isRemovedNext = false
             report.snapshots[place].keptUntil = nil
         }
-        report.notes.append(
-            "\(damage.snapshot) is damaged: no snapshot is removed until a newer one has been verified")
     }
 
     /// The snapshot that is taken next, as far as retention looks at it.
@@ -276,14 +295,4 @@ extension RuleContext {
 extension Retention.Reason {
     /// The field of the spec that has the rule.
     fileprivate var field: String { self == .last ? "keepLast" : self.rawValue }
-}
-
-extension BackupRow {
-    fileprivate init(_ manifest: SnapshotManifest) {
-        self.init(
-            name: manifest.name, takenAt: manifest.labels.takenAt, revision: manifest.contents.revision,
-            sizeBytes: manifest.sizeBytes, uri: manifest.uri, clusterID: manifest.labels.clusterID)
-        self.storedBytes = manifest.stored?.sizeBytes
-        self.recipientIDs = manifest.stored?.recipientIDs ?? []
-    }
 }

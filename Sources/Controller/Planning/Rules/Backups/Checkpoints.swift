@@ -98,9 +98,7 @@ extension BackupRules {
             let newest = self.input.observed.snapshots?.snapshots.last
         else { return false }
         // The plan of a restore names its snapshot, and a newer one would outdate it while a person reads it.
-        let isPlanned = self.openRestores.contains { restore in
-            restore.metadata.creationTimestamp.map { (.zero..<OneTimeRequests.timeout).contains(self.now - $0) } ?? false
-        }
+        let isPlanned = self.openRestores.contains(where: self.isRecent)
         return !isPlanned && !(.zero..<CheckpointPolicy.minInterval).contains(self.now - newest.labels.takenAt)
     }
 
@@ -108,8 +106,11 @@ extension BackupRules {
     private var removableCheckpointCount: Int {
         guard let timeline = self.catalog[self.status.currentTimeline] else { return 0 }
         let bases = Set(timeline.ranges.compactMap { $0.snapshots.first?.uri })
-        let pins = self.pins
-        return timeline.snapshots.count { $0.labels.isCheckpoint && !bases.contains($0.uri) && !pins.contains($0.name) }
+        let (pins, retention) = (self.pins, self.retention)
+        return timeline.snapshots.count {
+            $0.labels.isCheckpoint && !bases.contains($0.uri) && !pins.contains($0.name)
+                && retention?.isHeldByChange($0) != true
+        }
     }
 }
 

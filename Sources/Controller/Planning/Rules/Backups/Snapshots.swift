@@ -206,46 +206,6 @@ extension BackupRules {
         self.state.backup.nextScheduledTime = next
         return due.map { ($0, missed) }
     }
-
-    /// Removes what the retention rule no longer keeps: all in one turn, oldest first, never the last good one.
-    mutating func removeSnapshots() -> RuleResult? {
-        guard let backup = self.spec.backup, self.input.observed.snapshots != nil, self.ownsStore,
-            // What was listed before may be gone, and what is to be kept instead of it.
-            self.input.observed.storeTrouble == nil
-        else { return nil }
-        let (lineage, counted) = (self.lineage, self.snapshotsUnderRetention)
-        var observed = self.input.observed
-        let isAllCounted = counted.count == observed.snapshots?.snapshots.count
-        observed.snapshots?.snapshots = counted
-        let verdicts = (isAllCounted ? self.catalog : BackupCatalog(observed, self.status))
-            .verdicts(of: backup.retention, pinned: self.pins)
-        // Predecessors' snapshots go only on request, and only once the cluster has one of its own.
-        let request = BackupRemovalRequest(in: self.cluster.metadata)
-        let named = lineage.predecessors.filter { request.includes(clusterID: $0.labels.clusterID, uri: $0.uri) }
-        // The newest snapshot is never removed, also on request.
-        let single = counted.dropLast().filter { snapshot in
-            request.includes(snapshot: snapshot.name, takenAt: snapshot.labels.takenAt)
-                && snapshot.name != verdicts.last?.snapshot.name
-        }
-        let pins = self.pins
-        let requested = verdicts.isEmpty ? [] : self.removable((named + single).filter { !pins.contains($0.name) })
-        let old = requested.isEmpty ? self.removable(verdicts.filter { !$0.isKept }.map(\.snapshot)) : requested
-        // Only the archive shows which snapshots a recovery window begins with.
-        if !old.isEmpty, let failure = self.input.observed.archives.failure {
-            self.block(
-                "Retention", "the WAL archive cannot be listed: \(failure)", until: "it can be listed; this is retried",
-                isTransient: true)
-        }
-        // The observation has no summary of its own for a segment that was found damaged only in this decision.
-        let damaged = [self.status, self.input.cluster.status].map { $0.backup.verification?.damagedSegmentPaths ?? [] }
-        guard self.input.observed.archives.isCurrent, damaged[0] == damaged[1] else { return nil }
-        guard !old.isEmpty, !self.input.observed.isBackupStoreHeld else { return nil }
-        let why =
-            requested.isEmpty
-            ? "The retention policy keeps \(verdicts.count - old.count) other snapshots."
-            : "The removal of \(single.isEmpty ? "a predecessor's backups" : "a snapshot") was requested."
-        return self.act(.removeSnapshots(old), why: why, yielding: true)
-    }
 }
 
 extension RuleContext {

@@ -17,10 +17,21 @@ extension BackupRules {
     /// Takes down what came of the proof that was under way.
     mutating func followVerification() {
         guard self.spec.backup?.verification != nil else {
-            self.state.backup.verification = nil
+            // Forgetting damage lets retention remove the intact snapshots before it, so that has a grace period too.
+            guard var known = self.status.backup.verification else { return }
+            let since = min(known.disabledAt ?? self.now, self.now)
+            known.disabledAt = since
+            known.underWay = nil
+            known.nextScheduledTime = nil
+            let isKept = known.proofs.contains(where: \.foundDamage) && self.now - since < PendingRemoval.gracePeriod
+            if isKept, self.status.backup.verification?.disabledAt == nil, let notice = known.disabledNotice {
+                self.event("VerificationDisabled", notice, .warning)
+            }
+            self.state.backup.verification = isKept ? known : nil
             return
         }
         var known = self.status.backup.verification ?? VerificationStatus()
+        known.disabledAt = nil
         if let snapshots = self.input.observed.snapshots?.snapshots {
             let (names, damage) = (Set(snapshots.map(\.name)), known.damage)
             // Damage in the WAL archive outlasts the snapshot whose verification found it, until retention removes the segment.
@@ -65,18 +76,6 @@ extension BackupRules {
         snapshot.metadata.namespace = self.cluster.metadata.namespace
         snapshot.metadata.labels[EtcdSnapshot.scheduleLabel] = "true"
         self.write(snapshot)
-    }
-
-    /// What of the old snapshots may go now: nothing while the newest proof is one of damage, for they may be all that is good.
-    mutating func removable(_ old: [SnapshotManifest]) -> [SnapshotManifest] {
-        guard !old.isEmpty, let known = self.status.backup.verification else { return old }
-        if let damage = known.damage {
-            self.block(
-                "Retention", "\(damage.snapshot) is damaged", until: "a newer snapshot has been verified", isTransient: true
-            )
-            return []
-        }
-        return old.filter { $0.name != known.underWay?.snapshot }
     }
 
     // MARK: What is proven next
@@ -147,6 +146,14 @@ extension BackupRules {
 }
 
 extension VerificationStatus {
+    /// When the damage is forgotten, as sentences; nil while the spec has verification.
+    var disabledNotice: String? {
+        self.disabledAt.map {
+            "spec.backup.verification was removed, so from \($0 + PendingRemoval.gracePeriod) retention counts damaged backups "
+                + "as intact, and may remove the older ones. To prevent that, set the field again."
+        }
+    }
+
     /// Whether a snapshot was put to the proof after another one was found to be damaged.
     fileprivate func hasTried(_ snapshot: SnapshotManifest, since damage: SnapshotVerification) -> Bool {
         guard let index = self.proofs.firstIndex(of: damage) else { return false }

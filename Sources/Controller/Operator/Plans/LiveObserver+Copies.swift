@@ -1,0 +1,34 @@
+internal import Backups
+internal import ClusterState
+internal import Resources
+internal import Runtimes
+
+extension LiveObserver {
+    /// Lists a cluster's copies for a plan or a report, and changes nothing. One that cannot be listed is left out.
+    func observeCopies(of cluster: EtcdCluster) async -> [CopyObservation] {
+        guard cluster.status.clusterID != nil, !cluster.status.isStandby else { return [] }
+        var paths = ClusterPaths(cluster)
+        var copies: [CopyObservation] = []
+        for location in paths.copies {
+            // Nobody should wait for a copy that is known to be down, unless a removal from it may have to be approved.
+            let isFailing = cluster.status.backup.copies.contains { $0.name == location.name && $0.reason == "CopyFailed" }
+            if isFailing, !cluster.status.backup.pendingRemovals.contains(where: { $0.copy == location.name }) { continue }
+            let (store, owner) = (self.store(location.store), paths.snapshotOwner)
+            let result = await self.listings(location.store).look(at: location.store, for: owner) { () throws(BackupError) in
+                try await store.list(of: owner)
+            }
+            guard let listing = result.snapshots, result.trouble == nil else { continue }
+            var copy = CopyObservation(name: location.name)
+            copy.snapshots = listing
+            // Listing a WAL archive takes many requests, and only a pending removal depends on it.
+            if StoreRetention(cluster, cluster.status, listing, copy: location.name)?.record.change != nil,
+                cluster.spec.backup?.archive != nil, let archives = self.archiveListings?.withoutCache
+            {
+                paths.backups = location.store
+                copy.archives = await archives.listing(of: paths, listing.snapshots, archive: nil, damaged: [], waits: true)
+            }
+            copies.append(copy)
+        }
+        return copies
+    }
+}
