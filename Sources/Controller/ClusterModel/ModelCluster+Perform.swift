@@ -126,7 +126,10 @@ extension ModelCluster {
             guard let node = self[node: member], node.pid != nil, !node.isHung, node.place.clientURL == endpoint else {
                 throw action.unreachable
             }
-            self.change(member) { $0.dbSize = $0.dbSizeInUse }
+            self.change(member) { node in
+                node.releasePendingPages()
+                node.dbSize = node.dbSizeInUse
+            }
         case .disarmNoSpace(let members, let via):
             // An alarm that is not there is no error.
             self.commit(try self.served(action, via)) { agreement in

@@ -52,6 +52,14 @@ public struct ModelCluster: Sendable, Hashable {
         /// Bytes of old revisions, which a compaction drops, and when those that it dropped are gone.
         package var historyBytes: Int64 = 0
         var historyEnd: Timestamp?
+        /// Bytes that a compaction has freed, and that ``dbSizeInUse`` still includes. etcd counts them as free only after a
+        /// later commit.
+        var pendingBytes: Int64 = 0
+
+        mutating func releasePendingPages() {
+            self.dbSizeInUse -= self.pendingBytes
+            self.pendingBytes = 0
+        }
     }
 
     /// What one etcd cluster agreed on.
@@ -230,7 +238,8 @@ public struct ModelCluster: Sendable, Hashable {
     package mutating func pass(until now: Timestamp) {
         for index in self.nodes.indices {
             guard let end = self.nodes[index].historyEnd, end <= now else { continue }
-            self.nodes[index].dbSizeInUse -= self.nodes[index].historyBytes
+            self.nodes[index].pendingBytes += self.nodes[index].historyBytes
+            if self.nodes[index].engine == .native { self.nodes[index].releasePendingPages() }
             self.nodes[index].historyBytes = 0
             self.nodes[index].historyEnd = nil
         }
@@ -241,6 +250,7 @@ public struct ModelCluster: Sendable, Hashable {
         guard let index = self.agreements.lastIndex(where: { self.isQuorate($0) }) else { return }
         for node in self.live(self.agreements[index]) {
             self.change(node.place.name) { node in
+                node.releasePendingPages()
                 node.historyBytes = (3 << 30) - (node.dbSizeInUse - node.historyBytes)
                 node.dbSize = 3 << 30
                 node.dbSizeInUse = 3 << 30
@@ -262,6 +272,7 @@ public struct ModelCluster: Sendable, Hashable {
             self.agreements[index].alarms.append(AlarmMember(memberID: node.memberID, alarm: .noSpace))
         }
         guard self.agreements[index].alarms.isEmpty else { return false }
+        for node in self.nodes where node.pendingBytes > 0 { self.change(node.place.name) { $0.releasePendingPages() } }
         self.agreements[index].revision += 1
         self.agreements[index].index += 1
         return true

@@ -54,11 +54,23 @@ struct SpaceRecoveryTests {
         #expect(play.events.count { $0.reason == "AlarmRaised" } == 1)
     }
 
-    @Test("A database full of live keys is defragmented and compacted once, and again only after keys are deleted")
+    @Test("Members are defragmented after the compaction, though etcd reports no free pages", arguments: [false, true])
+    func staleSize(restartsController: Bool) {
+        var play = Self.play(file: 1, inUse: 1)
+        play.model.fill()
+        #expect(play.run { $0.actionNames.last == "Compact" })
+        play.step(for: .seconds(2))
+        #expect(play.model.nodes.allSatisfy { $0.historyBytes == 0 && $0.dbSizeInUse == $0.dbSize })
+        if restartsController { play.memory = ClusterMemory() }
+        #expect(play.run { $0.isSettled })
+        #expect(play.actionNames.count { $0 == "Defragment" } == 4 && play.model.nodes.allSatisfy { $0.dbSize == 1 << 20 })
+    }
+
+    @Test("A database full of live keys is compacted once, and again only after keys are deleted")
     func liveKeys() {
         var play = Self.play(file: 2100, inUse: 2100)
         Self.pass(minutes: 60, &play)
-        #expect(play.actionNames == ["Defragment", "Compact"])
+        #expect(play.actionNames == ["Defragment", "Compact", "Defragment"])
         #expect(play.status.operation == nil && play.status.blocked.map(\.action) == ["Disarm NOSPACE"])
 
         // A new controller does not defragment either.

@@ -113,6 +113,7 @@ extension LiveExecutor {
             if cluster.mode.runsMembers { try await self.runtime.release(places.cluster) }
             self.listings.forget(places.snapshotOwner.uid)
             self.externalTasks?.forget(places.cluster.uid)
+            self.sizeRefresher?.forget(cluster.metadata.uid)
             self.dataWatch?.forget(places.cluster)
             self.migrationWatch?.forget(places.cluster.uid)
         case .addLearner, .promote, .removeMember, .updatePeerURL, .moveLeader, .compact, .defragment, .disarmNoSpace,

@@ -19,6 +19,7 @@ public struct LiveExecutor: ActionExecutor {
     /// Nil where members' data is not compared.
     var dataWatch: DataWatch?
     var migrationWatch: MigrationWatch?
+    var sizeRefresher: SizeRefresher?
     /// Nil where external clusters hold no election.
     var externalTasks: ExternalTasks?
     let copies: CopyWorkers

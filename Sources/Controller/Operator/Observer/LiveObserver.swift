@@ -234,6 +234,7 @@ extension LiveExecutor {
         if let root = observed.root, root.login == .asSpecified, !root.isKept, observed.isAuthEnabled == true {
             _ = try? await self.authorities.keepRootPassword(of: cluster)
         }
+        await self.refreshSizes(of: cluster, observed)
         // Each comparison makes the members read their whole database, so it is left to the writer.
         if !cluster.status.isStandby { self.scoped(to: cluster).compareData(of: place, &observed, observedAt: observedAt) }
         return observed

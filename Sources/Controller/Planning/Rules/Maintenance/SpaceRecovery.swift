@@ -41,6 +41,7 @@ extension MaintenanceRules {
         if self.operation?.step == .compact, !self.areCompactedRowsGone() {
             return self.wait("Waiting for the members to finish the compaction.", for: .milliseconds(500))
         }
+        self.mergeCompaction()
         self.mergeDefragmented()
         return self.freeSpace(then: .disarmNoSpace(members: raised, via: self.view.endpoints))
     }
@@ -89,10 +90,22 @@ extension MaintenanceRules {
     /// Whether another defragmentation of a member would free nothing. Its free pages alone do not show that, because a
     /// defragmentation also merges partly filled pages.
     private mutating func isDefragmented(_ member: MemberView) -> Bool {
+        if self.mayHideFreePages(member) {
+            self.forgetSuccessfulAttempts(at: member.defragmentation)
+            return false
+        }
         if self.isSuspended(member.defragmentation) { return true }
         // The status survives a restart of the controller.
         guard let last = self.status.maintenance.lastDefragmentation[member.name] else { return false }
         return last > self.alarmSince && member.freeShare <= Circumstances.sizeTolerance
+    }
+
+    /// Whether a member was neither written to nor defragmented since the last compaction. etcd's `dbSizeInUse` includes the
+    /// freed pages until a later commit, and a cluster that refuses writes makes none.
+    private func mayHideFreePages(_ member: MemberView) -> Bool {
+        let status = self.status.maintenance
+        guard let compactedAt = status.lastCompactionTime, status.lastCompactedRevision == self.view.revision else { return false }
+        return status.lastDefragmentation[member.name].map { $0 <= compactedAt } ?? true
     }
 
     private func isWorthDefragmenting(_ member: MemberView) -> Bool {
@@ -102,8 +115,8 @@ extension MaintenanceRules {
     /// Keys can be deleted during the alarm, and only a compaction frees their space. While some are deleted all the time, as
     /// by expiring leases, the delay between compactions doubles up to ten minutes.
     private var isCompactionDue: Bool {
+        guard self.status.maintenance.lastCompactedRevision != self.view.revision else { return false }
         guard let last = self.memory.compaction else { return true }
-        guard last.revision != self.view.revision else { return false }
         let since = self.alarmSince
         return last.time < since || self.now - last.time >= min(max(last.time - since, .seconds(10)), .seconds(600))
     }
