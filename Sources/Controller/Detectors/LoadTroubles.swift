@@ -11,20 +11,19 @@ extension TroubleKind {
             + "why they lose their leader.",
         read: { history in history.leaderChanges(over: .seconds(900)) },
         judge: { view in
-            guard let worst = view.values.worst, worst.value >= (view.wasTrue ? 2 : TroubleInput.maxElections) else {
-                return nil
-            }
+            let elections = view.input.elections
+            guard elections >= (view.wasTrue ? 2 : TroubleInput.maxElections) else { return nil }
             // Those tell of the elections that they cause.
             if Self.causes.contains(where: { $0.detect(view.input) != nil }) || Self.overloaded.detect(view.input) != nil {
                 return nil
             }
             return FoundTrouble(
                 reason: "FrequentElections",
-                message: "The leader changed \(MetricText.whole(worst.value)) times in 15 minutes, and neither the "
+                message: "The leader changed \(MetricText.whole(elections)) times in 15 minutes, and neither the "
                     + "disks nor the network are slow. Members may lack CPU, or are being restarted. Check their "
                     + "logs"
                     + (view.input.cluster.mode.allows(.logs) ? ": quorate logs \(view.input.cluster.metadata.name)" : ""),
-                members: [], value: worst.value)
+                members: [], value: elections)
         })
 
     static let overloaded = TroubleKind(
@@ -100,10 +99,11 @@ extension TroubleInput {
     /// Four within 15 minutes, as in etcd's own alert; fewer are no accident either while they go on.
     static let maxElections = 4.0
 
-    /// How often the leader changed within 15 minutes.
+    /// How often the leader changed within 15 minutes, other than by the controller's transfers.
     var elections: Double {
         let counts = self.current.map { _, history -> Double in
-            if case .held(_, let high) = history.leaderChanges(over: .seconds(900)) { high } else { 0 }
+            guard case .held(_, let high) = history.leaderChanges(over: .seconds(900), except: self.leaderTransfers) else { return 0 }
+            return high
         }
         return counts.max() ?? 0
     }
@@ -129,7 +129,7 @@ extension FoundTrouble {
 
 extension MetricsHistory {
     /// How often a member saw the leader change. The first leader after its start is none that changed.
-    fileprivate func leaderChanges(over span: Duration) -> Reading {
+    fileprivate func leaderChanges(over span: Duration, except transfers: [Timestamp] = []) -> Reading {
         let known = self.known(\.leaderChanges)
         guard let last = known.last else { return .missing }
         guard known.count > 1 else { return .early }
@@ -137,6 +137,8 @@ extension MetricsHistory {
         for (before, after) in zip(known, known.dropFirst()) where last.time - before.time <= span {
             changes += max(0, after.value - max(1, before.value))
         }
+        let start = known.first { last.time - $0.time <= span }?.time ?? last.time
+        changes = max(0, changes - Double(transfers.count { $0 >= start }))
         return .held(low: changes, high: changes)
     }
 }

@@ -50,6 +50,8 @@ public struct TroubleInput: Sendable {
     public var now: Timestamp
     /// What the comparisons of members' data have shown.
     public var data = DataCheck()
+    /// When the controller transferred leadership. Members count that as a leader change, too.
+    package var leaderTransfers: [Timestamp] = []
 
     public init(histories: [String: MetricsHistory], cluster: EtcdCluster, now: Timestamp) {
         self.histories = histories

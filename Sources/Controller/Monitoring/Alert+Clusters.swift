@@ -15,6 +15,9 @@ extension Alert {
     /// But for clusters without a majority that answers, or of which that is not known: those have alerts of their own.
     private static let whileQuorate = " unless on (namespace, cluster) (quorate_cluster_quorate == 0)"
 
+    /// Excludes clusters whose members are down or missing only because of what the controller is doing.
+    private static let unlessPlanned = " unless on (namespace, cluster) (quorate_cluster_planned_disruption == 1)"
+
     /// But for clusters where one of these conditions is True, or was within some minutes: what it leaves behind ends later.
     /// - Parameter types: With `|` between them.
     private static func unless(_ types: String, minutes: Int = 0) -> String {
@@ -35,8 +38,8 @@ extension Alert {
             advice: "Start one, or check its log for why it is not the leader. Members keep running without it.",
             part: "NotActing"),
         Alert(
-            "EtcdQuorumLost", Self.holds("Quorate", "false") + Self.onceMade + Self.unless("ClusterIDMismatch"), minutes: 1,
-            .critical,
+            "EtcdQuorumLost", Self.holds("Quorate", "false") + Self.onceMade + Self.unless("ClusterIDMismatch") + Self.unlessPlanned,
+            minutes: 1, .critical,
             "A majority of the members is unreachable, so nothing can be written.",
             advice: "Bring the missing members' hosts back, or restore the cluster.", part: "Quorate"),
         Alert(
@@ -54,13 +57,13 @@ extension Alert {
             part: "AlarmsActive"),
         Alert(
             "EtcdMemberDown",
-            Self.holds("Degraded", "true") + Self.whileQuorate
+            Self.holds("Degraded", "true") + Self.whileQuorate + Self.unlessPlanned
                 + Self.unless("DataLost|ClusterIDMismatch|AuthenticationRequired")
                 + " unless on (namespace, cluster) (\(Self.holds("Available", "unknown")))", minutes: 10, .warning,
             "Fewer members are ready than the spec requires, so the next failure may stop the cluster.",
             advice: "Check what blocks the controller from replacing the member.", part: "Degraded"),
         Alert(
-            "EtcdQuorumAtRisk", Self.holds("QuorumAtRisk", "true") + Self.whileQuorate, minutes: 15, .warning,
+            "EtcdQuorumAtRisk", Self.holds("QuorumAtRisk", "true") + Self.whileQuorate + Self.unlessPlanned, minutes: 15, .warning,
             "The loss of one zone or node would lose quorum.",
             advice: "Make a host or node available elsewhere, so that the controller can move a member.", part: "QuorumAtRisk"),
         Alert(

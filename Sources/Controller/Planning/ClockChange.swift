@@ -22,6 +22,7 @@ extension ClusterMemory {
         }
         for member in self.defragmented.keys { self.defragmented[member]? += jump }
         for member in self.metrics.keys { self.metrics[member]?.shift(by: jump) }
+        self.leaderTransfers = self.leaderTransfers.map { $0 + jump }
         self.checkpointAttempts?.last += jump
         self.compaction?.time += jump
         self.troublesSince? += jump

@@ -46,6 +46,8 @@ public struct ClusterMemory: Sendable, Hashable {
     /// The highest revision seen of the present cluster: the status is written less often than revisions pass.
     public var revision: Int64 = 0
     public var data = DataCheck()
+    /// When the controller transferred leadership, within the hour before it last did.
+    var leaderTransfers: [Timestamp] = []
     /// When troubles were first looked for.
     var troublesSince: Timestamp?
     /// Where data was moved to, until the operation's details hold it.
@@ -147,6 +149,7 @@ public struct ClusterMemory: Sendable, Hashable {
                 self.restarts[member.name] = Attempt(count: (self.restarts[member.name]?.count ?? 0) + 1, last: now)
             }
         case (.restart(let member, _, _), _): self.restarts[member.name] = Attempt(count: 1, last: now)
+        case (.moveLeader, _): self.leaderTransfers = self.leaderTransfers.filter { now - $0 < .seconds(3600) } + [now]
         case (.compact(let revision, _), _): self.compaction = RevisionSample(time: now, revision: revision)
         case (.defragment(let member, _), _): self.defragmented[member] = now
         case (.takeSnapshot(_, let labels, _), .snapshot(let manifest)) where manifest.labels.takenAt == labels.takenAt:

@@ -118,6 +118,8 @@ public struct MemberStatus: Sendable, Hashable {
     public var hasDifferentData = false
     /// When the member became unhealthy.
     public var unhealthySince: Timestamp?
+    /// Why it does not serve, if the controller caused that on purpose.
+    package var disruption: MemberDisruption?
     public var errors: [String] = []
 
     public init(name: String) {
@@ -233,6 +235,8 @@ public struct MaintenanceStatus: Sendable, Hashable {
     public var defragmentationCycle: Timestamp?
     public var lastDefragmentation: [String: Timestamp] = [:]
     package var request: MaintenanceRequestStatus?
+    /// Whether members run with more than the spec's quota, because the database of a restore did not fit into it.
+    package var isQuotaRaised = false
 
     public init() {}
 }

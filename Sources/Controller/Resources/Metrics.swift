@@ -39,6 +39,9 @@ extension Metric {
         "1 for the condition's current status (true, false or unknown), and 0 for the other two.")
     public static let isQuorate = Metric(
         "quorate_cluster_quorate", .gauge, labels: Self.cluster, "1 while the cluster has quorum.")
+    package static let plannedDisruption = Metric(
+        "quorate_cluster_planned_disruption", .gauge, labels: Self.cluster,
+        "1 while members are down or missing only because of what the controller is doing.")
     public static let desiredMembers = Metric(
         "quorate_cluster_members_desired", .gauge, labels: Self.cluster, "Desired number of members.")
     public static let members = Metric(
@@ -149,6 +152,7 @@ extension EtcdCluster {
         MetricRow(.isQuorate) { cluster in
             [cluster.sample(cluster.status.conditions.contains { $0.type == "Quorate" && $0.status == .true } ? 1 : 0)]
         },
+        MetricRow(.plannedDisruption) { [$0.sample($0.status.isDisruptionPlanned ? 1 : 0)] },
         MetricRow(.desiredMembers) { [$0.sample(Double($0.desiredReplicas))] },
         MetricRow(.members) { cluster in
             MemberState.allCases.map { state in

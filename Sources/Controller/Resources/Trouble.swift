@@ -193,6 +193,7 @@ private struct Alarm: Sendable {
             when: { cluster, condition in
                 // A full database and one that differs are told of by their alarms.
                 !["Creating", "NoSpace", "Corrupt"].contains(condition.reason) && !cluster.isRestoring
+                    && MemberDisruption(rawValue: condition.reason) == nil
             },
             remedy: { name, _ in "Check the members' logs: quorate logs \(name)" }),
         Alarm(
@@ -225,15 +226,17 @@ private struct Alarm: Sendable {
             when: { cluster, _ in !cluster.isChanging }, from: { _, condition in condition.lastTransitionTime + .seconds(15) },
             remedy: { name, _ in "See why the member is not replaced: quorate plan \(name)" }),
         Alarm(
-            "Degraded", .true, reasons: ["UnhealthyMembers"], "Member down", when: { cluster, _ in !cluster.isRestoring },
+            "Degraded", .true, reasons: ["UnhealthyMembers"], "Member down",
+            when: { cluster, _ in !cluster.isRestoring && !cluster.status.isDisruptionPlanned },
             // So long the controller takes to start one again.
             from: { cluster, _ in
-                let unhealthy = cluster.status.members.filter { $0.state == .unhealthy }
+                let unhealthy = cluster.status.members.filter { $0.state == .unhealthy && $0.disruption == nil }
                 return unhealthy.compactMap(\.unhealthySince).min().map { $0 + .seconds(15) }
             },
             remedy: { name, _ in "Check its host and its log: quorate logs \(name)" }),
         Alarm(
-            "Degraded", .true, reasons: ["TooFewMembers"], "Members missing", when: { cluster, _ in !cluster.isChanging },
+            "Degraded", .true, reasons: ["TooFewMembers"], "Members missing",
+            when: { cluster, _ in !cluster.isChanging && !cluster.status.isDisruptionPlanned },
             remedy: { name, _ in "See what blocks them: quorate plan \(name)" }),
         Alarm(
             "Degraded", .true, "Controller error",
@@ -281,7 +284,10 @@ private struct Alarm: Sendable {
             }),
         Alarm(
             "BackupReady", .false, reasons: ["NoSnapshot"], "No snapshot",
-            when: { cluster, _ in !cluster.isChanging && cluster.spec.backup?.suspend == false },
+            when: { cluster, _ in
+                !cluster.isChanging && cluster.spec.backup?.suspend == false && !cluster.status.isDisruptionPlanned
+                    && !cluster.status.jobs.contains { $0.type == .snapshot }
+            },
             remedy: { name, _ in "Take one: quorate snapshot \(name)" }),
         Alarm(
             "BackupReady", .false, "Backups failing",

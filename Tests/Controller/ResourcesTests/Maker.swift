@@ -449,6 +449,7 @@ struct Maker {
         divergence.affectsArchive = self.pick([false, true])
         status.backup.divergences = self.pick([[], [divergence]])
         status.maintenance.lastCompactedRevision = self.int()
+        status.maintenance.isQuotaRaised = self.pick([false, true])
         status.maintenance.lastCompactionTime = self.maybe { $0.time() }
         status.maintenance.defragmentationCycle = self.maybe { $0.time() }
         for _ in 0..<3 { status.maintenance.lastDefragmentation[self.text()] = self.time() }

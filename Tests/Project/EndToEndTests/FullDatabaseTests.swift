@@ -59,6 +59,27 @@ extension EndToEnd {
         }
 
         @Test(
+            "A restored database that history had filled ends Ready, and is never Stalled", .timeLimit(.minutes(5)),
+            arguments: StageEngine.among(.etcd35, .native))
+        func restore(_ engine: StageEngine) async throws {
+            try await Stage.play(engine) { stage in
+                let connection = try await Self.start(stage, replicas: isLongRun ? 3 : 1, "storage: {quota: 16Mi}")
+                // Over 90 % of the quota. One commit at a time, so that the file does not overshoot it.
+                while try await connection.status().dbSize < 15_200_000 {
+                    _ = try await Self.write(250_000, connection)
+                    _ = try? await connection.compact(CompactionRequest(revision: -1, physical: true))
+                }
+                #expect(try await stage.quorate("snapshot", "orders", "--wait").exitCode == 0)
+                let restored = try await stage.quorate("restore", "orders", "--latest", "--approve")
+                try #require(restored.exitCode == 0, "\(restored.text)")
+                let cluster = try await stage.awaits("the restored cluster is Ready or Stalled") {
+                    $0.condition("Stalled") != nil || $0.status.lastRestore != nil && $0.condition("Ready")?.status == .true
+                }
+                #expect(cluster.condition("Stalled") == nil && !cluster.status.maintenance.lastDefragmentation.isEmpty)
+            }
+        }
+
+        @Test(
             "Idle members are defragmented after a client's compaction", .timeLimit(.minutes(5)),
             arguments: StageEngine.among(.etcd35, .etcd34))
         func idle(_ engine: StageEngine) async throws {

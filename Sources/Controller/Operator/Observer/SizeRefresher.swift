@@ -56,7 +56,7 @@ struct SizeRefresher: Sendable {
 
     /// The etcd voters that the controller would defragment if they had enough free pages.
     static func members(of cluster: EtcdCluster, _ observed: ObservedCluster) -> [ObservedMember] {
-        let needsSpace = cluster.status.hasAlarm(.noSpace) && cluster.spec.external?.clearNoSpace != false
+        let needsSpace = cluster.status.maintenance.isQuotaRaised || cluster.status.hasAlarm(.noSpace) && cluster.spec.external?.clearNoSpace != false
         guard !cluster.spec.paused, !cluster.status.isStandby, let clusterID = observed.membership?.clusterID,
             String(clusterID, radix: 16) == cluster.status.clusterID,
             let minSize = needsSpace ? 0 : cluster.spec.maintenance.defragmentation?.minReclaim

@@ -279,5 +279,13 @@ extension RestoreRules {
         let revision = self.view.revision
         self.enter(MembershipState.self) { $0.state.recordRestoredCluster(clusterID, revision: revision) }
         self.enter(BackupState.self) { $0.state.beginTimeline() }
+        let isQuotaRaised = self.quota > self.spec.storage.quota
+        self.enter(MaintenanceState.self) {
+            $0.state.maintenance.isQuotaRaised = isQuotaRaised
+            // New members may have the names of the old ones.
+            $0.state.maintenance.lastDefragmentation = [:]
+            $0.state.defragmented = [:]
+        }
+        self.all.memory.compaction = nil
     }
 }

@@ -99,14 +99,6 @@ extension RestoreRules {
     }
 }
 
-extension MaintenanceRules {
-    mutating func awaitDefragmentation() -> RuleResult? {
-        self.memberHoldingUpQuorum.map {
-            self.wait("\($0) is being defragmented, and serves no requests meanwhile.", for: Self.jobInterval)
-        }
-    }
-}
-
 extension RuleContext {
     func conflicts(_ action: Action, with job: Action) -> Bool {
         if action.jobKind == job.jobKind { return true }
@@ -143,14 +135,6 @@ extension RuleContext {
     }
 
     private var hasSpaceAlarm: Bool { self.input.observed.alarms?.contains { $0.alarm == .noSpace } ?? false }
-
-    /// The member that is being defragmented, if the cluster lacks only that member to serve.
-    var memberHoldingUpQuorum: String? {
-        guard !self.view.isServing, let name = self.jobs.defragmentingMember else { return nil }
-        let voters = self.view.voters
-        let available = voters.count { $0.response != nil || $0.name == name && $0.isRunning }
-        return available >= ClusterView.quorum(of: voters.count) ? name : nil
-    }
 }
 
 extension [JobKind: Job] {

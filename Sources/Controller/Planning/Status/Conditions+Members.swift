@@ -21,6 +21,7 @@ extension Conditions {
             return self.make("Progressing", .false, "Paused", "\(wanted) \(remedy)")
         }
         if self.status.phase == .quorumLost { return self.make("Progressing", .false, "QuorumLost", self.why) }
+        if self.builder.restoration?.failure != nil { return self.make("Progressing", .false, "RestoreFailed", wanted) }
         let blocked = self.status.blocked.filter(Self.concernsMembers)
         if let first = blocked.first(where: { !$0.goesOnByItself }) {
             return self.make(
@@ -84,6 +85,7 @@ extension Conditions {
         if let process = view.process, self.builder.awaitsPod(process) {
             return process.lastOutput.map { "its pod is not running yet: \($0)" } ?? "its pod is not running yet"
         }
+        if let disruption = member.disruption { return disruption.rawValue.lowercased() }
         if view.isUnreachable { return self.builder.unreachable(member.host) }
         if view.externalEndpoint != nil {
             return view.response == nil ? "unreachable" : view.isHealthy ? "a learner" : "without a leader"
@@ -106,6 +108,11 @@ extension Conditions {
     func allMembersUpdated() -> Condition {
         let outdated = self.builder.outdated
         if outdated.isEmpty, let refusal = self.builder.quotaRefusal {
+            if self.builder.isShrinkingRestoredData {
+                return self.make(
+                    "AllMembersUpdated", .false, Self.notUpdated,
+                    "Members have a higher quota than the spec's until the restored database is defragmented.")
+            }
             return self.make("AllMembersUpdated", .false, "QuotaTooSmall", "\(refusal.reason), until \(refusal.until).")
         }
         if outdated.isEmpty, self.builder.inOtherStorageClass.isEmpty, let refusal = self.builder.sizeRefusal {

@@ -43,7 +43,9 @@ struct Conditions {
         if let notice = self.builder.emptyStartNotice { return self.make("Available", .false, notice.reason, notice.message) }
         if let withheld = self.withheld("Available") { return withheld }
         if let kept = self.kept("Available") { return kept }
-        if self.builder.memberHoldingUpQuorum != nil { return self.make("Available", .false, "Defragmenting", self.why) }
+        if let member = self.builder.memberHoldingUpQuorum {
+            return self.make("Available", .false, member.disruption.rawValue, self.why)
+        }
         if let failure = self.failure { return self.make("Available", .false, failure.reason, failure.message) }
         if self.status.phase == .quorumLost { return self.make("Available", .false, "QuorumLost", self.why) }
         let reason = self.status.clusterID == nil ? "Creating" : "NoLeader"
@@ -99,7 +101,9 @@ struct Conditions {
         if let withheld = self.withheld("Quorate") { return withheld }
         if self.status.operation?.type == .restore { return self.make("Quorate", .false, "Restoring", self.why) }
         if let kept = self.kept("Quorate") { return kept }
-        if self.builder.memberHoldingUpQuorum != nil { return self.make("Quorate", .unknown, "Defragmenting", self.why) }
+        if let member = self.builder.memberHoldingUpQuorum {
+            return self.make("Quorate", .unknown, member.disruption.rawValue, self.why)
+        }
         if self.status.clusterID == nil, self.status.phase != .quorumLost {
             return self.make("Quorate", .false, "Creating", "The cluster is being created.")
         }

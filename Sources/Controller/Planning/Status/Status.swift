@@ -154,6 +154,7 @@ extension DecisionBuilder {
         // Where it is not known, as of a machine that does not answer, it is as it was.
         member.runsOldProgram = self.runsOldProgram(view) ?? member.runsOldProgram
         member.state = self.state(of: view)
+        member.disruption = self.disruption(of: view)
         member.role = self.role(of: view)
         let healthy =
             member.state == .ready || member.state == .unknown

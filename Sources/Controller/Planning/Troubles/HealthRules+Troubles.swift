@@ -30,6 +30,7 @@ extension HealthRules {
     mutating func judgeTroubles() {
         var input = TroubleInput(histories: self.memory.metrics, cluster: self.cluster, now: self.now)
         input.data = self.memory.data
+        input.leaderTransfers = self.memory.leaderTransfers
         let isNew = self.memory.troublesSince.map { self.now - $0 < Self.troubleMemory } ?? true
         for kind in self.mode.runsMembers ? TroubleKind.all : TroubleKind.ofExternalClusters {
             let before = self.cluster.status.conditions.first { $0.type == kind.type }

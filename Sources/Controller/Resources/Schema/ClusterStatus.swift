@@ -88,6 +88,9 @@ extension MemberStatus: Fielded {
             "dataDiffers", &self.hasDifferentData, .bool, "Whether its data differs from that of a majority of the members.",
             isOmitted: !self.hasDifferentData)
         list.field("unhealthySince", &self.unhealthySince, .timestamp, "When it became unhealthy.")
+        list.field(
+            "disruption", &self.disruption, .choice(unknown: .restarting),
+            "Restarting or Defragmenting, while the controller has taken it out of service on purpose.")
         list.field("errors", &self.errors, .list(of: .text), "The errors that the member reports.")
     }
 }
@@ -191,6 +194,9 @@ extension MaintenanceStatus: Fielded {
         list.field(
             "lastDefragmentation", &self.lastDefragmentation, .map(of: .timestamp), "When each member was last defragmented.")
         list.field("request", &self.request, .object, "The last request of quorate compact or quorate defragment.")
+        list.field(
+            "quotaRaised", &self.isQuotaRaised, .bool, "Whether members have a higher quota until a restored database fits.",
+            isOmitted: !self.isQuotaRaised)
     }
 }
 

@@ -85,6 +85,13 @@ tests:
   - {series: "quorate_member_database_size_bytes{namespace='shop',cluster='New'}", values: "_x10 0+0x20"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='NeverMade',type='Quorate',status='false'}", values: "1+0x30"}
   - {series: "quorate_cluster_quorate{namespace='shop',cluster='NeverMade'}", values: "0+0x30"}
+  # A long restore, and a new member that takes long to catch up.
+  - {series: "quorate_cluster_condition{namespace='shop',cluster='Restoring',type='Quorate',status='false'}", values: "1+0x30"}
+  - {series: "quorate_cluster_quorate{namespace='shop',cluster='Restoring'}", values: "0+0x30"}
+  - {series: "quorate_cluster_planned_disruption{namespace='shop',cluster='Restoring'}", values: "1+0x30"}
+  - {series: "quorate_cluster_condition{namespace='shop',cluster='Growing',type='Degraded',status='true'}", values: "1+0x30"}
+  - {series: "quorate_cluster_planned_disruption{namespace='shop',cluster='Growing'}", values: "1+0x30"}
+  - {series: "quorate_cluster_planned_disruption{namespace='shop',cluster='QuorumLost'}", values: "0+0x30"}
   # Nothing else says why requests fail.
   - {series: "grpc_server_handled_total{namespace='shop',cluster='RequestsFail',grpc_service='etcdserverpb.KV',grpc_type='unary',grpc_code='OK'}", values: "0+90x30"}
   - {series: "grpc_server_handled_total{namespace='shop',cluster='RequestsFail',grpc_service='etcdserverpb.KV',grpc_type='unary',grpc_code='Unavailable'}", values: "0+10x30"}

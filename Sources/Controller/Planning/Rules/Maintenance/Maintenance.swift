@@ -68,6 +68,7 @@ extension MaintenanceRules {
         if let rule { self.openDefragmentationCycle(rule) }
         let waiting = self.followersFirst.filter { member in
             if self.status.maintenance.request?.defragment.contains(member.name) == true { return true }
+            if self.mayShrinkToQuota(member) { return true }
             guard let rule, let cycle = self.status.maintenance.defragmentationCycle else { return false }
             return (self.status.maintenance.lastDefragmentation[member.name] ?? Timestamp(seconds: 0)) < cycle
                 && Self.isFragmented(member, rule)
@@ -93,7 +94,9 @@ extension MaintenanceRules {
     /// Whether no database shrinks any more after the last compaction. Members remove its rows some time after they have
     /// answered, and a defragmentation wins back only what is free by then.
     mutating func areCompactedRowsGone() -> Bool {
-        guard let revision = self.memory.compaction?.revision else { return true }
+        // A restored member compacts its history when it starts.
+        let restored = self.status.maintenance.isQuotaRaised ? self.status.lastRestore?.startRevision : nil
+        guard let revision = self.memory.compaction?.revision ?? restored else { return true }
         var known = self.memory.shrinkage ?? .init(revision: revision, since: self.now)
         if known.revision != revision { known = .init(revision: revision, since: self.now) }
         for member in self.view.listed {

@@ -368,7 +368,9 @@ extension MembershipRules {
     private mutating func reportPendingReplacements() {
         for member in self.view.voters where !member.isLost && !self.isOverdue(member) && self.isOurs(member) {
             // A restart takes a moment, and is not worth a report.
-            guard let elapsed = self.memory.absences.unhealthy[member.name], elapsed >= Absences.timeout else { continue }
+            guard let elapsed = self.memory.absences.unhealthy[member.name], elapsed >= Absences.timeout,
+                self.disruption(of: member) == nil
+            else { continue }
             let due = self.now + (self.spec.recovery.memberLossReplaceAfter - elapsed)
             let host = member.isUnreachable && self.hasNoFreeHost ? " and \(self.hostRemedy)" : ""
             self.block(

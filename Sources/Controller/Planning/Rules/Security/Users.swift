@@ -35,7 +35,7 @@ extension SecurityRules {
         let what = "Enable authentication"
         // The members of a cluster that is to speak TLS get the password over that.
         if self.spec.tls != nil, self.view.endpoints.contains(where: { !$0.hasPrefix("https://") }) {
-            self.block(what, "some members still use plaintext", until: "every member uses TLS")
+            self.block(what, "some members still use plaintext", until: "every member uses TLS", isTransient: true)
             return nil
         }
         // Before there were users, native members ended when authentication was enabled.

@@ -1,0 +1,44 @@
+internal import ClusterState
+internal import Platform
+internal import Resources
+internal import Runtimes
+
+extension RuleContext {
+    /// Why a member does not serve, if the controller caused that on purpose.
+    func disruption(of member: MemberView) -> MemberDisruption? {
+        guard !member.isHealthy, !member.isLost else { return nil }
+        if member.name == self.jobs.defragmentingMember, member.isRunning || member.isUnmanaged { return .defragmenting }
+        guard let previous = member.previous, let process = member.process, process.ending == nil,
+            member.refusal == nil || member.isLoginUnavailable, member.isRunning || self.runtime.reschedulesMembers
+        else { return nil }
+        // A member that crashed or hung was seen to be unhealthy before it was started.
+        let wasRestarted = previous.state == .ready && self.memory.restarts[member.name] != nil
+        guard wasRestarted || previous.disruption == .restarting else { return nil }
+        // A member reads its whole database before it responds: allow a minute, and one more for each GiB.
+        let deadline = Duration.seconds(60 + 60 * (max(0, previous.dbSize) >> 30))
+        return (.zero..<deadline).contains(self.now - (previous.unhealthySince ?? self.now)) ? .restarting : nil
+    }
+
+    /// The member that is out of service on purpose, if the cluster lacks only that member to serve.
+    var memberHoldingUpQuorum: (name: String, disruption: MemberDisruption)? {
+        guard !self.view.isServing else { return nil }
+        let voters = self.view.voters
+        for member in voters {
+            guard let disruption = self.disruption(of: member) else { continue }
+            let available = voters.count { $0.response != nil || $0.name == member.name }
+            if available >= ClusterView.quorum(of: voters.count) { return (member.name, disruption) }
+        }
+        return nil
+    }
+}
+
+extension MaintenanceRules {
+    mutating func awaitDisruptedMember() -> RuleResult? {
+        guard let member = self.memberHoldingUpQuorum else { return nil }
+        return switch member.disruption {
+        case .defragmenting:
+            self.wait("\(member.name) is being defragmented, and serves no requests meanwhile.", for: Self.jobInterval)
+        case .restarting: self.wait("\(member.name) is restarting, and serves no requests meanwhile.")
+        }
+    }
+}
