@@ -46,7 +46,7 @@ package enum ClusterMode: Sendable, Hashable {
         .certificateExpiry, .schedulesReady, .alarmsActive, .clusterIDMismatch, .paused, .backupVerified, .updateAdvised,
         .synced, .backupStoreLimited, .backupCopiesReady, .heartbeatSent, .backupRemovalPending, .retentionDiffers,
         .predecessorBackups, .rollbackDetected, .standby,
-        .encryptionKeysAtRisk, .troubles,
+        .encryptionKeysAtRisk, .fieldsDeferred, .troubles,
     ]
 
     package func allows(_ request: MemberRequest) -> Bool { self.runsMembers }

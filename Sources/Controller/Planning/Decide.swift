@@ -39,6 +39,7 @@ extension DecisionBuilder {
             $0.completeGrownRestores()
             $0.expireRequests()
         }
+        self.maintenance { $0.followDelayedSettings() }
         self.superviseJobs()
         self.backups {
             $0.followVerification()

@@ -237,6 +237,8 @@ public struct MaintenanceStatus: Sendable, Hashable {
     package var request: MaintenanceRequestStatus?
     /// Whether members run with more than the spec's quota, because the database of a restore did not fit into it.
     package var isQuotaRaised = false
+    package var compaction = DelayedSetting<CompactionSpec>()
+    package var keepRemoved = DelayedSetting<Duration>()
 
     public init() {}
 }

@@ -159,6 +159,11 @@ struct UndoTests {
         #expect(play.model.removed.map(\.label) == ["first", "second"], "no rule, no deletion")
 
         play.cluster.spec.recovery.keepRemoved = .seconds(7 * 86_400)
+        for _ in 0..<24 {
+            play.step()
+            play.now = play.now + .seconds(3600)
+        }
+        #expect(play.model.removed.count == 2, "the edit can be reverted for a day")
         #expect(play.run { $0.model.removed.count == 1 })
         #expect(play.model.removed.map(\.label) == ["second"])
         for _ in 0..<20 { play.step() }

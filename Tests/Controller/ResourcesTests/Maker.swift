@@ -450,6 +450,12 @@ struct Maker {
         status.backup.divergences = self.pick([[], [divergence]])
         status.maintenance.lastCompactedRevision = self.int()
         status.maintenance.isQuotaRaised = self.pick([false, true])
+        status.maintenance.compaction.inForce = self.pick([nil, .periodic(retention: .seconds(60))])
+        status.maintenance.compaction.pending = self.pick([nil, .revision(retention: 10)])
+        status.maintenance.compaction.pendingUntil = self.maybe { $0.time() }
+        status.maintenance.keepRemoved.inForce = self.pick([nil, .seconds(86_400)])
+        status.maintenance.keepRemoved.pending = self.pick([nil, .seconds(3600)])
+        status.maintenance.keepRemoved.pendingUntil = self.maybe { $0.time() }
         status.maintenance.lastCompactionTime = self.maybe { $0.time() }
         status.maintenance.defragmentationCycle = self.maybe { $0.time() }
         for _ in 0..<3 { status.maintenance.lastDefragmentation[self.text()] = self.time() }

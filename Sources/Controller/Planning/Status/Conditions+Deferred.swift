@@ -8,7 +8,7 @@ extension Conditions {
     func fieldsDeferred() -> Condition? {
         guard self.status.clusterID != nil, self.status.operation?.type != .restore else { return nil }
         let spec = self.builder.spec
-        var notes: [String] = []
+        var notes = self.builder.delayNotes
         if let source = spec.bootstrap?.restore, !self.builder.hasRun(source, named: "") {
             notes.append(
                 "spec.bootstrap.restore has not run, and runs if the cluster is created again. To restore now: "

@@ -197,6 +197,8 @@ extension MaintenanceStatus: Fielded {
         list.field(
             "quotaRaised", &self.isQuotaRaised, .bool, "Whether members have a higher quota until a restored database fits.",
             isOmitted: !self.isQuotaRaised)
+        self.compaction.fields(&list, "compaction", .compaction, of: "spec.maintenance.compaction")
+        self.keepRemoved.fields(&list, "keepRemoved", .days(.seconds(1)...longest), of: "spec.recovery.keepRemoved")
     }
 }
 

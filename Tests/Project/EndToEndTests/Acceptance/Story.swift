@@ -38,6 +38,7 @@ final class Story {
             "snapshot": self.snapshot,
             "compact and defragment": self.compactAndDefragment,
             "compact and defragment on request": self.maintainOnRequest,
+            "shorten the compaction retention, and revert": self.revertCompactionEdit,
             "replace a member": self.replaceMember,
             "restart the members": self.restartMembers,
             "restart the controller": self.restartController,

@@ -20,26 +20,38 @@ extension MaintenanceRules {
             return self.act(
                 .compact(revision: revision, via: self.view.endpoints), why: "A compaction was requested.", yielding: true)
         }
-        guard let rule = self.spec.maintenance.compaction else { return nil }
+        guard let wanted = self.spec.maintenance.compaction else { return nil }
+        // While a change is delayed, only what both values discard is compacted.
+        let rule = self.status.maintenance.compaction.inForce ?? wanted
+        if let retention = rule.period ?? wanted.period { self.sampleRevision(for: retention) }
+        let target = min(self.oldestRevision(keptBy: rule), self.oldestRevision(keptBy: wanted), self.compactionLimit)
         switch rule {
-        case .periodic(let retention): return self.compactPeriodically(keeping: retention)
-        case .revision(let retention): return self.compactByRevision(keeping: retention)
+        case .periodic(let retention): return self.compactPeriodically(to: target, keeping: retention)
+        case .revision(let retention): return self.compactByRevision(to: target, keeping: retention)
         }
     }
 
-    /// As etcd's own periodic compactor: once per retention (at most an hour), to the revision of that long ago.
-    private mutating func compactPeriodically(keeping retention: Duration) -> RuleResult? {
+    private mutating func sampleRevision(for retention: Duration) {
         let spacing = max(retention / 20, .seconds(1))
         if (self.memory.samples.last.map { self.now - $0.time >= spacing }) ?? true {
             self.state.samples.append(.init(time: self.now, revision: self.view.revision))
         }
-        let horizon = self.now - retention
-        guard let old = self.memory.samples.last(where: { $0.time <= horizon }) else { return nil }
+        guard let old = self.memory.samples.last(where: { $0.time <= self.now - retention }) else { return }
         self.state.samples.removeAll { $0.time < old.time }
+    }
+
+    private func oldestRevision(keptBy rule: CompactionSpec) -> Int64 {
+        switch rule {
+        case .periodic(let retention): self.memory.samples.last { $0.time <= self.now - retention }?.revision ?? 0
+        case .revision(let retention): max(0, self.view.revision - retention)
+        }
+    }
+
+    /// As etcd's own periodic compactor: once per retention (at most an hour), to the revision of that long ago.
+    private mutating func compactPeriodically(to target: Int64, keeping retention: Duration) -> RuleResult? {
         if let last = self.status.maintenance.lastCompactionTime, self.now - last < min(retention, .seconds(3600)) {
             return nil
         }
-        let target = min(old.revision, self.compactionLimit)
         guard target > self.status.maintenance.lastCompactedRevision else { return nil }
         return self.act(
             .compact(revision: target, via: self.view.endpoints),
@@ -48,8 +60,7 @@ extension MaintenanceRules {
     }
 
     /// In steps of a tenth of the retention, so that a busy cluster is not compacted in every turn.
-    private mutating func compactByRevision(keeping retention: Int64) -> RuleResult? {
-        let target = min(self.view.revision - retention, self.compactionLimit)
+    private mutating func compactByRevision(to target: Int64, keeping retention: Int64) -> RuleResult? {
         let behind = target - self.status.maintenance.lastCompactedRevision
         guard target > 1, behind >= max(1, retention / 10) else { return nil }
         if let last = self.status.maintenance.lastCompactionTime, self.now - last < .seconds(10) { return nil }
@@ -145,5 +156,11 @@ extension MaintenanceRules {
         guard let response = member.response, response.dbSize > 0 else { return false }
         let free = response.dbSize - response.dbSizeInUse
         return free >= rule.minReclaim && Double(free) * 100 >= Double(response.dbSize) * Double(rule.minFragmentation)
+    }
+}
+
+extension CompactionSpec {
+    fileprivate var period: Duration? {
+        if case .periodic(let retention) = self { retention } else { nil }
     }
 }

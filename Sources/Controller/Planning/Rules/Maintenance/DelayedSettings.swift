@@ -1,0 +1,64 @@
+internal import ClusterState
+internal import EtcdWire
+internal import Platform
+internal import Resources
+
+// Spec edits that would delete more history, or more of the data that was moved aside, take effect after a delay.
+
+extension MaintenanceRules {
+    private static let maxDelay = Duration.seconds(86_400)
+
+    mutating func followDelayedSettings() {
+        let (now, before) = (self.now, self.delayNotes)
+        var status = self.status.maintenance
+        // Nothing is compacted while the field is missing. The last value stays, for the next one to be compared with.
+        status.compaction.follow(self.spec.maintenance.compaction ?? status.compaction.inForce, after: self.compactionDelay, now: now)
+        status.keepRemoved.follow(self.spec.recovery.keepRemoved, after: self.keepRemovedDelay, now: now)
+        guard status != self.status.maintenance else { return }
+        self.state.maintenance = status
+        for note in self.delayNotes where !before.contains(note) { self.event("ChangeDelayed", note) }
+    }
+
+    private var compactionDelay: Duration {
+        guard let old = self.status.maintenance.compaction.inForce, let new = self.spec.maintenance.compaction, old != new else {
+            return .zero
+        }
+        // A NOSPACE alarm would stop writes, and cost all history.
+        let isNearlyFull = self.view.listed.contains {
+            Double($0.response?.dbSizeInUse ?? 0) >= 0.8 * Double(self.runningQuota(of: $0) ?? .max)
+        }
+        if isNearlyFull { return .zero }
+        return switch (old, new) {
+        case (.periodic(let before), .periodic(let after)) where after > before: .zero
+        case (.revision(let before), .revision(let after)) where after > before: .zero
+        // By then the old value would have discarded all history from before the edit, too.
+        case (.periodic(let retention), _): min(retention, Self.maxDelay)
+        case (.revision, _): Self.maxDelay
+        }
+    }
+
+    private var keepRemovedDelay: Duration {
+        let isNewCluster = self.status.token == nil && self.status.clusterID == nil
+        guard let new = self.spec.recovery.keepRemoved, !isNewCluster else { return .zero }
+        return self.status.maintenance.keepRemoved.inForce.map { new >= $0 } == true ? .zero : Self.maxDelay
+    }
+}
+
+extension RuleContext {
+    /// What to tell the user about each edit that is delayed.
+    var delayNotes: [String] {
+        var notes: [String] = []
+        if let until = self.status.maintenance.compaction.pendingUntil {
+            let command = self.mode.allows(.maintenance) ? "quorate compact \(self.name) --keep REVISIONS" : "etcdctl compact"
+            notes.append(
+                "spec.maintenance.compaction may discard more history than before, so it applies from "
+                    + "\(Timestamp(seconds: until.seconds)) unless it is reverted. To discard history now, use \(command).")
+        }
+        if let until = self.status.maintenance.keepRemoved.pendingUntil {
+            notes.append(
+                "spec.recovery.keepRemoved deletes former members' data sooner than before, so it applies from "
+                    + "\(Timestamp(seconds: until.seconds)) unless it is reverted.")
+        }
+        return notes
+    }
+}
