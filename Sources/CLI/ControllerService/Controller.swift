@@ -196,7 +196,9 @@ package enum Controller {
             runtime: runtime, connector: connector, archives: archives, authorities: authorities, clock: clock, disk: disk,
             buckets: stores)
         observer.http = HTTPMetricsReader()
-        return (executor.comparingData().refreshingSizes().protectingExternalClusters(on: ProcessEnvironment.hostName), observer)
+        return (
+            executor.comparingData().refreshingSizes().protectingExternalClusters(on: ProcessEnvironment.hostName), observer
+        )
     }
 
     /// Makes what `quorate host token` prints.

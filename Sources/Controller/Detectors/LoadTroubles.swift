@@ -102,7 +102,9 @@ extension TroubleInput {
     /// How often the leader changed within 15 minutes, other than by the controller's transfers.
     var elections: Double {
         let counts = self.current.map { _, history -> Double in
-            guard case .held(_, let high) = history.leaderChanges(over: .seconds(900), except: self.leaderTransfers) else { return 0 }
+            guard case .held(_, let high) = history.leaderChanges(over: .seconds(900), except: self.leaderTransfers) else {
+                return 0
+            }
             return high
         }
         return counts.max() ?? 0

@@ -38,7 +38,8 @@ extension Alert {
             advice: "Start one, or check its log for why it is not the leader. Members keep running without it.",
             part: "NotActing"),
         Alert(
-            "EtcdQuorumLost", Self.holds("Quorate", "false") + Self.onceMade + Self.unless("ClusterIDMismatch") + Self.unlessPlanned,
+            "EtcdQuorumLost",
+            Self.holds("Quorate", "false") + Self.onceMade + Self.unless("ClusterIDMismatch") + Self.unlessPlanned,
             minutes: 1, .critical,
             "A majority of the members is unreachable, so nothing can be written.",
             advice: "Bring the missing members' hosts back, or restore the cluster.", part: "Quorate"),
@@ -63,7 +64,8 @@ extension Alert {
             "Fewer members are ready than the spec requires, so the next failure may stop the cluster.",
             advice: "Check what blocks the controller from replacing the member.", part: "Degraded"),
         Alert(
-            "EtcdQuorumAtRisk", Self.holds("QuorumAtRisk", "true") + Self.whileQuorate + Self.unlessPlanned, minutes: 15, .warning,
+            "EtcdQuorumAtRisk", Self.holds("QuorumAtRisk", "true") + Self.whileQuorate + Self.unlessPlanned, minutes: 15,
+            .warning,
             "The loss of one zone or node would lose quorum.",
             advice: "Make a host or node available elsewhere, so that the controller can move a member.", part: "QuorumAtRisk"),
         Alert(

@@ -37,7 +37,8 @@ struct DelayedSettingTests {
         Self.pass(hours: 12, &play)
         play.memory = ClusterMemory()
         Self.pass(hours: 12, &play)
-        #expect(play.actions.isEmpty && play.events.count { $0.reason == "ChangeDelayed" } == 1 && play.cluster.troubles.isEmpty)
+        #expect(
+            play.actions.isEmpty && play.events.count { $0.reason == "ChangeDelayed" } == 1 && play.cluster.troubles.isEmpty)
         Self.pass(hours: 1, &play)
         #expect(play.actionNames == ["Compact"] && !play.status.conditions.contains { $0.type == "FieldsDeferred" })
     }

@@ -86,7 +86,8 @@ struct PlannedDisruptionTests {
         #expect(Self.problems(seconds: 20, &play).contains("Member down"))
     }
 
-    @Test("A restored database that fills the quota is a problem only if defragmenting does not help", arguments: [true, false])
+    @Test(
+        "A restored database that fills the quota is a problem only if defragmenting does not help", arguments: [true, false])
     func restoredQuota(isHistory: Bool) {
         var play = Self.settled(3)
         for node in play.model.nodes { play.model.change(node.place.name) { ($0.dbSize, $0.dbSizeInUse) = (2 << 30, 2 << 30) } }

@@ -362,6 +362,7 @@ struct Maker {
         member.pid = self.maybe { $0.int() }
         member.dataDirectory = self.text()
         member.unhealthySince = self.maybe { $0.time() }
+        member.disruption = self.pick([nil, .restarting, .defragmenting])
         member.errors = self.list { $0.text() }
         member.runsOldProgram = self.pick([true, false])
         member.isUnreachable = self.pick([true, false])

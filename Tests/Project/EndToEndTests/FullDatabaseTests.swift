@@ -70,7 +70,7 @@ extension EndToEnd {
                     _ = try? await connection.compact(CompactionRequest(revision: -1, physical: true))
                 }
                 #expect(try await stage.quorate("snapshot", "orders", "--wait").exitCode == 0)
-                let restored = try await stage.quorate("restore", "orders", "--latest", "--approve")
+                let restored = try await stage.quorate("restore", "orders", "--approve")
                 try #require(restored.exitCode == 0, "\(restored.text)")
                 let cluster = try await stage.awaits("the restored cluster is Ready or Stalled") {
                     $0.condition("Stalled") != nil || $0.status.lastRestore != nil && $0.condition("Ready")?.status == .true
@@ -85,7 +85,8 @@ extension EndToEnd {
         func idle(_ engine: StageEngine) async throws {
             try await Stage.play(engine) { stage in
                 let replicas = isLongRun ? 3 : 1
-                let connection = try await Self.start(stage, replicas: replicas, "maintenance: {defragmentation: {minReclaim: 4Mi}}")
+                let connection = try await Self.start(
+                    stage, replicas: replicas, "maintenance: {defragmentation: {minReclaim: 4Mi}}")
                 for _ in 0..<30 { _ = try await Self.write(250_000, connection) }
                 let revision = try #require(try await Self.write(250_000, connection))
                 _ = try await connection.compact(CompactionRequest(revision: revision - 1))

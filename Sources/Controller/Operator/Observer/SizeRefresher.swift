@@ -46,7 +46,9 @@ struct SizeRefresher: Sendable {
             guard last?.revision == revision, state.otherEntries != otherEntries else { return (state, Self.interval) }
             var added: UInt64 = 0
             for member in members {
-                guard let entries = try? await Self.commit(member, connect(member.endpoint)) else { return (state, .seconds(60)) }
+                guard let entries = try? await Self.commit(member, connect(member.endpoint)) else {
+                    return (state, .seconds(60))
+                }
                 added += entries
             }
             state.otherEntries = otherEntries &+ added
@@ -56,7 +58,9 @@ struct SizeRefresher: Sendable {
 
     /// The etcd voters that the controller would defragment if they had enough free pages.
     static func members(of cluster: EtcdCluster, _ observed: ObservedCluster) -> [ObservedMember] {
-        let needsSpace = cluster.status.maintenance.isQuotaRaised || cluster.status.hasAlarm(.noSpace) && cluster.spec.external?.clearNoSpace != false
+        let needsSpace =
+            cluster.status.maintenance.isQuotaRaised
+            || cluster.status.hasAlarm(.noSpace) && cluster.spec.external?.clearNoSpace != false
         guard !cluster.spec.paused, !cluster.status.isStandby, let clusterID = observed.membership?.clusterID,
             String(clusterID, radix: 16) == cluster.status.clusterID,
             let minSize = needsSpace ? 0 : cluster.spec.maintenance.defragmentation?.minReclaim

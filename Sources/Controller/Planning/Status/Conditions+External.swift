@@ -58,7 +58,7 @@ extension Conditions {
 
     /// False only if the members say so. A cluster that the controller cannot reach may well serve its clients.
     private func withoutQuorum(_ type: String) -> Condition? {
-        guard !self.view.isServing else { return nil }
+        guard !self.view.isServing, self.builder.memberHoldingUpQuorum == nil else { return nil }
         if let kept = self.kept(type) { return kept }
         let message = self.builder.externalFailure
         return self.builder.isLeaderless

@@ -12,7 +12,8 @@ extension MaintenanceRules {
         let (now, before) = (self.now, self.delayNotes)
         var status = self.status.maintenance
         // Nothing is compacted while the field is missing. The last value stays, for the next one to be compared with.
-        status.compaction.follow(self.spec.maintenance.compaction ?? status.compaction.inForce, after: self.compactionDelay, now: now)
+        status.compaction.follow(
+            self.spec.maintenance.compaction ?? status.compaction.inForce, after: self.compactionDelay, now: now)
         status.keepRemoved.follow(self.spec.recovery.keepRemoved, after: self.keepRemovedDelay, now: now)
         guard status != self.status.maintenance else { return }
         self.state.maintenance = status
@@ -20,7 +21,8 @@ extension MaintenanceRules {
     }
 
     private var compactionDelay: Duration {
-        guard let old = self.status.maintenance.compaction.inForce, let new = self.spec.maintenance.compaction, old != new else {
+        guard let old = self.status.maintenance.compaction.inForce, let new = self.spec.maintenance.compaction, old != new
+        else {
             return .zero
         }
         // A NOSPACE alarm would stop writes, and cost all history.

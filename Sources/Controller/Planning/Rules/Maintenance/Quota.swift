@@ -61,7 +61,9 @@ extension RuleContext {
     /// is tried whatever `dbSizeInUse` says, which may be stale.
     func mayShrinkToQuota(_ member: MemberView) -> Bool {
         func fits(_ bytes: Int64?) -> Bool { StorageSpec.leastQuota(forDatabaseOf: bytes ?? 0) <= self.spec.storage.quota }
-        guard self.status.maintenance.isQuotaRaised, !fits(member.response?.dbSize ?? member.previous?.dbSize) else { return false }
+        guard self.status.maintenance.isQuotaRaised, !fits(member.response?.dbSize ?? member.previous?.dbSize) else {
+            return false
+        }
         return self.status.maintenance.lastDefragmentation[member.name] == nil
             || fits(member.response?.dbSizeInUse ?? member.previous?.dbSizeInUse)
                 && self.memory.history[member.defragmentation]?.isSuspended != true

@@ -104,7 +104,9 @@ extension MaintenanceRules {
     /// freed pages until a later commit, and a cluster that refuses writes makes none.
     private func mayHideFreePages(_ member: MemberView) -> Bool {
         let status = self.status.maintenance
-        guard let compactedAt = status.lastCompactionTime, status.lastCompactedRevision == self.view.revision else { return false }
+        guard let compactedAt = status.lastCompactionTime, status.lastCompactedRevision == self.view.revision else {
+            return false
+        }
         return status.lastDefragmentation[member.name].map { $0 <= compactedAt } ?? true
     }
 

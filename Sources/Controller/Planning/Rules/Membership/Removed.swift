@@ -7,7 +7,8 @@ internal import Runtimes
 extension MembershipRules {
     /// Deletes what is older than the spec says; never what the last restore moved aside, nor what one is to read.
     mutating func clearRemoved() -> RuleResult? {
-        guard let age = self.status.maintenance.keepRemoved.inForce, let removed = self.input.observed.removed, self.operation == nil,
+        guard let age = self.status.maintenance.keepRemoved.inForce, let removed = self.input.observed.removed,
+            self.operation == nil,
             self.view.isQuorate
         else { return nil }
         // Which set is the newest is not known for sure while a machine is silent, unless the status names it.
