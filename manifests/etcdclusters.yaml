@@ -2069,6 +2069,9 @@ spec:
                       type: string
                       format: date-time
                       description: When it became unhealthy.
+                    disruption:
+                      type: string
+                      description: Restarting or Defragmenting, while the controller has taken it out of service on purpose.
                     errors:
                       type: array
                       items:
@@ -2485,6 +2488,55 @@ spec:
                           type: string
                         description: Earlier requests, which do not run again.
                     description: The last request of quorate compact or quorate defragment.
+                  quotaRaised:
+                    type: boolean
+                    description: Whether members have a higher quota until a restored database fits.
+                  compaction:
+                    type: object
+                    required:
+                    - retention
+                    properties:
+                      mode:
+                        type: string
+                        enum:
+                        - Periodic
+                        - Revision
+                        description: Whether retention is a duration or a number of revisions.
+                      retention:
+                        x-kubernetes-int-or-string: true
+                        description: "How much history to keep: for example 1h with Periodic, or 10000 with Revision."
+                    description: The value of spec.maintenance.compaction that last took effect.
+                  compactionPending:
+                    type: object
+                    required:
+                    - retention
+                    properties:
+                      mode:
+                        type: string
+                        enum:
+                        - Periodic
+                        - Revision
+                        description: Whether retention is a duration or a number of revisions.
+                      retention:
+                        x-kubernetes-int-or-string: true
+                        description: "How much history to keep: for example 1h with Periodic, or 10000 with Revision."
+                    description: A value of spec.maintenance.compaction that would delete more, and is delayed.
+                  compactionPendingUntil:
+                    type: string
+                    format: date-time
+                    description: When that value takes effect.
+                  keepRemoved:
+                    type: string
+                    pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
+                    description: The value of spec.recovery.keepRemoved that last took effect.
+                  keepRemovedPending:
+                    type: string
+                    pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
+                    description: A value of spec.recovery.keepRemoved that would delete more, and is delayed.
+                  keepRemovedPendingUntil:
+                    type: string
+                    format: date-time
+                    description: When that value takes effect.
                 description: The last compaction and defragmentation.
               tls:
                 type: object

@@ -193,7 +193,8 @@ private struct Alarm: Sendable {
             when: { cluster, condition in
                 // A full database and one that differs are told of by their alarms.
                 !["Creating", "NoSpace", "Corrupt"].contains(condition.reason) && !cluster.isRestoring
-                    && MemberDisruption(rawValue: condition.reason) == nil
+                    && (MemberDisruption(rawValue: condition.reason) == nil
+                        || cluster.status.members.contains { $0.state == .unhealthy && $0.disruption == nil })
             },
             remedy: { name, _ in "Check the members' logs: quorate logs \(name)" }),
         Alarm(
@@ -285,8 +286,13 @@ private struct Alarm: Sendable {
         Alarm(
             "BackupReady", .false, reasons: ["NoSnapshot"], "No snapshot",
             when: { cluster, _ in
-                !cluster.isChanging && cluster.spec.backup?.suspend == false && !cluster.status.isDisruptionPlanned
+                !cluster.isChanging && cluster.spec.backup?.suspend == false
                     && !cluster.status.jobs.contains { $0.type == .snapshot }
+            },
+            // The controller starts one just after a restore.
+            from: { cluster, _ in
+                let recovering = cluster.status.conditions.first { $0.type == "Recovering" }
+                return cluster.status.lastRestore == nil ? nil : recovering.map { $0.lastTransitionTime + .seconds(15) }
             },
             remedy: { name, _ in "Take one: quorate snapshot \(name)" }),
         Alarm(

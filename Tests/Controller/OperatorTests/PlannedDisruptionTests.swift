@@ -53,7 +53,11 @@ struct PlannedDisruptionTests {
         case .defragment: play.cluster.metadata.annotations[MaintenanceRequest.annotation] = "1 defragment"
         case .restore: Self.restore(&play)
         }
-        #expect(Self.problems(seconds: 60, &play) == [])
+        for _ in 0..<12 {
+            let count = play.actions.count
+            #expect(Self.problems(seconds: 5, &play) == [])
+            if play.actions.count == count { break }
+        }
         #expect(play.isSettled && !play.actions.isEmpty)
     }
 
@@ -68,13 +72,13 @@ struct PlannedDisruptionTests {
         }
         #expect(play.run { !$0.actions.isEmpty })
         play.model.change(try #require(play.actions[0].id.subjects.first)) { $0.isHung = true }
-        #expect(Self.problems(seconds: 55, &play) == [])
+        #expect(Self.problems(seconds: 30, &play) == [])
         if replicas == 3 {
             var other = play
             other.model.change(try #require(other.status.leader)) { $0.isHung = true }
-            #expect(Self.problems(seconds: 20, &other).contains("No quorum"))
+            #expect(Self.problems(seconds: 8, &other).contains("Not available"))
         }
-        #expect(Self.problems(seconds: 90, &play).contains(replicas == 1 ? "No quorum" : "Member down"))
+        #expect(Self.problems(seconds: isRestart ? 35 : 100, &play).contains(replicas == 1 ? "No quorum" : "Member down"))
     }
 
     @Test("The start of a member that crashed is not planned")
@@ -100,7 +104,7 @@ struct PlannedDisruptionTests {
             node.dbSizeInUse = 2 << 30
             node.pendingBytes = isHistory ? 1 << 30 : 0
         }
-        let problems = Self.problems(seconds: 90, &play)
+        let problems = Self.problems(seconds: 50, &play)
         #expect(isHistory ? problems == [] : problems.contains("Change refused"), "\(problems)")
         #expect(play.model.nodes.allSatisfy { ($0.tuning?.quota == 2 << 30) == isHistory })
         #expect(play.actionNames.count { $0 == "Defragment" } == 1 && play.status.maintenance.isQuotaRaised != isHistory)

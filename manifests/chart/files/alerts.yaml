@@ -13,7 +13,7 @@ groups:
       description: Start one, or check its log for why it is not the leader. Members keep running without it.
       runbook_url: "docs/guides/troubleshooting.md#notacting"
   - alert: EtcdQuorumLost
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='Quorate',status='false'}) == 1 and on (namespace, cluster) (quorate_member_database_size_bytes > 0 or quorate_cluster_quorate offset 15m == 0) unless on (namespace, cluster) (quorate_cluster_condition{type=~'ClusterIDMismatch',status='true'} == 1)"
+    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='Quorate',status='false'}) == 1 and on (namespace, cluster) (quorate_member_database_size_bytes > 0 or quorate_cluster_quorate offset 15m == 0) unless on (namespace, cluster) (quorate_cluster_condition{type=~'ClusterIDMismatch',status='true'} == 1) unless on (namespace, cluster) (quorate_cluster_planned_disruption == 1)"
     for: 1m
     labels:
       severity: critical
@@ -49,7 +49,7 @@ groups:
       description: "Raise the quota if the controller cannot free space. Replace a corrupt member. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#alarmsactive"
   - alert: EtcdMemberDown
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='Degraded',status='true'}) == 1 unless on (namespace, cluster) (quorate_cluster_quorate == 0) unless on (namespace, cluster) (quorate_cluster_condition{type=~'DataLost|ClusterIDMismatch|AuthenticationRequired',status='true'} == 1) unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_condition{type='Available',status='unknown'}) == 1)"
+    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='Degraded',status='true'}) == 1 unless on (namespace, cluster) (quorate_cluster_quorate == 0) unless on (namespace, cluster) (quorate_cluster_planned_disruption == 1) unless on (namespace, cluster) (quorate_cluster_condition{type=~'DataLost|ClusterIDMismatch|AuthenticationRequired',status='true'} == 1) unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_condition{type='Available',status='unknown'}) == 1)"
     for: 10m
     labels:
       severity: warning
@@ -58,7 +58,7 @@ groups:
       description: "Check what blocks the controller from replacing the member. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#degraded"
   - alert: EtcdQuorumAtRisk
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='QuorumAtRisk',status='true'}) == 1 unless on (namespace, cluster) (quorate_cluster_quorate == 0)"
+    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='QuorumAtRisk',status='true'}) == 1 unless on (namespace, cluster) (quorate_cluster_quorate == 0) unless on (namespace, cluster) (quorate_cluster_planned_disruption == 1)"
     for: 15m
     labels:
       severity: warning

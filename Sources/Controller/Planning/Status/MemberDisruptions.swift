@@ -12,7 +12,8 @@ extension RuleContext {
             member.refusal == nil || member.isLoginUnavailable, member.isRunning || self.runtime.reschedulesMembers
         else { return nil }
         // A member that crashed or hung was seen to be unhealthy before it was started.
-        let wasRestarted = previous.state == .ready && self.memory.restarts[member.name] != nil
+        let lastObserved = self.input.memory.absences.observedAt ?? self.now
+        let wasRestarted = previous.state == .ready && self.memory.restarts[member.name].map { $0.last > lastObserved } == true
         guard wasRestarted || previous.disruption == .restarting else { return nil }
         // A member reads its whole database before it responds: allow a minute, and one more for each GiB.
         let deadline = Duration.seconds(60 + 60 * (max(0, previous.dbSize) >> 30))
