@@ -13,7 +13,7 @@ spec:
   clusterRef: orders
   approved: false
   # The default is the newest snapshot: while the cluster has quorum, all later writes are lost.
-  # For point-in-time recovery, add one of:
+  # For point-in-time recovery, add one of these, and read the new plan before you approve it:
   # target: {revision: 41}
   # target: {time: 2026-11-22T23:04:05Z}
   # target: {beforeDelete: /orders/2}

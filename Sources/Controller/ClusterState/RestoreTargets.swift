@@ -44,8 +44,8 @@ public struct TargetQuery: Sendable, Hashable {
     /// Identifies the question, while snapshots come and go.
     var identity: [String] {
         let source = self.aside.isEmpty ? [self.from ?? "", self.from == nil ? self.clusterID : ""] : []
-        return [self.target.detail, String(self.survivors.isEmpty), String(self.stagesData)] + source
-            + (self.timeline.map { [$0] } ?? []) + (self.replaysArchive ? ["archive"] : [])
+        let options = [self.timeline, self.replaysArchive ? "archive" : nil, self.allowsDamagedLog ? "damaged" : nil]
+        return [self.target.detail, String(self.survivors.isEmpty), String(self.stagesData)] + source + options.compactMap(\.self)
     }
 
     /// The question, for people.

@@ -71,6 +71,10 @@ public struct RestoreBasis: Sendable, Hashable {
     public var isQuorate: Bool
     /// Without quorum: the members whose data was there, which is brought back as well.
     public var survivors: [String]
+    /// Identifies the source and target that the plan was computed from. Nil in the plans of earlier versions.
+    package var specHash: String?
+    /// The request's `metadata.generation` when the plan was computed. Nil in the plans of earlier versions.
+    package var generation: Int64?
 
     public init(clusterID: String, isQuorate: Bool, survivors: [String]) {
         self.clusterID = clusterID

@@ -96,7 +96,7 @@ extension EtcdRestore: OneTimeRequest {
     public var isPlan: Bool { !self.spec.approved && self.status.phase == .awaitingApproval }
 
     /// The command that carries out what this plan shows, and nothing else.
-    public var approvalCommand: String { "quorate restore \(self.spec.clusterRef) --approve --plan \(self.metadata.name)" }
+    public var approvalCommand: String { "quorate restore \(self.spec.clusterRef) --approve --plan \(self.planID)" }
 
     /// The command that shows what the same would do now.
     public var planCommand: String {

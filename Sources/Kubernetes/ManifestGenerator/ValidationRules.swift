@@ -12,11 +12,32 @@ enum ValidationRules {
         let rules =
             switch kind {
             case EtcdCluster.kind: self.cluster
-            case EtcdSnapshot.kind, EtcdRestore.kind:
-                [("self.spec.clusterRef == oldSelf.spec.clusterRef", "spec.clusterRef cannot be changed")]
+            case EtcdSnapshot.kind: self.request
+            case EtcdRestore.kind: self.request + self.restore
             default: [(String, String)]()
             }
         return rules.isEmpty ? nil : .sequence(rules.map { .mapping(["rule": .string($0), "message": .string($1)]) })
+    }
+
+    private static var request: [(String, String)] {
+        [("self.spec.clusterRef == oldSelf.spec.clusterRef", "spec.clusterRef cannot be changed")]
+    }
+
+    /// Keeps the spec of a restore as it was run. `target.latest` is left out, because it means the same as no target.
+    private static var restore: [(String, String)] {
+        let isEditable =
+            "!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase in ['Pending', 'AwaitingApproval']"
+        let targets = ["endOfArchive", "revision", "time", "beforeDelete"].map { "target.\($0)" }
+        return (["from", "timeline", "allowDamagedLog", "requestID", "undo"] + targets).map { field in
+            func isSet(_ object: String) -> String {
+                "(\(targets.contains(field) ? "has(\(object).spec.target) && " : "")has(\(object).spec.\(field)))"
+            }
+            let (new, old) = (isSet("self"), isSet("oldSelf"))
+            return (
+                "\(isEditable) || (\(new) ? \(old) && self.spec.\(field) == oldSelf.spec.\(field) : !\(old))",
+                "spec.\(field) cannot be changed once the restore has started or finished: create one with another name"
+            )
+        }
     }
 
     private static var cluster: [(String, String)] {

@@ -158,6 +158,25 @@ struct RestoreCommandTests {
         restore.status.report = report
     }
 
+    @Test("The ID of a plan does not approve the plan that replaced it after an edit")
+    func editedPlan() async throws {
+        let objects = Objects { restore in
+            Self.show(&restore)
+            restore.status.basis = RestoreBasis(clusterID: "1", isQuorate: true, survivors: [])
+            restore.status.basis?.specHash = restore.spec.source.specHash
+            restore.status.basis?.generation = 2
+        }
+        try await FakeController.run {
+            objects.answer($0)
+        } _: { _, address in
+            #expect(await Recorder().run(["restore", "orders"], at: address) == .unsafe)
+            let (name, stale) = ("orders-\(Samples.now.namePart)", Recorder())
+            #expect(await stale.run(["restore", "orders", "--approve", "--plan", name], at: address) == .unsafe)
+            #expect(stale.notes.hasSuffix("--plan \(name)@2\n") && objects.all.map(\.spec.approved) == [false])
+            #expect(await Recorder().run(["restore", "orders", "--approve", "--plan", "\(name)@2"], at: address) == .done)
+        }
+    }
+
     @Test("The words that a plan prints carry out that plan")
     func asPrinted() async throws {
         let objects = Objects { Self.show(&$0) }

@@ -66,6 +66,96 @@ struct OneTimeRequestTests {
         play.actions = []
     }
 
+    // MARK: Edits
+
+    private static func edit(_ play: inout Play, _ change: (inout EtcdRestoreSpec) -> Void) {
+        change(&play.requests.restores[0].spec)
+        play.requests.restores[0].metadata.generation += 1
+    }
+
+    /// Snapshots at the revisions 10 and 30, and a plan that restores the newer one.
+    private static func planned() -> Play {
+        var play = Self.play()
+        Self.takeSnapshot("s30", at: 30, &play)
+        Self.plan(&play)
+        play.requests.restores[0].metadata.generation = 1
+        #expect(play.requests.restores[0].status.report?.revision == 30)
+        return play
+    }
+
+    @Test("An edited plan is computed again, and the approval runs the new one", arguments: [false, true], [false, true])
+    func editedPlan(restarts: Bool, isOfEarlierVersion: Bool) {
+        var play = Self.planned()
+        if isOfEarlierVersion { play.requests.restores[0].status.basis?.specHash = nil }
+        if restarts { play.memory = ClusterMemory() }
+        Self.edit(&play) { $0.source.target = .revision(10) }
+        play.step()
+        #expect(play.requests.restores.first?.status.report == nil)
+        #expect(play.run { $0.requests.restores.first?.status.report?.revision == 10 })
+        #expect(play.requests.restores.first?.status.message.hasSuffix("--plan plan@2") == true)
+        Self.edit(&play) { $0.approved = true }
+        let ending = Self.endings(&play, turns: 100)["plan"]
+        #expect(ending?.phase == .succeeded && ending?.report?.revision == 10)
+    }
+
+    @Test("An approval does not cover an edit that comes with it, or during the build", arguments: [false, true])
+    func editedApproval(isBuilding: Bool) {
+        let edits: [(inout RestoreSource) -> Void] = [
+            { $0.target = .beforeDelete("/a") }, { $0.isEndOfArchive = true }, { $0.from = "file:///other" },
+            { $0.timeline = "1" }, { $0.allowsDamagedLog = true }, { $0.isUndo = true }, { $0.requestID = "2" },
+        ]
+        #expect(edits.count == Mirror(reflecting: RestoreSource()).children.count, "a new field belongs in specHash")
+        for change in edits {
+            var play = Self.planned()
+            play.slowJobs = [.restore]
+            Self.edit(&play) { $0.approved = true }
+            if isBuilding { #expect(play.run { $0.jobs[.restore] != nil }) }
+            Self.edit(&play) { change(&$0.source) }
+            let ending = Self.endings(&play)["plan"]
+            #expect(ending?.reason == "Outdated" && ending?.report == nil)
+            #expect(play.jobs.isEmpty && !play.actionNames.contains("Stop"))
+        }
+    }
+
+    @Test("A plan stays valid if only its expiry is edited, also one of an earlier version", arguments: [false, true])
+    func uneditedPlan(isOfEarlierVersion: Bool) {
+        var play = Self.planned()
+        if isOfEarlierVersion { play.requests.restores[0].status.basis?.specHash = nil }
+        play.requests.restores[0].spec.expires = play.now + .seconds(3600)
+        Self.edit(&play) { $0.approved = true }
+        #expect(Self.endings(&play, turns: 100)["plan"]?.phase == .succeeded)
+    }
+
+    @Test("An approved restore does not start while Kubernetes shows another spec, which was refused")
+    func refusedEdit() {
+        var play = Self.planned()
+        Self.edit(&play) { $0.approved = true }
+        play.requests.restores[0].metadata.annotations[SpecRefusal.annotation] = "spec.target: set one field"
+        #expect(Self.endings(&play)["plan"]?.reason == "Outdated" && play.actions.isEmpty)
+    }
+
+    @Test("Data that was built with allowDamagedLog is not used once that is removed")
+    func editedWithoutPlan() {
+        var play = Self.play()
+        play.requests.restores = [Self.restore(given: play.now)]
+        Self.edit(&play) { $0.source.allowsDamagedLog = true }
+        #expect(play.run { $0.actionNames == ["ResolveTarget"] })
+        Self.edit(&play) { $0.source.allowsDamagedLog = false }
+        #expect(Self.endings(&play, turns: 100)["r"]?.phase == .succeeded)
+        #expect(play.actionNames.count { $0 == "ResolveTarget" } == 2)
+    }
+
+    @Test("A request that is re-created with another target does not get the running restore's result", arguments: [false, true])
+    func recreated(hasMovedData: Bool) {
+        var play = Self.planned()
+        Self.edit(&play) { $0.approved = true }
+        #expect(play.run { $0.requests.restores.first?.status.phase == (hasMovedData ? RestorePhase.restoring : .stopping) })
+        play.requests.restores = [Self.restore("plan", given: play.now, .revision(10))]
+        let ending = Self.endings(&play, turns: 100)["plan"]
+        #expect(ending?.reason == "Outdated" && ending?.report == nil)
+        #expect(play.isSettled && play.actionNames.contains("Restore") == hasMovedData)
+    }
+
     // MARK: Pauses
 
     @Test("What is asked for while the cluster is paused is refused with the reason, and does not run after it")

@@ -40,7 +40,9 @@ enum RestoreIntent: Hashable {
         let isLost = cluster.status.phase == .quorumLost
         var own = restores.filter { $0.spec.clusterRef == name }.sorted { Self.order($0) > Self.order($1) }
         // "2m" says too little by itself: what it last stood for is meant, whatever else was asked for since.
-        let last = ago.flatMap { ago in own.first { $0.ago == ago && $0.spec.source.from == source.from } }
+        let last = ago.flatMap { ago in
+            own.first { $0.ago == ago && $0.spec.source.changedFields(since: source).allSatisfy { $0 == "target" } }
+        }
         if let last { own = [last] }
         for restore in own {
             let isSame = restore.spec.source == source || last != nil

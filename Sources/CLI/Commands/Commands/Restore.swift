@@ -173,7 +173,7 @@ struct Restore: ControllerCommand {
         if let plan {
             let restore = try await self.find(plan, in: context)
             guard self.approve else { return try await self.show(restore, in: context) }
-            return try await self.carryOut(restore, in: context)
+            return try await self.carryOut(restore, shownAs: plan, in: context)
         }
         let cluster = try await context.client.get(EtcdCluster.self, self.cluster)
         let ago = self.moment.toTime?.ago
@@ -184,9 +184,11 @@ struct Restore: ControllerCommand {
             self.source, ago: ago, of: cluster, restores: restores, snapshots: snapshots, now: context.now)
         switch request {
         case .plan(let plan):
+            // A relative time stands for the target that was first shown, and not for one that was edited in later.
+            let id = plan.spec.source == self.source ? plan.planID : plan.metadata.name
             let target = plan.ago == nil ? "" : ", with the target that was shown: \(plan.spec.source.target)"
-            context.note("This approves the plan \(plan.metadata.name)\(target).\n")
-            try await self.carryOut(plan, in: context)
+            if id == plan.planID { context.note("This approves the plan \(id)\(target).\n") }
+            try await self.carryOut(plan, shownAs: id, in: context)
         case .underWay(let restore):
             context.note("The same restore is already in progress: \(restore.reference). It is not repeated.\n")
             try await self.follow(restore, isOwn: false, in: context)
@@ -280,7 +282,7 @@ struct Restore: ControllerCommand {
 
     private func find(_ plan: String, in context: Context) async throws -> EtcdRestore {
         do {
-            let restore = try await context.client.get(EtcdRestore.self, plan)
+            let restore = try await context.client.get(EtcdRestore.self, EtcdRestore.name(ofPlan: plan))
             if restore.spec.clusterRef == self.cluster { return restore }
         } catch let error as RefusedRequest where error.code == 404 {}
         throw CommandError(
@@ -288,7 +290,8 @@ struct Restore: ControllerCommand {
     }
 
     /// Approves a plan, and follows it to its end.
-    private func carryOut(_ plan: EtcdRestore, in context: Context) async throws {
+    /// - Parameter id: The ID of the plan that the user saw. If the request has another one now, that is shown instead.
+    private func carryOut(_ plan: EtcdRestore, shownAs id: String, in context: Context) async throws {
         let name = plan.metadata.name
         if plan.spec.approved {
             context.note("\(plan.reference) was already approved, so it is not repeated.\n")
@@ -298,8 +301,14 @@ struct Restore: ControllerCommand {
         if let end = plan.end, end <= context.now {
             return try await self.showAnew(plan, because: "It expired at \(end).", in: context)
         }
+        guard plan.planID == id, !plan.hasStalePlan else {
+            context.note("\(plan.reference) was edited, so \(id) is not its current plan. This is what it would do now.\n")
+            return try await self.show(plan, in: context)
+        }
+        // The version makes the approval fail if the request is edited in between. Until there is a plan, progress changes it.
+        let version = plan.status.basis == nil ? "" : #""metadata":{"resourceVersion":"\#(plan.metadata.resourceVersion)"},"#
         let approved = try await RequestCancellation.unbroken {
-            try await context.client.patch(EtcdRestore.self, name, #"{"spec":{"approved":true}}"#)
+            try await context.client.patch(EtcdRestore.self, name, #"{\#(version)"spec":{"approved":true}}"#)
         }
         try await self.follow(approved, isOwn: true, in: context)
     }
@@ -329,11 +338,11 @@ struct Restore: ControllerCommand {
             let seen = try await context.client.get(EtcdRestore.self, restore.metadata.name)
             switch seen.status.phase {
             case .failed: throw CommandError(.failed, "\(restore.reference): \(seen.status.message)")
-            case .awaitingApproval where seen.status.report != nil: return seen
+            case .awaitingApproval where seen.status.report != nil && !seen.hasStalePlan: return seen
             default: progress.show(seen.status.phase.rawValue, seen.status.message)
             }
             // In Kubernetes the API responds even if no operator runs, and then nothing marks the request as expired.
-            if seen.status.message.isEmpty, let end = seen.end, end <= context.now {
+            if seen.status.message.isEmpty || seen.hasStalePlan, let end = seen.end, end <= context.now {
                 throw CommandError(
                     .failed,
                     "the controller has not started the preview by \(end); to check again:  quorate describe er "

@@ -300,9 +300,9 @@ extension EtcdRestore: AdmittedResource {
     public static func refusals(changing old: EtcdRestore, to new: EtcdRestore) -> [SpecError] {
         var errors: [SpecError] = []
         if old.spec.clusterRef != new.spec.clusterRef { errors.append(.init("spec.clusterRef", "cannot be changed")) }
-        if old.status.phase != .pending, old.status.phase != .awaitingApproval, old.spec.source != new.spec.source {
-            let field = old.spec.source.requestID == new.spec.source.requestID ? "spec.from" : "spec.requestID"
-            errors.append(.init(field, "cannot be changed once the restore has started"))
+        if old.status.phase != .pending, old.status.phase != .awaitingApproval {
+            let message = "cannot be changed once the restore has started or finished: create one with another name"
+            errors += new.spec.source.changedFields(since: old.spec.source).map { SpecError("spec.\($0)", message) }
         }
         return errors
     }

@@ -111,6 +111,7 @@ struct SpecFileDecision<Object: AdmittedResource> {
         do {
             if let refusal = question.refusal { throw refusal }
             let wanted = try Object(document: says.changing(existing.document, since: before), file: "")
+                .withRestoreSource(of: document)
             let object = try Admission.replace(existing, with: before == nil ? wanted.keepingStore(of: existing) : wanted)
             self.deed = object == existing ? .nothing : .changed(says.changes(since: before))
             self.record = heard
@@ -174,6 +175,15 @@ struct SpecFileDecision<Object: AdmittedResource> {
 extension AdmittedResource {
     /// Whether it asks for something to be done once.
     static var isOrder: Bool { Self.self == EtcdSnapshot.self || Self.self == EtcdRestore.self }
+
+    /// A restore takes its cluster and source from the file as a whole, and not only the fields that changed. Otherwise, after
+    /// an edit that was refused or made through the API, the file would approve a restore that it does not describe.
+    fileprivate func withRestoreSource(of document: ManifestDocument) -> Self {
+        guard var restore = self as? EtcdRestore, case .restore(let stated)? = document.resource else { return self }
+        restore.spec.clusterRef = stated.spec.clusterRef
+        restore.spec.source = stated.spec.source
+        return restore as? Self ?? self
+    }
 
     /// A cluster that was recovered from a copy of its backup store stays with the copy when its spec file is first read: the
     /// file still names the original store.

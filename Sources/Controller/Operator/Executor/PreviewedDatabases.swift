@@ -22,7 +22,7 @@ final class PreviewedDatabases: Sendable {
             let own = self.question
             return approved.isReusable && approved.plannedRevision == self.resolved.revision
                 && (approved.asker, approved.from, approved.clusterID) == (own.asker, own.from, own.clusterID)
-                && approved.allowsDamagedLog == own.allowsDamagedLog
+                && approved.allowsDamagedLog == own.allowsDamagedLog && approved.timeline == own.timeline
                 && [own.target, .revision(self.resolved.revision)].contains(approved.target)
                 && self.resolved.snapshot.flatMap { approved.damagedSnapshots[$0.name] } == nil
         }

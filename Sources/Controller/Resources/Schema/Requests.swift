@@ -59,7 +59,7 @@ extension EtcdRestoreStatus: Fielded {
         list.field(
             "expires", &self.expires, .timestamp, "When the plan expires, unless it has started. spec.expires takes precedence."
         )
-        list.field("basis", &self.basis, .object, "The state of the cluster when the plan was made.")
+        list.field("basis", &self.basis, .object, "The spec and the cluster state that the plan was computed from.")
         list.field("report", &self.report, .object, "What was restored, and what could not be.")
         list.field("startedAt", &self.startedAt, .timestamp, "When the restore started.")
         list.field("completedAt", &self.completedAt, .timestamp, "When the request succeeded or failed.")
@@ -84,6 +84,8 @@ extension RestoreBasis: Fielded {
             "survivors", &self.survivors, .list(of: .text),
             "The members whose data was available, if the cluster had no quorum."
         )
+        list.field("specHash", &self.specHash, .text, "Identifies the source and target that the plan was computed from.")
+        list.field("generation", &self.generation, .integer, "The metadata.generation that the plan was computed from.")
     }
 }
 

@@ -34,8 +34,10 @@ extension RestoreRules {
     func awaitsArchive(_ restore: EtcdRestore) -> Bool {
         guard restore.spec.source.target != .latest || restore.spec.source.isEndOfArchive, self.view.isQuorate,
             let archive = self.input.observed.archive,
-            archive.failure == nil || archive.spool != nil, let asked = restore.metadata.creationTimestamp
+            archive.failure == nil || archive.spool != nil, var asked = restore.metadata.creationTimestamp
         else { return false }
+        // An edit discards the plan and renews the request.
+        if restore.status.basis == nil, let expires = restore.status.expires { asked = expires - OneTimeRequests.timeout }
         let until = archive.spool?.completeUntil ?? archive.completeUntil ?? archive.openedAt
         return until < asked && (.zero..<Duration.seconds(10)).contains(self.now - asked)
     }

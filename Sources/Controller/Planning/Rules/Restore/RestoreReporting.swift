@@ -52,6 +52,8 @@ extension RestoreRules {
         }
         restore.status.report = report
         restore.status.basis = self.basis
+        restore.status.basis?.specHash = restore.spec.source.specHash
+        restore.status.basis?.generation = restore.metadata.generation
         // However long it took to read the snapshot, a person has time to read this.
         restore.status.expires = self.now + OneTimeRequests.timeout
         let end = restore.end ?? self.now
@@ -74,7 +76,7 @@ extension RestoreRules {
     ///   - artifact: The snapshot, when the restore begins.
     mutating func report(_ phase: RestorePhase, _ restored: RestoredData? = nil, artifact: SnapshotArtifact? = nil) {
         guard let restoration = self.restoration,
-            var restore = self.input.requests.restores.first(where: { $0.metadata.name == restoration.request })
+            var restore = self.openRestores.first(where: { $0.metadata.name == restoration.request })
         else { return }
         if restore.status.startedAt == nil { restore.status.startedAt = self.now }
         restore.status.report = restoration.report(artifact: artifact ?? restore.status.report?.artifact, restored)

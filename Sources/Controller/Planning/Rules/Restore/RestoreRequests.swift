@@ -6,7 +6,7 @@ internal import Resources
 /// An order counts once, and has an end. What cannot be done now is refused: were it to wait for better times, it would be
 /// done when nobody expects it, and a restore would bring old data back over new.
 extension RestoreRules {
-    /// Fails the restore requests that can no longer be carried out, each with the reason.
+    /// Fails the restore requests that can no longer be carried out, each with the reason, and discards stale plans.
     mutating func expireRequests() {
         for restore in self.openRestores {
             if let refusal = self.mode.refusal(of: .restore, cluster: self.name) {
@@ -14,8 +14,44 @@ extension RestoreRules {
                 self.write(restore, .failed, "\(refusal). To restore it yourself, start with: \(command)")
             } else if let (refusal, message) = self.refusal(of: restore) {
                 self.refuse(restore, refusal, message)
+            } else if restore.hasStalePlan, !self.hasBegun(restore) {
+                self.discardPlan(of: restore)
             }
         }
+    }
+
+    /// Resets an unapproved request whose spec was edited, so that it is planned again.
+    private mutating func discardPlan(of restore: EtcdRestore) {
+        var restore = restore
+        restore.status = EtcdRestoreStatus()
+        restore.status.expires = self.now + OneTimeRequests.timeout
+        self.state.resolved[restore.metadata.name] = nil
+        let message = "The spec has changed, so the restore is planned again."
+        self.write(restore, .pending, message)
+        self.event("PlanDiscarded", "\(restore.metadata.name): \(message)")
+    }
+
+    /// Why a request must fail because its spec is not the one that was approved or started; nil if it is.
+    private func specMismatch(of restore: EtcdRestore) -> String? {
+        let name = restore.metadata.name
+        let remedy = "Create the request again with another name, or run: \(restore.planCommand)"
+        if self.hasBegun(restore) {
+            // Admission refuses such an edit, but the object can be deleted and created again under its name.
+            guard let restoration = self.restoration, restoration.request == name, let started = restoration.fingerprint,
+                started != self.fingerprint(of: restore.spec.source, named: name)
+            else { return nil }
+            return "This spec was not run: a restore named \(name) had already started with another one, up to revision "
+                + "\(restoration.revision). That restore continues only if it has moved data aside. \(remedy)"
+        }
+        guard restore.spec.approved else { return nil }
+        // Kubernetes shows the refused spec, while this is the one that was accepted before it.
+        if restore.metadata.annotations[SpecRefusal.annotation] != nil {
+            return "Nothing was restored: the spec was edited after its approval, and the event SpecRefused says why the "
+                + "edit is invalid. Correct it, and create the request again with another name."
+        }
+        guard restore.hasStalePlan else { return nil }
+        return "Nothing was restored: the spec has changed since the plan was made, and the approval covers only that plan. "
+            + remedy
     }
 
     /// Fails the requests that name no source, while the backup store holds only a lost cluster's backups. Restoring one of its
@@ -38,6 +74,8 @@ extension RestoreRules {
 
     mutating func refuse(_ restore: EtcdRestore, _ refusal: OneTimeRequests.Refusal, _ message: String) {
         var restore = restore
+        // The report would describe another spec than the one above it.
+        if restore.hasStalePlan, !self.hasBegun(restore) { restore.status.report = nil }
         restore.status.phase = .failed
         restore.status.completedAt = self.now
         restore.status.reason = refusal.rawValue
@@ -52,6 +90,7 @@ extension RestoreRules {
         if self.cluster.metadata.deletionTimestamp != nil {
             return (.deleted, "\(self.name) was deleted before the restore completed.")
         }
+        if let message = self.specMismatch(of: restore) { return (.outdated, message) }
         guard !self.hasBegun(restore) else { return nil }
         if restore.isAutomatic {
             return self.view.isQuorate ? (.outdated, "\(self.name) has quorum again, so nothing is restored.") : nil

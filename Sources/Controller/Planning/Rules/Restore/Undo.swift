@@ -13,7 +13,7 @@ extension RestoreRules {
         guard let operation = self.operation, operation.step == .stop || operation.step == .moveAside,
             let name = restoration.request, restoration.inheritedLabel == nil
         else { return nil }
-        let request = self.input.requests.restores.first { $0.metadata.name == name }
+        let request = self.openRestores.first { $0.metadata.name == name }
         if request?.isWanted == true { return nil }
         let hasMoved = self.input.observed.removed?.data.contains { $0.label == name && $0.movedAt >= operation.startedAt }
         guard restoration.movedAside.isEmpty, hasMoved != true else { return nil }

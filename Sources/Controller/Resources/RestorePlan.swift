@@ -1,0 +1,57 @@
+internal import Domain
+internal import Platform
+
+// Binds the plan of a restore to the spec that it was computed from.
+
+extension RestoreSource {
+    /// The fields that are set, by their names in the spec. ``specHash`` is stored, so these encodings must not change.
+    private var values: [String: String] {
+        let target: String? =
+            switch self.target {
+            case .latest: self.isEndOfArchive ? "endOfArchive" : nil
+            case .revision(let revision): "revision:\(revision)"
+            case .time(let time): "time:\(time.nanoseconds)"
+            case .beforeDelete(let key): "beforeDelete:\(key)"
+            }
+        let all: [String: String?] = [
+            "from": self.from, "target": target, "timeline": self.timeline, "requestID": self.requestID,
+            "undo": self.isUndo ? "true" : nil, "allowDamagedLog": self.allowsDamagedLog ? "true" : nil,
+        ]
+        return all.compactMapValues { $0 }
+    }
+
+    /// The value of `status.basis.specHash` in a plan for this source.
+    package var specHash: String {
+        let fields = self.values.map { "\($0.key)=\($0.value)" }.sorted()
+        return String(FNV1a.checksum(fields.joined(separator: "\0").utf8), radix: 16)
+    }
+
+    /// The names of the spec fields in which two sources differ, sorted.
+    package func changedFields(since old: RestoreSource) -> [String] {
+        let (before, after) = (old.values, self.values)
+        return Set(before.keys).union(after.keys).filter { before[$0] != after[$0] }.sorted()
+    }
+}
+
+extension EtcdRestore {
+    /// Whether the plan in the status was computed from another source or target than the spec has now.
+    package var hasStalePlan: Bool {
+        guard let basis = self.status.basis else { return false }
+        if let hash = basis.specHash { return hash != self.spec.source.specHash }
+        // Earlier versions recorded only the target. Creating a request and approving it account for two generations.
+        if self.spec.approved, self.metadata.generation > 2 { return true }
+        guard let report = self.status.report else { return false }
+        let replaysArchive = self.spec.source.isEndOfArchive && basis.isQuorate
+        return report.target != (replaysArchive ? .revision(max(1, report.revision)) : self.spec.source.target)
+    }
+
+    /// The value of `--plan` that approves the current plan: the request's name, or `NAME@GENERATION` after an edit. A command
+    /// that was printed before the edit therefore does not approve the new plan.
+    package var planID: String {
+        let generation = self.status.basis.map { $0.generation ?? 1 } ?? self.metadata.generation
+        return generation > 1 ? "\(self.metadata.name)@\(generation)" : self.metadata.name
+    }
+
+    /// The name of the request that a ``planID`` belongs to.
+    package static func name(ofPlan id: String) -> String { String(id.prefix { $0 != "@" }) }
+}
