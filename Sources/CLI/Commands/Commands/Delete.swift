@@ -117,6 +117,10 @@ struct Delete: ControllerCommand {
             guard response == name else {
                 throw CommandError(.unsafe, "nothing was deleted: you did not type \"\(name)\"")
             }
+            // Git may have changed the deletion policy while the prompt was open.
+            if let shown = object as? EtcdCluster, try await context.client.get(EtcdCluster.self, name).spec != shown.spec {
+                throw CommandError(.unsafe, "nothing was deleted: the spec of \(name) has changed; run the command again")
+            }
         }
         if abandons {
             let request = #"{"metadata":{"annotations":{"\#(AbandonAdoptionRequest.annotation)":"\#(object.metadata.uid)"}}}"#
