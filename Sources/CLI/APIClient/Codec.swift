@@ -74,9 +74,17 @@ package enum Codec {
 
     /// Reads a file of specs. Of one with an error no object is taken.
     package static func manifest(
-        _ bytes: [UInt8], file: String, knowsZone: ((String) -> Bool)? = nil, into read: inout ManifestFiles
+        _ bytes: [UInt8], file: String, skipsForeign: Bool = false, knowsZone: ((String) -> Bool)? = nil,
+        into read: inout ManifestFiles
     ) {
-        let reading = Manifest.read(bytes, file: file, knowsZone: knowsZone)
+        let reading = Manifest.read(bytes, file: file, skipsForeign: skipsForeign, knowsZone: knowsZone)
+        if let note = reading.foreignNote {
+            read.warnings.append(note)
+            if reading.documents.isEmpty, reading.errors.isEmpty {
+                read.foreignCount += 1
+                return
+            }
+        }
         read.errors += reading.errors.map(\.description)
         read.warnings += reading.warnings.map(\.description)
         read.documents += reading.documents

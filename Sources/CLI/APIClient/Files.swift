@@ -1,26 +1,10 @@
 internal import Backups
 package import Domain
-internal import Glibc
 internal import Platform
 package import Resources
 
 /// Files that a person names on the command line.
 package enum Files {
-    /// A file stands for itself, a directory for the specs in it, by name: the same that `quorate run` reads there.
-    package static func expand(_ path: String) throws(CommandError) -> [String] {
-        guard path != "-", let directory = unsafe opendir(path) else { return [path] }
-        defer { unsafe closedir(directory) }
-        var names: [String] = []
-        while let entry = unsafe readdir(directory) {
-            let name = unsafe withUnsafePointer(to: &entry.pointee.d_name) { pointer in
-                unsafe pointer.withMemoryRebound(to: CChar.self, capacity: 256) { unsafe String(cString: $0) }
-            }
-            if Manifest.isSpecFile(name) { names.append(name) }
-        }
-        guard !names.isEmpty else { throw CommandError(.usage, "\(path): no .yaml, .yml or .json file in this directory") }
-        return names.sorted().map { path.hasSuffix("/") ? path + $0 : "\(path)/\($0)" }
-    }
-
     /// The path that a `file://` URI names, as the controller and the commands print it; of an `s3://` URI itself, which
     /// ``backupDisk()`` reads. Any other text stays.
     package static func local(_ text: String) throws(CommandError) -> String {
@@ -45,22 +29,38 @@ package struct ManifestFiles {
     package var count = 0
     /// The files without content, such as those with only comments.
     package var emptyFiles: [String] = []
+    /// How many files have only documents of other tools.
+    var foreignCount = 0
 
     /// - Parameter knowsZone: Whether there is a time zone of that name; nil when it is not to be looked at.
-    package static func read(_ paths: [String], knowsZone: ((String) -> Bool)? = nil) -> ManifestFiles {
+    package static func read(
+        _ paths: [String], isRecursive: Bool = false, knowsZone: ((String) -> Bool)? = nil
+    ) -> ManifestFiles {
         var read = ManifestFiles()
         var seen: Set<String> = []
-        for path in paths {
-            do throws(CommandError) {
-                for file in try Files.expand(path) where seen.insert(file == "-" ? file : absolutePath(file)).inserted {
-                    read.count += 1
-                    let name = file == "-" ? "<stdin>" : file
-                    try Codec.manifest(InputFile.read(file), file: name, knowsZone: knowsZone, into: &read)
+        let disk = RealDisk()
+        let listings = paths.map { SpecListing($0, isRecursive: isRecursive, disk: disk) }
+        for (path, listing) in zip(paths, listings) {
+            read.errors += listing.errors.map(\.description)
+            if listing.files.isEmpty, listing.errors.isEmpty {
+                read.errors.append("\(path): no .yaml, .yml or .json file in this directory")
+            }
+            for file in listing.files where seen.insert(file == "-" ? file : absolutePath(file)).inserted {
+                read.count += 1
+                do throws(CommandError) {
+                    try Codec.manifest(
+                        InputFile.read(file), file: file == "-" ? "<stdin>" : file, skipsForeign: !paths.contains(file),
+                        knowsZone: knowsZone, into: &read)
+                } catch {
+                    read.errors.append(error.message)
                 }
-            } catch {
-                read.errors.append(error.message)
             }
         }
+        if read.foreignCount > 0, read.foreignCount + read.emptyFiles.count == read.count {
+            read.errors.append("\(paths.joined(separator: ", ")): none of the files is a Quorate spec")
+        }
+        let skipped = SpecListing.skipped(in: listings).keys.filter { SpecListing.hasSpecs(below: $0, disk: disk) }
+        if let warning = SpecListing.warning(skipping: skipped) { read.warnings.append(warning) }
         // An empty file among others may be a placeholder, or a spec that is commented out.
         if read.emptyFiles.count == read.count {
             read.errors += read.emptyFiles.map { "\($0): contains no objects; expected apiVersion, kind, metadata and spec" }

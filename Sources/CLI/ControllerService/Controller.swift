@@ -160,7 +160,7 @@ package enum Controller {
         _ options: RunOptions, isAlone: Bool, _ disk: RealDisk, _ clock: SystemClock, _ log: Logger
     ) -> SpecFiles {
         SpecFiles(
-            options.specs.map { absolutePath($0) },
+            options.specs.map { absolutePath($0) }, isRecursive: options.isRecursive,
             machine: isAlone ? "" : "\(ProcessEnvironment.hostName):\(absolutePath(options.dataDirectory))", disk: disk,
             clock: clock, log: log
         )

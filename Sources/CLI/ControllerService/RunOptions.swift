@@ -8,6 +8,8 @@ internal import Platform
 package struct RunOptions: Sendable, Hashable {
     /// Files and directories.
     var specs: [String]
+    /// Whether the subdirectories of `specs` are watched too.
+    var isRecursive: Bool
     package var dataDirectory: String
     var keyFile: String
     var listen: ListenAddress
@@ -27,11 +29,13 @@ package struct RunOptions: Sendable, Hashable {
     var recovery: RecoveryRun?
 
     package init(
-        specs: [String], dataDirectory: String, keyFile: String, listen: ListenAddress, listenFiles: TLSFiles? = nil,
+        specs: [String], isRecursive: Bool = false, dataDirectory: String, keyFile: String, listen: ListenAddress,
+        listenFiles: TLSFiles? = nil,
         store: [String], storeFiles: TLSFiles? = nil, joinListen: HostAndPort? = nil, metricsListen: HostAndPort? = nil,
         kubernetes: OperatorSettings? = nil, recovery: RecoveryRun? = nil
     ) {
         self.specs = specs
+        self.isRecursive = isRecursive
         self.dataDirectory = dataDirectory
         self.keyFile = keyFile
         self.listen = listen

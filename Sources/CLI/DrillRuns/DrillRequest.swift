@@ -19,8 +19,8 @@ package struct DrillRequest: Sendable {
     /// - Parameters:
     ///   - words: Scenarios, and at most one name of a cluster.
     ///   - files: With specs of clusters and at most one drill.
-    package static func read(words: [String], files: [String]) throws(CommandError) -> DrillRequest {
-        let read = ManifestFiles.read(files)
+    package static func read(words: [String], files: [String], isRecursive: Bool = false) throws(CommandError) -> DrillRequest {
+        let read = ManifestFiles.read(files, isRecursive: isRecursive)
         guard read.errors.isEmpty else { throw CommandError(.usage, read.errors.joined(separator: "\n")) }
         let steps = words.compactMap { DrillScenario(rawValue: $0) }
         let names = words.filter { DrillScenario(rawValue: $0) == nil }

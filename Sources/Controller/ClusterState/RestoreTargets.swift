@@ -45,7 +45,8 @@ public struct TargetQuery: Sendable, Hashable {
     var identity: [String] {
         let source = self.aside.isEmpty ? [self.from ?? "", self.from == nil ? self.clusterID : ""] : []
         let options = [self.timeline, self.replaysArchive ? "archive" : nil, self.allowsDamagedLog ? "damaged" : nil]
-        return [self.target.detail, String(self.survivors.isEmpty), String(self.stagesData)] + source + options.compactMap(\.self)
+        return [self.target.detail, String(self.survivors.isEmpty), String(self.stagesData)] + source
+            + options.compactMap(\.self)
     }
 
     /// The question, for people.

@@ -110,7 +110,7 @@ public enum Planner {
     private static func doubt(_ reason: String) -> String {
         switch reason {
         case "SpecRejected": "Its spec file was rejected, so this plan does not include the file's changes."
-        case "NotRead": "Its spec file has changed, and has not been read yet."
+        case "NotRead", "BeingWritten": "Its spec file has changed, and has not been read yet."
         case "Duplicate": "The cluster is defined in more than one spec file."
         default: "Its spec file differs from its current spec."
         }

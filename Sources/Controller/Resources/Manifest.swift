@@ -62,11 +62,19 @@ public struct ManifestReading: Sendable {
     public var unplaced: [SpecError] = []
     /// Whether the text could be read to its end. If not, nothing in it counts: what is missing may belong to any document.
     public var isWhole = true
+    /// Why the documents that were skipped as other tools' are not valid specs.
+    package var foreign: [SpecError] = []
 
     public init() {}
 
     /// The resources that the documents name.
     public var named: [ResourceIdentity] { self.documents.map(\.identity) }
+
+    /// Says that documents of other tools were skipped; nil if there are none.
+    package var foreignNote: String? {
+        let what = self.documents.isEmpty ? "is not a Quorate spec, and is" : "has objects of other kinds, which are"
+        return self.foreign.first.map { "\($0.file): \(what) skipped" }
+    }
 }
 
 /// What one document of a file says, and about which resource.
@@ -129,7 +137,7 @@ extension ResourceIdentity: CustomStringConvertible {
 
 /// A file of specs as its owner writes it: any number of YAML documents, or JSON.
 public enum Manifest {
-    private static let kinds = [EtcdCluster.kind, EtcdSnapshot.kind, EtcdRestore.kind, EtcdDrill.kind]
+    static let kinds = [EtcdCluster.kind, EtcdSnapshot.kind, EtcdRestore.kind, EtcdDrill.kind]
 
     /// Reads a whole file and reports every error in it.
     /// - Parameters:
@@ -138,14 +146,27 @@ public enum Manifest {
     public static func read(
         _ bytes: [UInt8], file: String, knowsZone: ((_ name: String) -> Bool)? = nil
     ) -> ManifestReading {
+        self.read(bytes, file: file, skipsForeign: false, knowsZone: knowsZone)
+    }
+
+    /// - Parameter skipsForeign: Whether documents of other tools are no errors, as in a file that was found in a directory.
+    package static func read(
+        _ bytes: [UInt8], file: String, skipsForeign: Bool, knowsZone: ((_ name: String) -> Bool)? = nil
+    ) -> ManifestReading {
         var result = ManifestReading()
         var places: [[String]: Int] = [:]
-        for document in Node.read(yaml: bytes).flatMap(self.items) {
+        let documents = Node.read(yaml: bytes).flatMap(self.items)
+        let foreign = skipsForeign ? ForeignDocuments.indices(in: documents, of: bytes) : []
+        for (index, document) in documents.enumerated() {
             var errors = document.errors.map { SpecError(file: file, $0) }
             var reading = Reading(file: file, origin: .file)
             let resource = document.root.flatMap { $0.isNull ? nil : self.resource($0, &reading) }
             if let root = document.root, let knowsZone { self.refuseZones(root, &reading, unless: knowsZone) }
             errors += reading.errors
+            guard !foreign.contains(index) else {
+                result.foreign += errors.inOrder
+                continue
+            }
             result.warnings += reading.warnings
             if let root = document.root, let identity = self.identity(root) {
                 let mark = root["metadata"]?["name"]?.mark ?? root.mark

@@ -5,7 +5,7 @@ public import YAML
 public struct SpecFileNote: Sendable, Hashable {
     /// Why a file is not followed.
     public struct Problem: Sendable, Hashable {
-        /// `SpecRejected` or `Duplicate`
+        /// `SpecRejected`, `BeingWritten` or `Duplicate`
         public var reason: String
         public var message: String
 

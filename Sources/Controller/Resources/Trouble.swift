@@ -353,6 +353,8 @@ private struct Alarm: Sendable {
         Alarm(
             "Synced", .false, reasons: ["SpecRefused"], "Spec refused",
             remedy: { name, _ in "Correct the spec: kubectl edit etcdcluster \(name)" }),
+        Alarm(
+            "Synced", .false, reasons: ["BeingWritten"], "Spec file still open", remedy: { _, _ in "Let its writer finish." }),
         Alarm("Synced", .false, reasons: ["Duplicate"], "Several specs of this name", remedy: { _, _ in "Keep one of them." }),
         Alarm(
             "AllMembersUpdated", .false, reasons: ["QuotaTooSmall", "SizeRefused", "DowngradeRefused", "UpgradeRefused"],

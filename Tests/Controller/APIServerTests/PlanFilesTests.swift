@@ -62,18 +62,18 @@ struct PlanFilesTests {
     @Test("What changed since the last look is found by looking alone")
     func unread() async throws {
         let desk = try await SpecDesk()
-        var folder = SpecFolder(["/specs"], disk: desk.disk, log: desk.log.logger)
+        var folder = SpecFolder(["/specs"], isRecursive: false, writers: FakeWriters(), disk: desk.disk, log: desk.log.logger)
         for text in [spec("orders", "replicas: 3"), spec("orders", "replicas: 5"), "a: ["] {
             #expect(folder.unread().isEmpty)
             try Self.save(text, as: "orders", desk)
             #expect(folder.unread() == ["/specs/orders.yaml"])
-            let hasChanged = folder.look(now: desk.clock.now())
+            let hasChanged = folder.look(now: desk.clock.now(), uptime: .zero)
             #expect(hasChanged)
         }
         try desk.disk.remove("/specs/orders.yaml")
         #expect(folder.unread() == ["/specs/orders.yaml"])
         // It may come back under the same name.
-        let looks = [folder.look(now: desk.clock.now()), folder.look(now: desk.clock.now())]
+        let looks = [folder.look(now: desk.clock.now(), uptime: .zero), folder.look(now: desk.clock.now(), uptime: .zero)]
         #expect(looks == [false, true] && folder.unread().isEmpty)
         try await desk.store.close()
     }

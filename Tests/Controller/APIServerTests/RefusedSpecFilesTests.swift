@@ -201,7 +201,7 @@ struct RefusedSpecFilesTests {
     @Test("A file that is still being written is waited for")
     func halfWritten() throws {
         let disk = SimulatedDisk(seed: 1)
-        var folder = SpecFolder(["/c.yaml"], disk: disk, log: LogLines().logger)
+        var folder = SpecFolder(["/c.yaml"], isRecursive: false, writers: FakeWriters(), disk: disk, log: LogLines().logger)
         func write(_ text: String) throws -> Timestamp {
             let file = try disk.open("/c.yaml", .create)
             try file.truncate(to: 0)
@@ -212,14 +212,14 @@ struct RefusedSpecFilesTests {
         let whole = spec("orders", "replicas: 1")
         var looks: [Bool] = []
         var now = try write(String(whole.dropLast(20)))
-        looks.append(folder.look(now: now))
+        looks.append(folder.look(now: now, uptime: .zero))
         now = try write(whole)
-        for _ in 0..<3 { looks.append(folder.look(now: now)) }
+        for scan in 0..<3 { looks.append(folder.look(now: now, uptime: SpecFiles.interval * scan)) }
         #expect(looks == [false, false, true, false])
         #expect(folder.documents.first?.resource != nil)
         // One that is old is read at once.
         now = try write(whole + "# more\n") + SpecFolder.settling
-        let isRead = folder.look(now: now)
+        let isRead = folder.look(now: now, uptime: .zero)
         #expect(isRead)
     }
 }

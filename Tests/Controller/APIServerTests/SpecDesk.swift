@@ -22,18 +22,23 @@ final class SpecDesk {
     private(set) var files: SpecFiles
     let log = LogLines()
     let clock = TestClock()
+    let writers = FakeWriters()
 
     init(_ sources: [String] = ["/specs"]) async throws {
         self.store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 2))
         self.client = FaultyStore(self.store)
         self.objects = ObjectStore(self.client)
         try self.disk.makeDirectory("/specs")
-        self.files = SpecFiles(sources, disk: self.disk, clock: self.clock, log: self.log.logger)
+        self.files = SpecFiles(
+            sources, isRecursive: false, machine: "", writers: self.writers, disk: self.disk, clock: self.clock,
+            log: self.log.logger)
     }
 
     /// Another controller with the same store: the same one after a restart, or one of another machine.
-    func restart(as machine: String = "", sources: [String] = ["/specs"]) async {
-        self.files = SpecFiles(sources, machine: machine, disk: self.disk, clock: self.clock, log: self.log.logger)
+    func restart(as machine: String = "", sources: [String] = ["/specs"], isRecursive: Bool = false) async {
+        self.files = SpecFiles(
+            sources, isRecursive: isRecursive, machine: machine, writers: self.writers, disk: self.disk, clock: self.clock,
+            log: self.log.logger)
         await self.look()
     }
 
@@ -82,6 +87,15 @@ final class SpecDesk {
         try await self.objects.list(StoredEvent.self).items.map(\.event)
             .filter { $0.regarding == reference && $0.reason == reason }
     }
+}
+
+/// Reports every file as closed, unless a test has set another state.
+final class FakeWriters: FileWriters {
+    private let states = Mutex<[String: WriterState]>([:])
+
+    func set(_ state: WriterState, of path: String = "/specs/orders.yaml") { self.states.withLock { $0[path] = state } }
+    func watch(_ directories: Set<String>) {}
+    func state(of path: String) -> WriterState { self.states.withLock { $0[path] ?? .closed } }
 }
 
 /// A cluster's document of four lines, its name in the third, its fields in the fourth.

@@ -145,7 +145,8 @@ struct OneTimeRequestTests {
         #expect(play.actionNames.count { $0 == "ResolveTarget" } == 2)
     }
 
-    @Test("A request that is re-created with another target does not get the running restore's result", arguments: [false, true])
+    @Test(
+        "A request that is re-created with another target does not get the running restore's result", arguments: [false, true])
     func recreated(hasMovedData: Bool) {
         var play = Self.planned()
         Self.edit(&play) { $0.approved = true }

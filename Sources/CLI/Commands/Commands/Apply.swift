@@ -17,6 +17,7 @@ struct Apply: ControllerCommand {
             Examples:
               quorate apply -f orders.yaml --wait
               quorate apply -f specs/ -f extra.yaml
+              quorate apply -R -f clusters/
               quorate apply -f orders.yaml --dry-run
             """)
 
@@ -25,6 +26,8 @@ struct Apply: ControllerCommand {
         help: ArgumentHelp("A spec file, a directory of spec files, or - for standard input.", valueName: "file"),
         completion: .file())
     var files: [String]
+
+    @OptionGroup var directories: SpecDirectoryOptions
 
     @Option(
         name: .long,
@@ -48,7 +51,7 @@ struct Apply: ControllerCommand {
     private static let attempts = 5
 
     func run(in context: Context) async throws {
-        let read = ManifestFiles.read(self.files).checkingNativeFlags()
+        let read = ManifestFiles.read(self.files, isRecursive: self.directories.isRecursive).checkingNativeFlags()
         context.note((read.errors + read.warnings.map { "warning: \($0)" }).map { "\($0)\n" }.joined())
         var worst: CommandStatus = read.errors.isEmpty ? .done : .usage
         // An order is refused while its cluster does not exist, wherever the two stand.

@@ -43,6 +43,8 @@ struct Delete: ControllerCommand {
         completion: .file())
     var files: [String] = []
 
+    @OptionGroup var directories: SpecDirectoryOptions
+
     @Flag(name: .approveOrYes, help: .skipsConfirmation)
     var yes = false
 
@@ -77,7 +79,8 @@ struct Delete: ControllerCommand {
     /// Deletes the objects of files, clusters last: what is asked of a cluster goes before it. What is gone already is no
     /// reason to leave the others.
     private func deleteFiles(in context: Context) async throws {
-        let read = ManifestFiles.read(self.files)
+        let read = ManifestFiles.read(self.files, isRecursive: self.directories.isRecursive)
+        for warning in read.warnings { context.note("warning: \(warning)\n") }
         guard read.errors.isEmpty else { throw CommandError(.usage, read.errors.joined(separator: "\n")) }
         var isWhole = true
         var departures: [PendingDeletion] = []

@@ -44,6 +44,8 @@ struct DrillCommand: AsyncParsableCommand {
         help: ArgumentHelp("A file with the cluster's spec, an EtcdDrill, or both.", valueName: "file"), completion: .file())
     var files: [String] = []
 
+    @OptionGroup var directories: SpecDirectoryOptions
+
     @Flag(name: .long, help: "List and explain the scenarios.")
     var list = false
 
@@ -121,7 +123,8 @@ struct DrillCommand: AsyncParsableCommand {
 extension DrillCommand {
     private func order() async throws -> DrillRequest {
         guard let scheduled else {
-            var order = try DrillRequest.read(words: self.words.map(clusterName), files: self.files)
+            var order = try DrillRequest.read(
+                words: self.words.map(clusterName), files: self.files, isRecursive: self.directories.isRecursive)
             // A cluster in a file needs no controller.
             if order.cluster != nil, order.spec.runtime == nil { order.spec.runtime = .local }
             return order

@@ -24,8 +24,10 @@ struct PlanCommand: ControllerCommand {
 
     @Option(
         name: [.customShort("f"), .customLong("file")],
-        help: "A spec file, or - for standard input, to show what applying it would do.", completion: .file())
+        help: "A spec file or directory, or - for standard input, to show what applying it would do.", completion: .file())
     var file: String?
+
+    @OptionGroup var directories: SpecDirectoryOptions
 
     @Option(name: .shortAndLong, help: .format)
     var output: DocumentFormat?
@@ -42,9 +44,9 @@ struct PlanCommand: ControllerCommand {
         if let name = self.name {
             return self.show(try await context.client.plan(name), of: name, in: context)
         }
-        let read = ManifestFiles.read([self.file ?? ""]).checkingNativeFlags()
-        guard read.errors.isEmpty else { throw CommandError(.usage, read.errors.joined(separator: "\n")) }
+        let read = ManifestFiles.read([self.file ?? ""], isRecursive: self.directories.isRecursive).checkingNativeFlags()
         for warning in read.warnings { context.note("warning: \(warning)\n") }
+        guard read.errors.isEmpty else { throw CommandError(.usage, read.errors.joined(separator: "\n")) }
         let clusters = read.objects(in: context.client.namespace).compactMap { $0 as? EtcdCluster }
         guard !clusters.isEmpty else { throw CommandError(.usage, "\(self.file ?? "") contains no \(EtcdCluster.kind)") }
         for (index, cluster) in clusters.enumerated() {

@@ -9,6 +9,7 @@ internal import HTTPServer
 internal import KubernetesOperator
 internal import Platform
 internal import Rendering
+internal import Resources
 
 /// `quorate run`: the controller itself.
 struct Run: AsyncParsableCommand {
@@ -24,6 +25,7 @@ struct Run: AsyncParsableCommand {
 
             Examples:
               quorate run examples/orders.yaml
+              quorate run --recursive clusters/
               quorate run specs/ --data-dir data/.controller --log-format json
               quorate run specs/ --listen 127.0.0.1:7300
               quorate run specs/ --metrics-listen 0.0.0.0:7303
@@ -38,6 +40,7 @@ struct Run: AsyncParsableCommand {
     @Argument(help: ArgumentHelp("Spec files and directories to watch. Optional.", valueName: "spec"), completion: .file())
     var specs: [String] = []
 
+    @OptionGroup var directories: SpecDirectoryOptions
     @OptionGroup var kubernetes: KubernetesRunOptions
     @OptionGroup var recovery: RecoverOptions
 
@@ -153,9 +156,10 @@ struct Run: AsyncParsableCommand {
         let listen = try self.listenAddress()
         let keyFile = self.keyFile ?? "\(self.dataDir)/secrets.key"
         let recovery = try self.recovery.run(
-            dataDirectory: self.dataDir, stores: self.recovery.backupStores(among: self.allStores), specs: self.specs)
+            dataDirectory: self.dataDir, stores: self.recovery.backupStores(among: self.allStores),
+            specs: self.completeSpecFiles())
         let options = try RunOptions(
-            specs: self.specs, dataDirectory: self.dataDir, keyFile: keyFile,
+            specs: self.specs, isRecursive: self.directories.isRecursive, dataDirectory: self.dataDir, keyFile: keyFile,
             listen: listen, listenFiles: self.listenFiles(), store: self.stores,
             storeFiles: self.storeFiles(), joinListen: self.joinListen.map { try self.hostAndPort($0) },
             metricsListen: self.metricsAddress(),
@@ -164,6 +168,16 @@ struct Run: AsyncParsableCommand {
             recovery: recovery)
         if let recovery, !recovery.isApproved { throw try await Controller.show(recovery, options, logFormat: self.logFormat) }
         try await Controller.run(options, LogOptions(format: self.logFormat, level: self.logLevel))
+    }
+
+    /// The spec files for --recover, which reads them only once.
+    private func completeSpecFiles() throws(CommandError) -> [String] {
+        guard self.recovery.recover else { return [] }
+        let files = self.specs.flatMap { SpecListing($0, isRecursive: self.directories.isRecursive, disk: RealDisk()).files }
+        if let file = files.first(where: SpecFiles.isBeingWritten) {
+            throw CommandError(.failed, "\(file) is still being written; run the command again when its writer has closed it")
+        }
+        return files
     }
 
     private func hostAndPort(_ text: String) throws -> HostAndPort {

@@ -15,6 +15,7 @@ struct Validate: ParsableCommand {
             Examples:
               quorate validate orders.yaml
               quorate validate examples/
+              quorate validate -R clusters/
             """)
 
     @Argument(
@@ -22,8 +23,11 @@ struct Validate: ParsableCommand {
         completion: .file())
     var files: [String]
 
+    @OptionGroup var directories: SpecDirectoryOptions
+
     func run() throws {
-        let read = ManifestFiles.read(self.files, knowsZone: Zones.machine()?.knows).checkingNativeFlags(assumesNew: true)
+        let read = ManifestFiles.read(self.files, isRecursive: self.directories.isRecursive, knowsZone: Zones.machine()?.knows)
+            .checkingNativeFlags(assumesNew: true)
         Terminal.write((read.errors + read.warnings.map { "warning: \($0)" }).map { "\($0)\n" }.joined(), to: STDERR_FILENO)
         Terminal.write(Self.summary(of: read) + "\n", to: read.errors.isEmpty ? STDOUT_FILENO : STDERR_FILENO)
         if !read.errors.isEmpty { throw CommandError.quietly(.usage) }

@@ -78,6 +78,12 @@ extension NameSpecification {
     static var approveOrYes: Self { [.customLong("approve"), .customShort("y"), .customLong("yes")] }
 }
 
+/// The option of every command that reads directories of specs.
+struct SpecDirectoryOptions: ParsableArguments {
+    @Flag(name: [.customShort("R"), .customLong("recursive")], help: "Also read the specs in subdirectories.")
+    var isRecursive = false
+}
+
 extension ArgumentHelp {
     static var cluster: Self { "The cluster, as NAME or ec/NAME." }
     static var format: Self { Self("Print a document instead of text.", valueName: "format") }

@@ -18,6 +18,10 @@ struct SpecFileDecision<Object: AdmittedResource> {
         var uid: String
         /// Why the new object cannot be where it wants to be.
         var refusal: SpecErrors?
+        /// Whether a file that is still being written may have the object.
+        var mayBePending = false
+        /// Set if the writer of the object's file is overdue.
+        var writerProblem: SpecFileNote.Problem?
     }
 
     enum Action: Hashable {
@@ -29,6 +33,8 @@ struct SpecFileDecision<Object: AdmittedResource> {
         case leftOut
         /// The object is being deleted: the new one is made when it is gone.
         case postponed
+        /// The object was in this file, and is in no watched file now.
+        case lostFile(String)
     }
 
     var record: SpecRecord
@@ -39,7 +45,12 @@ struct SpecFileDecision<Object: AdmittedResource> {
     static func decide(_ question: Question) -> SpecFileDecision {
         var turn = SpecFileDecision(record: question.record, object: question.existing)
         guard let first = question.documents.first else {
-            turn.object?.metadata.annotations[SpecFileNote.annotation] = nil
+            guard var note = SpecFileNote(question.existing?.metadata.annotations[SpecFileNote.annotation]) else { return turn }
+            turn.problem = question.writerProblem
+            note.problem = turn.problem ?? note.problem
+            turn.object?.metadata.annotations[SpecFileNote.annotation] = question.mayBePending ? note.text : nil
+            // The file of a finished request is expected to go away.
+            if !question.mayBePending, !Object.isOrder { turn.deed = .lostFile(note.file) }
             return turn
         }
         let (document, problem) = self.choose(question)
@@ -51,7 +62,7 @@ struct SpecFileDecision<Object: AdmittedResource> {
                 _ = turn.record.hear(document.statement, in: document.file, on: question.machine, isNoted: true)
             }
         }
-        turn.problem = turn.problem ?? problem
+        turn.problem = question.writerProblem ?? turn.problem ?? problem
         turn.annotate(document ?? first)
         return turn
     }

@@ -40,22 +40,40 @@ public actor SpecFiles {
     ///   - machine: Tells controllers apart that share a store and have files of their own; the same after a restart. Empty for
     ///     a controller that has its store for itself.
     public init(_ sources: [String], machine: String = "", disk: any Disk, clock: any WallClock, log: Logger) {
+        self.init(sources, isRecursive: false, machine: machine, disk: disk, clock: clock, log: log)
+    }
+
+    /// - Parameter isRecursive: Whether subdirectories are read too.
+    package init(_ sources: [String], isRecursive: Bool, machine: String, disk: any Disk, clock: any WallClock, log: Logger) {
+        self.init(
+            sources, isRecursive: isRecursive, machine: machine, writers: KernelFileWriters(), disk: disk, clock: clock,
+            log: log)
+    }
+
+    init(
+        _ sources: [String], isRecursive: Bool, machine: String, writers: any FileWriters, disk: any Disk, clock: any WallClock,
+        log: Logger
+    ) {
         self.machine = machine
         self.clock = clock
         self.log = log
-        self.makeFolder = { SpecFolder(sources, disk: disk, log: log) }
-        self.folder = SpecFolder(sources, disk: disk, log: log)
+        self.makeFolder = { SpecFolder(sources, isRecursive: isRecursive, writers: writers, disk: disk, log: log) }
+        self.folder = SpecFolder(sources, isRecursive: isRecursive, writers: writers, disk: disk, log: log)
     }
 
     /// The clusters in spec files and directories, as they would be created. Nothing is applied, and errors are not reported.
     public static func clusters(in sources: [String], disk: any Disk) -> [EtcdCluster] {
-        let folder = SpecFolder(sources, disk: disk, log: Logger(label: "specs") { _ in SwiftLogNoOpLogHandler() })
+        let log = Logger(label: "specs") { _ in SwiftLogNoOpLogHandler() }
+        let folder = SpecFolder(sources, isRecursive: false, writers: KernelFileWriters(), disk: disk, log: log)
         return folder.currentDocuments().compactMap { document in
             guard case .cluster(var cluster)? = document.resource else { return nil }
             cluster.complete(from: nil)
             return cluster
         }
     }
+
+    /// Whether a process is known to have a file open for writing.
+    package static func isBeingWritten(_ path: String) -> Bool { KernelFileWriters.leaseState(of: path) == .open }
 
     /// Reads and applies until the task is cancelled.
     public func follow(_ objects: ObjectStore) async {
@@ -74,7 +92,7 @@ public actor SpecFiles {
     func readChanges(_ objects: ObjectStore) async {
         self.isReading = true
         defer { self.isReading = false }
-        let hasChanged = self.folder.look(now: self.clock.now())
+        let hasChanged = self.folder.look(now: self.clock.now(), uptime: self.clock.uptime())
         let isDue = self.nextReview.map { $0 <= self.clock.uptime() } ?? true
         guard hasChanged || isDue && self.folder.isSettled else { return }
         self.nextReview = self.clock.uptime() + Self.reviewInterval
@@ -93,7 +111,7 @@ public actor SpecFiles {
             isDone = try await self.settle(EtcdRestore.self, isNoted, objects) && isDone
             isDone = try await self.settle(EtcdDrill.self, isNoted, objects) && isDone
             if !isDone { self.nextReview = nil }
-            if isNoted, isDone {
+            if isNoted, isDone, self.folder.pendingFiles.isEmpty {
                 beginning.add(self.machine)
                 _ = try await objects.update(beginning)
             }
@@ -110,7 +128,6 @@ public actor SpecFiles {
         _: Object.Type, _ isNoted: Bool, _ objects: ObjectStore
     ) async throws -> Bool {
         var documents = Dictionary(grouping: self.folder.documents.filter { $0.identity.kind == Object.kind }, by: \.identity)
-        let unplaced = self.folder.unplaced
         for object in try await objects.list(Object.self).items {
             guard let note = SpecFileNote(object.metadata.annotations[SpecFileNote.annotation]) else { continue }
             let identity = ResourceIdentity(
@@ -118,7 +135,8 @@ public actor SpecFiles {
             guard documents[identity] == nil else { continue }
             // Of a file that held the object and cannot be read now, nobody knows whether it still does.
             documents[identity] =
-                unplaced[note.file].map { [ManifestDocument(unreadable: identity, file: note.file, errors: $0)] } ?? []
+                self.folder.errors(of: note.file).map { [ManifestDocument(unreadable: identity, file: note.file, errors: $0)] }
+                ?? []
         }
         var isDone = true
         for (identity, documents) in documents.sorted(by: { ($0.key.namespace, $0.key.name) < ($1.key.namespace, $1.key.name) })
@@ -145,6 +163,10 @@ public actor SpecFiles {
             var question = SpecFileDecision<Object>.Question(
                 existing: existing, record: record, documents: documents, machine: self.machine, isNoted: isNoted,
                 now: self.clock.now(), uid: newUID())
+            if let file = documents.first?.file ?? SpecFileNote(existing?.metadata.annotations[SpecFileNote.annotation])?.file {
+                question.mayBePending = self.folder.mayBePending(lastSeenIn: file)
+                question.writerProblem = self.folder.writerProblem(of: file)
+            }
             var turn = SpecFileDecision<Object>.decide(question)
             if let object = turn.object, object.spec != existing?.spec {
                 do {
@@ -182,8 +204,10 @@ public actor SpecFiles {
         guard self.isFollowing, var note = SpecFileNote(cluster.metadata.annotations[SpecFileNote.annotation]),
             self.folder.unread().contains(note.file)
         else { return cluster }
-        note.problem = .init(
-            reason: "NotRead", message: "\(note.file) has changed, and has not been read yet: try again in a few seconds.")
+        note.problem =
+            self.folder.writerProblem(of: note.file)
+            ?? .init(
+                reason: "NotRead", message: "\(note.file) has changed, and has not been read yet: try again in a few seconds.")
         var cluster = cluster
         cluster.metadata.annotations[SpecFileNote.annotation] = note.text
         return cluster
@@ -195,6 +219,7 @@ public actor SpecFiles {
         if let problem = self.problems[identity] { return problem }
         let unplaced = self.folder.unplaced.sorted { $0.key < $1.key }.first?.value.first
         return unplaced.map { "it may be defined in a file that cannot be parsed: \($0)" }
+            ?? self.folder.pendingFiles.first.map { "it may be defined in \($0), which is still being written" }
     }
 
     // MARK: Telling
@@ -216,6 +241,12 @@ public actor SpecFiles {
                 \(subject) is not re-created: it was deleted or finished after \(file) was read. To create it, change the \
                 file, or run: quorate apply -f \(documents.first?.file ?? "FILE")
                 """)
+        case .lostFile(let path):
+            let message =
+                "\(subject) is no longer in \(path) or any other watched file, and keeps its last spec. If the file was moved, "
+                + "give its new path to quorate run, or add --recursive for a subdirectory."
+            self.log.warning("\(message)")
+            await self.warn(identity, reason: "SpecFileMissing", message, objects)
         case .nothing, .postponed: break
         }
         guard let problem = turn.problem else {
@@ -223,11 +254,16 @@ public actor SpecFiles {
             return
         }
         // The errors of a document were logged when it was read.
-        if documents.count > 1 || documents.first?.resource != nil { self.tell(identity, problem.message) }
+        let isLogged = documents.first.flatMap { self.folder.writerProblem(of: $0.file) } == problem
+        if !isLogged, documents.count > 1 || documents.first?.resource != nil { self.tell(identity, problem.message) }
         let before = SpecFileNote(existing?.metadata.annotations[SpecFileNote.annotation])?.problem
         guard existing != nil, before != problem else { return }
+        await self.warn(identity, reason: problem.reason, problem.message, objects)
+    }
+
+    private func warn(_ identity: ResourceIdentity, reason: String, _ message: String, _ objects: ObjectStore) async {
         let event = Event(
-            regarding: "\(Object.kind)/\(identity.name)", type: .warning, reason: problem.reason, message: problem.message,
+            regarding: "\(identity.kind)/\(identity.name)", type: .warning, reason: reason, message: message,
             time: self.clock.now())
         await EventRecorder(objects: objects).record(event, namespace: identity.namespace)
     }

@@ -46,6 +46,7 @@ final class Story {
             "drill": self.drill,
             "restore to a time": self.restoreToTime,
             "restore to the end of the archive": self.restoreToEnd,
+            "edit a restore in a repository": self.editRestoreInRepository,
             "undelete": self.undelete,
             "recover Kubernetes objects": self.recoverObjects,
             "dashboard": self.dashboard,
