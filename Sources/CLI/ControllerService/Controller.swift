@@ -95,7 +95,6 @@ package enum Controller {
                         _ = await (drills, hosts, pods)
                     }
                     _ = await (tended, checked)
-                    if Task.isShuttingDownGracefully { await Task { await pods?.allowEvictions() }.value }
                     await archives.end(sendingFor: self.archiveFlushTimeout)
                     if Task.isShuttingDownGracefully { await executor.releaseLeases() }
                 }

@@ -32,8 +32,6 @@ public struct Mounts: Sendable, Hashable {
 
     public init(_ durability: [String: Bool]) { self.durability = durability }
 
-    package var hasDurableVolume: Bool { self.durability.values.contains(true) }
-
     /// Whether what is written at an absolute path outlives the pod.
     public func isDurable(_ path: String) -> Bool {
         self.durability.filter { "\(path)/".hasPrefix("\($0.key)/") }.max { $0.key.count < $1.key.count }?.value ?? false

@@ -38,8 +38,14 @@ extension APIServer {
     private func selects(_ budget: Node, _ pod: Node) -> Bool {
         guard let selector = budget.at("spec", "selector") else { return false }
         let wanted = selector["matchLabels"]?.mapping?.entries ?? []
+        let expressions = selector["matchExpressions"]?.sequence ?? []
+        for rule in expressions {
+            precondition(rule["operator"] == "In", "only the operator In is modelled")
+            let values = (rule["values"]?.sequence ?? []).compactMap(\.string)
+            guard let value = pod.labels[rule["key"]?.string ?? ""], values.contains(value) else { return false }
+        }
         // An empty selector means nothing in `v1beta1`, everything in `v1`.
-        if wanted.isEmpty { return !self.isOld }
+        if wanted.isEmpty, expressions.isEmpty { return !self.isOld }
         return wanted.allSatisfy { pod.labels[$0.key] == $0.value.string }
     }
 

@@ -15,6 +15,7 @@ extension MembershipRules {
             return nil
         }
         self.countStrays()
+        self.reportBlockedDrain()
         if let refusal = self.userRefusal {
             self.withholdChange(because: refusal)
             return nil
@@ -64,7 +65,11 @@ extension MembershipRules {
         }
         if voters.count > self.spec.replicas {
             guard let victim = self.victim() else { return nil }
-            if let wait = self.awaitClientService(toRemove: victim) { return wait }
+            if let block = self.awaitClientService(toRemove: victim) {
+                // A lasting wait must not hold up the rolling restart that may end it.
+                guard block.goesOnByItself else { return nil }
+                return self.wait("Waiting to remove \(victim.name): \(block.reason).", for: .milliseconds(250))
+            }
             if victim.isHealthy, !victim.isLost, !self.differing.contains(victim) { self.state.moveAttempts = 0 }
             let why =
                 self.differing.contains(victim)

@@ -39,19 +39,22 @@ extension MembershipRules {
         return member.entry != nil && !member.isLearner && !member.isHealthy && !member.isLost
     }
 
-    /// Waits, for at most a minute, until the client Service uses the members that stay. A pod becomes ready some seconds after
-    /// its member was promoted.
-    mutating func awaitClientService(toRemove victim: MemberView) -> RuleResult? {
+    /// Blocks the removal of a member that serves clients until the client Service uses the members that stay. A pod becomes
+    /// ready some seconds after its member was promoted; after a minute, the wait is reported as needing a person.
+    /// - Returns: Nil if the member may be removed.
+    mutating func awaitClientService(toRemove victim: MemberView) -> BlockedAction? {
         let absent = self.input.observed.volumes?.membersOutOfService ?? []
         let names = self.view.voters.filter { $0 != victim && $0.isHealthy && absent.contains($0.name) }.map(\.name)
-        let action = "RemoveMember \(victim.name)"
-        let since = self.cluster.status.blocked.first { $0.action == action }?.since ?? self.now
-        guard victim.isHealthy, !self.differing.contains(victim), !names.isEmpty, self.now - since < .seconds(60) else {
+        guard victim.isHealthy, !self.differing.contains(victim), !absent.contains(victim.name), !names.isEmpty else {
             return nil
         }
-        let reason = "the client Service does not use \(names.joined(separator: ", ")) yet"
-        self.block(action, reason, until: "the pod is ready", isTransient: true)
-        return self.wait("Waiting to remove \(victim.name): \(reason).", for: .milliseconds(250))
+        let action = "RemoveMember \(victim.name)"
+        let since = self.cluster.status.blocked.first { $0.action == action }?.since ?? self.now
+        self.block(
+            action, "the client Service does not use \(names.joined(separator: ", ")) yet",
+            until: "the pod is ready; see kubectl -n \(self.cluster.metadata.namespace) describe pod \(names[0])",
+            since: since, isTransient: self.now - since < .seconds(60))
+        return self.blocked.last
     }
 
     /// Gives kube-proxy two seconds to send new connections elsewhere. A pod leaves the client Service when its removal begins.

@@ -40,6 +40,16 @@ extension RuleContext {
 }
 
 extension MembershipRules {
+    /// Reports a drain that cannot finish: the quorum needs the member, and no node is free for its replacement.
+    mutating func reportBlockedDrain() {
+        guard self.spec.replicas < 3, self.view.listed.count <= self.spec.replicas, self.strandedMove == nil,
+            let member = self.stranded.first(where: self.isDrained), let node = member.host
+        else { return }
+        self.block(
+            "Drain \(node)", "the quorum needs \(member.name), whose volume is on that node, and no other node is free",
+            until: "a node is added, or this one is uncordoned; or, to accept an outage until then, spec.paused is true")
+    }
+
     /// Whether a rolling restart must wait, because it would take a stranded member's pod away.
     mutating func waitsForStrandedMember(toDo action: String) -> Bool {
         guard let member = self.stranded.first(where: { $0.process?.isPodOutdated == true }) else { return false }
