@@ -31,6 +31,13 @@ package struct DrillSchedules: Sendable {
 
     /// Runs until the task is cancelled.
     package func follow(_ objects: ObjectStore) async {
+        // A drill may run for many minutes, which must not delay the reports on others.
+        async let reports: Void = DrillObstacles(objects: objects, clock: self.clock).follow(every: Self.interval)
+        await self.runDrills(objects)
+        await reports
+    }
+
+    private func runDrills(_ objects: ObjectStore) async {
         defer { self.metrics.update([]) }
         // An earlier leader may have been killed during a drill, and a copy whose creation timed out may appear later.
         var nextSweep = Duration.zero
@@ -99,8 +106,11 @@ package struct DrillSchedules: Sendable {
         var spec = drill.spec
         let isLive = !isScheduled && drill.requestedTarget == .live
         if !isScheduled { spec.runtime = .cluster }
-        if isLive, drill.requestExpiry.map({ $0 <= self.clock.now() }) ?? true {
-            throw DrillError(.refused, "the request for a live drill expired before it could start")
+        if isLive, drill.requestExpiry == nil {
+            throw DrillError(.refused, "a live drill needs the annotation \(RequestAnnotation.runBefore), with an RFC 3339 time")
+        }
+        if !isScheduled, let expiry = drill.requestExpiry, expiry <= self.clock.now() {
+            throw DrillError(.refused, "the request expired before the drill could start")
         }
         try spec.check(on: cluster, isLive: isLive)
         guard spec.needsController(for: cluster, isLive: false) else {

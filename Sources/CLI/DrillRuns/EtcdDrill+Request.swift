@@ -8,19 +8,29 @@ extension EtcdDrill {
         case live = "Live"
     }
 
-    private static let requestAnnotation = "requests.quorate.dev/run"
-
-    private static let expiryAnnotation = "requests.quorate.dev/run-before"
-
-    /// When a request for a live drill expires. It is absolute, so an object that is restored from a backup does not run again.
+    /// When a request for a drill expires. It is absolute, so an object that is restored from a backup does not run again.
     package var requestExpiry: Timestamp? {
-        get { self.metadata.annotations[Self.expiryAnnotation].flatMap { Timestamp(rfc3339: $0) } }
-        set { self.metadata.annotations[Self.expiryAnnotation] = newValue?.description }
+        get { self.metadata.annotations[RequestAnnotation.runBefore].flatMap { Timestamp(rfc3339: $0) } }
+        set { self.metadata.annotations[RequestAnnotation.runBefore] = newValue?.description }
     }
 
     /// Asks the controller to run a drill that has no schedule, once.
     package var requestedTarget: Target? {
-        get { self.metadata.annotations[Self.requestAnnotation].flatMap { Target(rawValue: $0) } }
-        set { self.metadata.annotations[Self.requestAnnotation] = newValue?.rawValue }
+        get { self.metadata.annotations[RequestAnnotation.run].flatMap { Target(rawValue: $0) } }
+        set { self.metadata.annotations[RequestAnnotation.run] = newValue?.rawValue }
+    }
+
+    /// Why the controller does not run this drill, or ignores one of its annotations; nil if there is nothing to report.
+    func obstacle(knowsZone: (String) -> Bool) -> String? {
+        var messages = RequestAnnotation.ignored(on: self).prefix(5).map(\.message)
+        if self.spec.schedule == nil, self.requestedTarget == nil, self.status.phase == .pending {
+            messages.append(
+                "It does not run, because it has no spec.schedule. To run it once on a copy of the cluster, set the "
+                    + "annotation \(RequestAnnotation.run) to Copy.")
+        }
+        if self.spec.schedule != nil, let zone = self.spec.timeZone, !knowsZone(zone) {
+            messages.append("It does not run, because the controller has no time zone \(zone). Correct spec.timeZone.")
+        }
+        return messages.isEmpty ? nil : messages.joined(separator: " ")
     }
 }

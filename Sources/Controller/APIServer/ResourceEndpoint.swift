@@ -59,10 +59,21 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
             guard let verb = Verb(request, path) else { return try await self.answer(request, path) }
             try QueryOption.check(request, verb)
             let warning = try FieldValidation.warning(request, verb, ResourceSchema.of(Object.self))
-            return try await self.answer(request, path).warning(warning)
+            let response = try await self.answer(request, path).warning(warning)
+            let isWrite = path.subresource == nil && ["POST", "PUT", "PATCH"].contains(request.method)
+            return isWrite ? response.warning(Self.ignoredRequests(in: response)) : response
         } catch {
             throw StatusError(error, kind: Object.kind, plural: Object.plural, name: path.name ?? "")
         }
+    }
+
+    /// A warning about the first few ignored requests of the object that was written.
+    private static func ignoredRequests(in response: APIResponse) -> String? {
+        guard case .json(_, let document, _) = response, let object = try? Object(document: document, file: "") else {
+            return nil
+        }
+        let messages = RequestAnnotation.ignored(on: object).prefix(5).map(\.message)
+        return messages.isEmpty ? nil : messages.joined(separator: " ")
     }
 
     private func answer(_ request: APIRequest, _ path: ResourcePath) async throws -> APIResponse {

@@ -9,7 +9,7 @@ public let baseDirectoryAnnotation = "quorate.dev/base-directory"
 
 /// The id of the certificate authority that a person wants replaced. Unlike the annotations of the controller's own, it is for
 /// people to write.
-public let rotateAuthorityAnnotation = "requests.quorate.dev/rotate-authority"
+public let rotateAuthorityAnnotation = RequestAnnotation.rotateAuthority
 
 /// What a cluster's directories are named where the spec names none: its own name, unless this says otherwise.
 public let directoryNameAnnotation = "quorate.dev/directory-name"

@@ -45,7 +45,7 @@ package enum ClusterMode: Sendable, Hashable {
         .available, .progressing, .degraded, .quorate, .allMembersReady, .backupReady, .authenticationRequired,
         .certificateExpiry, .schedulesReady, .alarmsActive, .clusterIDMismatch, .paused, .backupVerified, .updateAdvised,
         .synced, .backupStoreLimited, .backupCopiesReady, .heartbeatSent, .backupRemovalPending, .retentionDiffers,
-        .predecessorBackups, .rollbackDetected, .standby,
+        .requestIgnored, .predecessorBackups, .rollbackDetected, .standby,
         .encryptionKeysAtRisk, .fieldsDeferred, .troubles,
     ]
 

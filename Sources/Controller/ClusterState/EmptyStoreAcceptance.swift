@@ -4,7 +4,7 @@ package import Resources
 /// The user's statement that a backup store which has lost all its files may be used as a new one. The annotation holds the
 /// file name of the last snapshot that was lost, so a value that stays in a manifest does not accept the next loss.
 package enum EmptyStoreAcceptance {
-    package static let annotation = "requests.quorate.dev/accept-empty-store"
+    package static let annotation = RequestAnnotation.acceptEmptyStore
     /// The reason of the condition `BackupReady` until then.
     package static let reason = "StoreMissing"
 

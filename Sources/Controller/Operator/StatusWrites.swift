@@ -58,7 +58,8 @@ extension EtcdClusterStatus {
             status.members[index].errors = []
         }
         // What a file says wrong changes with the file alone, and is read by who has just saved it.
-        for index in status.conditions.indices where status.conditions[index].type != "Synced" {
+        let kept = ["Synced", IgnoredRequest.condition]
+        for index in status.conditions.indices where !kept.contains(status.conditions[index].type) {
             status.conditions[index].message = ""
         }
         for index in status.blocked.indices {

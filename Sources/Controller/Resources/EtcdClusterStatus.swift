@@ -27,6 +27,9 @@ public struct EtcdClusterStatus: Sendable, Hashable {
     public var lastMemberNumber = 0
     /// How many planned replacements of a healthy member have begun since one succeeded, or the spec changed.
     package var moveAttempts = 0
+    /// Fingerprints of the request annotations that were valid when they were seen, oldest first. Nil in a status that an
+    /// earlier version wrote.
+    package var acceptedRequests: [String]?
     public var backup = BackupStatus()
     public var maintenance = MaintenanceStatus()
     /// Nil for a cluster without TLS.

@@ -80,6 +80,14 @@ import YAML
         }
     }
 
+    @Test func anIgnoredRequestIsAdmittedWithAWarning() async throws {
+        try await QuietAPI.run { api in
+            let text = clusterText("orders", metadata: #","annotations":{"requests.quorate.dev/restrat":"1"}"#)
+            let reply = try await api.send("POST", Server.clusters, text)
+            #expect(reply.code == 201 && reply.warning?.contains("the closest is requests.quorate.dev/restart") == true)
+        }
+    }
+
     /// They are kept nowhere: whoever wrote `lables` hears of it.
     @Test func unknownMetadataIsToldOf() async throws {
         try await QuietAPI.run { api in

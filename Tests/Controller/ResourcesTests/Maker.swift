@@ -426,6 +426,7 @@ struct Maker {
         status.members = self.list { $0.member() }
         status.lastMemberNumber = self.int()
         status.moveAttempts = self.int()
+        status.acceptedRequests = self.maybe { $0.list { $0.text() } }
         status.alarms = self.list { $0.pick(ClusterAlarm.allCases) }
         status.jobs = self.list { $0.job() }
         status.backup.lastSnapshot = self.maybe { $0.artifact() }

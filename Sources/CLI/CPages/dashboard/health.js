@@ -92,5 +92,6 @@ function problemsOf(cluster) {
 
 /// Conditions that are worth knowing, but are no problem: pairs of a title and a message.
 const adviceOf = cluster => (cluster.status.conditions ?? []).filter(({ type, status, reason }) =>
-  ["UpdateAdvised", "RestartAdvised"].includes(type) && status === "True" || type === "Synced" && reason === "Differs")
+  ["UpdateAdvised", "RestartAdvised", "RequestIgnored"].includes(type) && status === "True" ||
+  type === "Synced" && reason === "Differs")
   .map(({ type, message }) => [type === "Synced" ? "Differs from its file" : words(type), message]);

@@ -23,7 +23,7 @@ enum RestoreIntent: Hashable {
     private static let attention: Duration = .seconds(3600)
     /// How long before the command its moment was, where it was asked for so. Whoever types the same again means the moment
     /// that was shown, and not a later one.
-    static let agoAnnotation = "requests.quorate.dev/to-time-ago"
+    static let agoAnnotation = RequestAnnotation.toTimeAgo
 
     /// - Parameters:
     ///   - source: What was asked for.

@@ -40,6 +40,7 @@ extension Conditions {
         case .heartbeatSent: ifAny(self.heartbeatSent())
         case .backupRemovalPending: ifAny(self.backupRemovalPending())
         case .retentionDiffers: ifAny(self.retentionDiffers())
+        case .requestIgnored: ifAny(self.requestIgnored())
         case .predecessorBackups: ifAny(self.predecessorBackups())
         case .rollbackDetected: ifAny(self.rollbackDetected())
         case .standby: ifAny(self.standby())

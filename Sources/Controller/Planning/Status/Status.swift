@@ -61,6 +61,7 @@ extension DecisionBuilder {
         status.readyReplicas = status.members.count { $0.state == .ready }
         status.selector = self.spec.runtime.kubernetes != nil && self.mode.runsMembers ? self.cluster.podSelector : nil
 
+        self.reportRequests(in: &status)
         status.blocked = self.blocked
         status.phase = self.phase(status)
         status.conditions = Conditions(builder: self, status: status, why: turn.why).all()

@@ -172,6 +172,13 @@ package struct Fields {
         self.judge(names, message()) { reading, mark, message in reading.warn(mark, message) }
     }
 
+    mutating func warning(onAnnotation key: String, _ message: String) {
+        guard let mark = self.node("metadata")?["annotations"]?.mapping?.keyMark(key) else { return }
+        self.reading.path += ["metadata", "annotations", key]
+        self.reading.warn(mark, message)
+        self.reading.path.removeLast(3)
+    }
+
     /// Ignores unknown fields of an object that did not come from a file: other programs add their own.
     mutating func acceptUnknownFromStore() {
         if self.reading.origin == .stored { self.reading.isLenient = true }

@@ -33,6 +33,9 @@ extension EtcdClusterStatus: Fielded {
             "moveAttempts", &self.moveAttempts, .integer,
             "Attempts to move a member to another storage class, zone or node since one succeeded, or the spec changed.",
             isOmitted: self.moveAttempts == 0)
+        list.field(
+            "acceptedRequests", &self.acceptedRequests, .list(of: .text),
+            "Fingerprints of the request annotations that were accepted, and are not reported as ignored afterwards.")
         list.field("backup", &self.backup, .object, "Snapshots and the WAL archive.")
         list.field("maintenance", &self.maintenance, .object, "The last compaction and defragmentation.")
         list.field("tls", &self.tls, .object, "Certificates and their expiry. Absent without TLS.")

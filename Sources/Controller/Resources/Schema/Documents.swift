@@ -67,6 +67,7 @@ extension EtcdCluster: Fielded {
         list.field("metadata", &self.metadata, .object, "The object's name, labels and annotations.", .required)
         list.field("spec", &self.spec, .object, "The object's desired state.", .required)
         list.observed("status", &self.status, .object, "The observed state, and what the controller is doing.")
+        list.checkRequests(of: self)
     }
 
     public var document: Node { self.written }
@@ -82,6 +83,7 @@ extension EtcdSnapshot: Fielded {
         list.field("metadata", &self.metadata, .object, "The object's name, labels and annotations.", .required)
         list.field("spec", &self.spec, .object, "The object's desired state.", .required)
         list.observed("status", &self.status, .object, "The result of the request.")
+        list.checkRequests(of: self)
     }
 
     public var document: Node { self.written }
@@ -97,6 +99,7 @@ extension EtcdRestore: Fielded {
         list.field("metadata", &self.metadata, .object, "The object's name, labels and annotations.", .required)
         list.field("spec", &self.spec, .object, "The object's desired state.", .required)
         list.observed("status", &self.status, .object, "The progress of the restore.")
+        list.checkRequests(of: self)
     }
 
     public var document: Node { self.written }

@@ -9,6 +9,7 @@ extension EtcdDrill: Fielded {
         list.field("metadata", &self.metadata, .object, "The object's name, labels and annotations.", .required)
         list.field("spec", &self.spec, .object, "The object's desired state.", .required)
         list.observed("status", &self.status, .object, "The result of the latest run.")
+        list.checkRequests(of: self)
     }
 
     public var document: Node { self.written }
@@ -28,7 +29,7 @@ extension EtcdDrillSpec: Fielded {
         list.field(
             "schedule", &self.schedule, .cron,
             "The schedule, as five cron fields. Scheduled drills run on a copy of the cluster. If omitted, run it "
-                + "with quorate drill -f FILE.")
+                + "with quorate drill -f FILE, or the annotation requests.quorate.dev/run: Copy.")
         list.field("timeZone", &self.timeZone, .timeZone, "The IANA time zone of the schedule. The default is UTC.")
         list.warning("timeZone", message: self.timeZone != nil && self.schedule == nil ? "has no effect without schedule" : nil)
         list.field("suspend", &self.suspend, .bool, "While true, no scheduled drills run.")

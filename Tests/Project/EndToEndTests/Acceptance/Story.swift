@@ -42,6 +42,7 @@ final class Story {
             "replace a member": self.replaceMember,
             "restart the members": self.restartMembers,
             "restart the controller": self.restartController,
+            "report ignored requests": self.reportIgnoredRequests,
             "unmount the store": self.unmountStore,
             "drill": self.drill,
             "restore to a time": self.restoreToTime,

@@ -11,7 +11,7 @@ internal import Runtimes
 /// A user's request to finish a deletion although the new members cannot leave the adopted cluster.
 package enum AbandonAdoptionRequest {
     /// Its value is the object's UID, so that a copy of the object does not inherit the request.
-    package static let annotation = "requests.quorate.dev/abandon-adoption"
+    package static let annotation = RequestAnnotation.abandonAdoption
 
     static func isGiven(to metadata: ObjectMeta) -> Bool {
         !metadata.uid.isEmpty && metadata.annotations[Self.annotation] == metadata.uid

@@ -1,0 +1,48 @@
+internal import ControllerRuntime
+internal import ControllerService
+internal import Operator
+internal import Platform
+internal import Resources
+
+/// Reports why drills do not run: with an event, and in the status unless that has the result of a run.
+struct DrillObstacles {
+    let objects: ObjectStore
+    let clock: any WallClock
+
+    /// Runs until the task is cancelled.
+    func follow(every interval: Duration) async {
+        // The obstacles of the last pass, and of the last event, by the drill's UID.
+        var seen: [String: String] = [:]
+        var announced: [String: String] = [:]
+        while !Task.isCancelled {
+            if let drills = try? await self.objects.list(EtcdDrill.self).items {
+                let before = seen
+                seen = [:]
+                for drill in drills where drill.metadata.deletionTimestamp == nil {
+                    let uid = drill.metadata.uid
+                    seen[uid] = drill.obstacle { Zones(disk: RealDisk()).rules($0) != nil }
+                    // The record of a drill that the command runs itself is pending for a moment, so two passes must agree.
+                    guard seen[uid] == before[uid] else { continue }
+                    await self.report(seen[uid], of: drill, isNew: seen[uid] != announced[uid])
+                    announced[uid] = seen[uid]
+                }
+                announced = announced.filter { seen[$0.key] != nil }
+            }
+            try? await self.clock.sleep(for: interval)
+        }
+    }
+
+    private func report(_ obstacle: String?, of drill: EtcdDrill, isNew: Bool) async {
+        if drill.status.phase == .pending, drill.status.message != obstacle ?? "" {
+            var explained = drill
+            explained.status.message = obstacle ?? ""
+            _ = try? await self.objects.update(explained)
+        }
+        guard let obstacle, isNew else { return }
+        var event = Event(
+            regarding: "\(EtcdDrill.kind)/\(drill.metadata.name)", type: .warning, reason: IgnoredRequest.condition,
+            message: obstacle, time: self.clock.now())
+        event.uid = drill.metadata.uid
+        await EventRecorder(objects: self.objects).record(event, namespace: drill.metadata.namespace)
+    }
+}

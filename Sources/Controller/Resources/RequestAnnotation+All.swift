@@ -1,0 +1,58 @@
+internal import Platform
+
+extension RequestAnnotation {
+    /// Every request annotation, in the order of the reference.
+    package static let all: [RequestAnnotation] = [
+        Self(
+            RestartRequest.annotation, on: .managedCluster, "Restarts all members, or those named, once for each new value",
+            value: "an ID, then optional member names", isValid: { RestartRequest($0) != nil }),
+        Self(
+            MaintenanceRequest.annotation, on: .managedCluster, "Compacts or defragments, once for each new value",
+            value: "`ID defragment`, `ID compact` or `ID compact REVISIONS-TO-KEEP`", isValid: { MaintenanceRequest($0) != nil }),
+        Self(
+            replaceMemberAnnotation, on: .managedCluster, "Replaces a member",
+            value: "a member's hexadecimal ID, from `status.members`", isValid: { UInt64($0, radix: 16) != nil }),
+        Self(
+            Self.rotateAuthority, on: .managedCluster, "Replaces the CA",
+            value: "the current CA's ID, from `status.tls.authorities`"),
+        Self(
+            ReleaseRequest.annotation, on: .cluster, "Stops managing the cluster, and leaves it running",
+            value: "the cluster's `metadata.uid`"),
+        Self(
+            Self.abandonAdoption, on: .managedCluster, "Finishes a deletion although new members cannot leave the adopted cluster",
+            value: "the cluster's `metadata.uid`"),
+        Self(
+            PinRequest.pinAnnotation, on: .clusterWithBackups, "Exempts snapshots from retention",
+            value: "snapshots, separated by spaces or commas", isValid: { _ in true }),
+        Self(
+            PinRequest.unpinAnnotation, on: .clusterWithBackups, "Returns pinned snapshots to retention",
+            value: "snapshots, separated by spaces or commas", isValid: { _ in true }),
+        Self(
+            BackupRemovalRequest.annotation, on: .clusterWithBackups, "Removes a snapshot, or the backups of predecessors",
+            value: "the cluster's `metadata.uid`, then the backups, as the `quorate` command writes them",
+            isValid: { $0.split(separator: " ").count > 1 }),
+        Self(
+            Self.acceptEmptyStore, on: .clusterWithBackups, "Continues in a backup store that has lost its files",
+            value: "the file name of `status.backup.lastSnapshot`"),
+        Self(
+            RollbackAcceptance.annotation, on: .externalCluster, "Lets the backups from before a rollback expire",
+            value: "the ID in `status.rollbackID`"),
+        Self(
+            Self.run, on: .unscheduledDrill, "Runs the drill once, on a copy or on the cluster itself", value: "`Copy` or `Live`",
+            isValid: { $0 == "Copy" || $0 == "Live" }),
+        Self(
+            Self.runBefore, on: .unscheduledDrill, "Fails the drill if it has not started by then. Required with `Live`",
+            value: "an RFC 3339 time", isValid: { Timestamp(rfc3339: $0) != nil }),
+        Self(
+            Self.toTimeAgo, on: .restoreWithTarget, "Lets `quorate restore` find its plan again. It does not set the target",
+            value: "the relative time that was typed", isValid: { !$0.isEmpty }),
+    ]
+
+    // The keys of requests that other modules implement.
+    package static let rotateAuthority = "requests.quorate.dev/rotate-authority"
+    package static let abandonAdoption = "requests.quorate.dev/abandon-adoption"
+    package static let acceptEmptyStore = "requests.quorate.dev/accept-empty-store"
+    package static let run = "requests.quorate.dev/run"
+    package static let runBefore = "requests.quorate.dev/run-before"
+    package static let toTimeAgo = "requests.quorate.dev/to-time-ago"
+}
