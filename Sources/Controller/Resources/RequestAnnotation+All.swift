@@ -23,14 +23,17 @@ extension RequestAnnotation {
             value: "the cluster's `metadata.uid`"),
         Self(
             PinRequest.pinAnnotation, on: .clusterWithBackups, "Exempts snapshots from retention",
-            value: "snapshots, separated by spaces or commas", isValid: { _ in true }),
+            value: "names or URIs of snapshots, separated by spaces or commas", isValid: { _ in true }),
         Self(
             PinRequest.unpinAnnotation, on: .clusterWithBackups, "Returns pinned snapshots to retention",
-            value: "snapshots, separated by spaces or commas", isValid: { _ in true }),
+            value: "names or URIs of snapshots, separated by spaces or commas", isValid: { _ in true }),
         Self(
             BackupRemovalRequest.annotation, on: .clusterWithBackups, "Removes a snapshot, or the backups of predecessors",
             value: "the cluster's `metadata.uid`, then the backups, as the `quorate` command writes them",
             isValid: { $0.split(separator: " ").count > 1 }),
+        Self(
+            PendingRemoval.approvalAnnotation, on: .clusterWithBackups, "Ends the grace period of a changed retention policy",
+            value: "IDs from `status.backup.pendingRemovals`, separated by spaces or commas", isValid: { !$0.isEmpty }),
         Self(
             Self.acceptEmptyStore, on: .clusterWithBackups, "Continues in a backup store that has lost its files",
             value: "the file name of `status.backup.lastSnapshot`"),

@@ -67,8 +67,28 @@ extension DecisionBuilder {
                     || request.includes(snapshot: $0.name, takenAt: $0.labels.takenAt)
             }
             return .accepted(if: namesAny, else: "it names no backup of this object; see quorate backups \(self.name)")
+        case PinRequest.pinAnnotation:
+            return self.unresolvedPins.first.map {
+                .notInEffect("no snapshot is named \(IgnoredRequest.quote($0)), so retention is paused; its other pins apply")
+            } ?? .inEffect
+        case PinRequest.unpinAnnotation: return self.resolveUnpins()
+        case PendingRemoval.approvalAnnotation:
+            let pending = [self.cluster.status, self.status].flatMap(\.backup.pendingRemovals).compactMap(\.id)
+            guard !self.status.isStandby else { return .unknown }
+            return .accepted(
+                if: !PendingRemoval.approvals(in: self.cluster.metadata).isDisjoint(with: pending),
+                else: "no pending removal has the ID \(shown); see quorate backups \(self.name)")
         default: return .inEffect
         }
+    }
+
+    /// Unpinned snapshots expire while their names stay in the list. It is mistaken only if a pin remains that it may mean.
+    private func resolveUnpins() -> RequestResolution {
+        guard let snapshots = self.snapshotsInAllStores else { return .unknown }
+        let request = PinRequest(in: self.cluster.metadata)
+        return .accepted(
+            if: self.pins.isSubset(of: request.pinned) || snapshots.contains { request.unpinned.contains($0.name) },
+            else: "it names no snapshot; see quorate backups \(self.name)")
     }
 
     /// Nil while the backup store cannot be listed.

@@ -149,6 +149,7 @@ struct RetentionChangeTests {
             world.approvePendingRemovals()
             try await world.run(for: .seconds(75))
             #expect(try Self.counts(world) == [2, 2])
+            #expect(!world.status.conditions.contains { $0.type == IgnoredRequest.condition })
 
             try await Self.keep(30, in: world)
             try await world.pass(hours: 1)
@@ -216,6 +217,7 @@ struct RetentionChangeTests {
             world.stored.cluster.metadata.annotations[PinRequest.pinAnnotation] = "\(oldest.name)x"
             for _ in 0..<2 { try await world.pass(hours: 1) }
             #expect(try Self.counts(world) == [6, 6])
+            #expect(world.status.conditions.contains { $0.type == IgnoredRequest.condition })
             #expect(world.status.blocked.contains { $0.action == "Retention" && $0.reason.contains("\(oldest.name)x") })
             world.stored.cluster.metadata.annotations[PinRequest.pinAnnotation] = oldest.uri
             try await world.run(for: .seconds(75))
