@@ -107,7 +107,8 @@ package struct DrillSchedules: Sendable {
         let isLive = !isScheduled && drill.requestedTarget == .live
         if !isScheduled { spec.runtime = .cluster }
         if isLive, drill.requestExpiry == nil {
-            throw DrillError(.refused, "a live drill needs the annotation \(RequestAnnotation.runBefore), with an RFC 3339 time")
+            throw DrillError(
+                .refused, "a live drill needs the annotation \(RequestAnnotation.runBefore), with an RFC 3339 time")
         }
         if !isScheduled, let expiry = drill.requestExpiry, expiry <= self.clock.now() {
             throw DrillError(.refused, "the request expired before the drill could start")

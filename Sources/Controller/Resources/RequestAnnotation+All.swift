@@ -8,7 +8,8 @@ extension RequestAnnotation {
             value: "an ID, then optional member names", isValid: { RestartRequest($0) != nil }),
         Self(
             MaintenanceRequest.annotation, on: .managedCluster, "Compacts or defragments, once for each new value",
-            value: "`ID defragment`, `ID compact` or `ID compact REVISIONS-TO-KEEP`", isValid: { MaintenanceRequest($0) != nil }),
+            value: "`ID defragment`, `ID compact` or `ID compact REVISIONS-TO-KEEP`", isValid: { MaintenanceRequest($0) != nil }
+        ),
         Self(
             replaceMemberAnnotation, on: .managedCluster, "Replaces a member",
             value: "a member's hexadecimal ID, from `status.members`", isValid: { UInt64($0, radix: 16) != nil }),
@@ -19,7 +20,8 @@ extension RequestAnnotation {
             ReleaseRequest.annotation, on: .cluster, "Stops managing the cluster, and leaves it running",
             value: "the cluster's `metadata.uid`"),
         Self(
-            Self.abandonAdoption, on: .managedCluster, "Finishes a deletion although new members cannot leave the adopted cluster",
+            Self.abandonAdoption, on: .managedCluster,
+            "Finishes a deletion although new members cannot leave the adopted cluster",
             value: "the cluster's `metadata.uid`"),
         Self(
             PinRequest.pinAnnotation, on: .clusterWithBackups, "Exempts snapshots from retention",
@@ -41,7 +43,8 @@ extension RequestAnnotation {
             RollbackAcceptance.annotation, on: .externalCluster, "Lets the backups from before a rollback expire",
             value: "the ID in `status.rollbackID`"),
         Self(
-            Self.run, on: .unscheduledDrill, "Runs the drill once, on a copy or on the cluster itself", value: "`Copy` or `Live`",
+            Self.run, on: .unscheduledDrill, "Runs the drill once, on a copy or on the cluster itself",
+            value: "`Copy` or `Live`",
             isValid: { $0 == "Copy" || $0 == "Live" }),
         Self(
             Self.runBefore, on: .unscheduledDrill, "Fails the drill if it has not started by then. Required with `Live`",
