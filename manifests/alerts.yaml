@@ -222,6 +222,15 @@ groups:
       summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The cluster was restored or replaced, and may lack data that its earlier backups have."
       description: "Restore the earlier timeline, or accept the rollback as the condition says. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#rollbackdetected"
+  - alert: EtcdBackupRemovalPending
+    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='BackupRemovalPending',status='true'}) == 1"
+    for: 15m
+    labels:
+      severity: warning
+    annotations:
+      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A changed retention policy will remove backups within 24 hours."
+      description: "Revert the change, or approve it as the condition says. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      runbook_url: "docs/guides/troubleshooting.md#backupremovalpending"
   - alert: EtcdBackupUnverified
     expr: "max by (namespace, cluster) (quorate_cluster_condition{type='BackupVerified',status='unknown'}) == 1"
     for: 1500m

@@ -2086,6 +2086,11 @@ spec:
                 type: integer
                 format: int64
                 description: Attempts to move a member to another storage class, zone or node since one succeeded, or the spec changed.
+              acceptedRequests:
+                type: array
+                items:
+                  type: string
+                description: Fingerprints of the request annotations that were accepted, and are not reported as ignored afterwards.
               backup:
                 type: object
                 properties:
@@ -2217,6 +2222,10 @@ spec:
                         type: integer
                         format: int64
                         description: The number of scheduled verifications that have started.
+                      disabledAt:
+                        type: string
+                        format: date-time
+                        description: When verification was removed from the spec.
                       underWay:
                         type: object
                         required:
@@ -2442,6 +2451,38 @@ spec:
                           format: int64
                           description: The age of the oldest backed-up data that it may lack.
                     description: Each copy of the backups.
+                  pendingRemovals:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        copy:
+                          type: string
+                          description: The name of the copy. Absent for the first store.
+                        id:
+                          type: string
+                          description: The ID of the change, which an approval names.
+                        cause:
+                          type: string
+                          description: What has changed.
+                        deadline:
+                          type: string
+                          format: date-time
+                          description: When the grace period ends.
+                        snapshotCount:
+                          type: integer
+                          format: int64
+                          description: The number of snapshots that will be removed.
+                        walBefore:
+                          type: string
+                          format: date-time
+                          description: The WAL before this time will be removed.
+                    description: For each store, what a changed retention policy will remove after its grace period.
+                  restoreSnapshots:
+                    type: array
+                    items:
+                      type: string
+                    description: The snapshots that retention spares because a restore needs them.
                 description: Snapshots and the WAL archive.
               maintenance:
                 type: object

@@ -78,7 +78,7 @@ spec:
                 description: The scenarios, in order. quorate drill --list explains them.
               schedule:
                 type: string
-                description: "The schedule, as five cron fields. Scheduled drills run on a copy of the cluster. If omitted, run it with quorate drill -f FILE."
+                description: "The schedule, as five cron fields. Scheduled drills run on a copy of the cluster. If omitted, run it with quorate drill -f FILE, or the annotation requests.quorate.dev/run: Copy."
               timeZone:
                 type: string
                 minLength: 1

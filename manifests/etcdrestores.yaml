@@ -146,7 +146,14 @@ spec:
                     items:
                       type: string
                     description: The members whose data was available, if the cluster had no quorum.
-                description: The state of the cluster when the plan was made.
+                  specHash:
+                    type: string
+                    description: Identifies the source and target that the plan was computed from.
+                  generation:
+                    type: integer
+                    format: int64
+                    description: The metadata.generation that the plan was computed from.
+                description: The spec and the cluster state that the plan was computed from.
               report:
                 type: object
                 properties:
@@ -304,3 +311,21 @@ spec:
         x-kubernetes-validations:
         - rule: self.spec.clusterRef == oldSelf.spec.clusterRef
           message: spec.clusterRef cannot be changed
+        - rule: "!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase in ['Pending', 'AwaitingApproval'] || ((has(self.spec.from)) ? (has(oldSelf.spec.from)) && self.spec.from == oldSelf.spec.from : !(has(oldSelf.spec.from)))"
+          message: "spec.from cannot be changed once the restore has started or finished: create one with another name"
+        - rule: "!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase in ['Pending', 'AwaitingApproval'] || ((has(self.spec.timeline)) ? (has(oldSelf.spec.timeline)) && self.spec.timeline == oldSelf.spec.timeline : !(has(oldSelf.spec.timeline)))"
+          message: "spec.timeline cannot be changed once the restore has started or finished: create one with another name"
+        - rule: "!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase in ['Pending', 'AwaitingApproval'] || ((has(self.spec.allowDamagedLog)) ? (has(oldSelf.spec.allowDamagedLog)) && self.spec.allowDamagedLog == oldSelf.spec.allowDamagedLog : !(has(oldSelf.spec.allowDamagedLog)))"
+          message: "spec.allowDamagedLog cannot be changed once the restore has started or finished: create one with another name"
+        - rule: "!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase in ['Pending', 'AwaitingApproval'] || ((has(self.spec.requestID)) ? (has(oldSelf.spec.requestID)) && self.spec.requestID == oldSelf.spec.requestID : !(has(oldSelf.spec.requestID)))"
+          message: "spec.requestID cannot be changed once the restore has started or finished: create one with another name"
+        - rule: "!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase in ['Pending', 'AwaitingApproval'] || ((has(self.spec.undo)) ? (has(oldSelf.spec.undo)) && self.spec.undo == oldSelf.spec.undo : !(has(oldSelf.spec.undo)))"
+          message: "spec.undo cannot be changed once the restore has started or finished: create one with another name"
+        - rule: "!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase in ['Pending', 'AwaitingApproval'] || ((has(self.spec.target) && has(self.spec.target.endOfArchive)) ? (has(oldSelf.spec.target) && has(oldSelf.spec.target.endOfArchive)) && self.spec.target.endOfArchive == oldSelf.spec.target.endOfArchive : !(has(oldSelf.spec.target) && has(oldSelf.spec.target.endOfArchive)))"
+          message: "spec.target.endOfArchive cannot be changed once the restore has started or finished: create one with another name"
+        - rule: "!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase in ['Pending', 'AwaitingApproval'] || ((has(self.spec.target) && has(self.spec.target.revision)) ? (has(oldSelf.spec.target) && has(oldSelf.spec.target.revision)) && self.spec.target.revision == oldSelf.spec.target.revision : !(has(oldSelf.spec.target) && has(oldSelf.spec.target.revision)))"
+          message: "spec.target.revision cannot be changed once the restore has started or finished: create one with another name"
+        - rule: "!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase in ['Pending', 'AwaitingApproval'] || ((has(self.spec.target) && has(self.spec.target.time)) ? (has(oldSelf.spec.target) && has(oldSelf.spec.target.time)) && self.spec.target.time == oldSelf.spec.target.time : !(has(oldSelf.spec.target) && has(oldSelf.spec.target.time)))"
+          message: "spec.target.time cannot be changed once the restore has started or finished: create one with another name"
+        - rule: "!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase in ['Pending', 'AwaitingApproval'] || ((has(self.spec.target) && has(self.spec.target.beforeDelete)) ? (has(oldSelf.spec.target) && has(oldSelf.spec.target.beforeDelete)) && self.spec.target.beforeDelete == oldSelf.spec.target.beforeDelete : !(has(oldSelf.spec.target) && has(oldSelf.spec.target.beforeDelete)))"
+          message: "spec.target.beforeDelete cannot be changed once the restore has started or finished: create one with another name"

@@ -2096,6 +2096,11 @@ spec:
                 type: integer
                 format: int64
                 description: Attempts to move a member to another storage class, zone or node since one succeeded, or the spec changed.
+              acceptedRequests:
+                type: array
+                items:
+                  type: string
+                description: Fingerprints of the request annotations that were accepted, and are not reported as ignored afterwards.
               backup:
                 type: object
                 properties:
@@ -2227,6 +2232,10 @@ spec:
                         type: integer
                         format: int64
                         description: The number of scheduled verifications that have started.
+                      disabledAt:
+                        type: string
+                        format: date-time
+                        description: When verification was removed from the spec.
                       underWay:
                         type: object
                         required:
@@ -2452,6 +2461,38 @@ spec:
                           format: int64
                           description: The age of the oldest backed-up data that it may lack.
                     description: Each copy of the backups.
+                  pendingRemovals:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        copy:
+                          type: string
+                          description: The name of the copy. Absent for the first store.
+                        id:
+                          type: string
+                          description: The ID of the change, which an approval names.
+                        cause:
+                          type: string
+                          description: What has changed.
+                        deadline:
+                          type: string
+                          format: date-time
+                          description: When the grace period ends.
+                        snapshotCount:
+                          type: integer
+                          format: int64
+                          description: The number of snapshots that will be removed.
+                        walBefore:
+                          type: string
+                          format: date-time
+                          description: The WAL before this time will be removed.
+                    description: For each store, what a changed retention policy will remove after its grace period.
+                  restoreSnapshots:
+                    type: array
+                    items:
+                      type: string
+                    description: The snapshots that retention spares because a restore needs them.
                 description: Snapshots and the WAL archive.
               maintenance:
                 type: object
@@ -3222,7 +3263,14 @@ spec:
                     items:
                       type: string
                     description: The members whose data was available, if the cluster had no quorum.
-                description: The state of the cluster when the plan was made.
+                  specHash:
+                    type: string
+                    description: Identifies the source and target that the plan was computed from.
+                  generation:
+                    type: integer
+                    format: int64
+                    description: The metadata.generation that the plan was computed from.
+                description: The spec and the cluster state that the plan was computed from.
               report:
                 type: object
                 properties:
@@ -3380,6 +3428,24 @@ spec:
         x-kubernetes-validations:
         - rule: self.spec.clusterRef == oldSelf.spec.clusterRef
           message: spec.clusterRef cannot be changed
+        - rule: "!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase in ['Pending', 'AwaitingApproval'] || ((has(self.spec.from)) ? (has(oldSelf.spec.from)) && self.spec.from == oldSelf.spec.from : !(has(oldSelf.spec.from)))"
+          message: "spec.from cannot be changed once the restore has started or finished: create one with another name"
+        - rule: "!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase in ['Pending', 'AwaitingApproval'] || ((has(self.spec.timeline)) ? (has(oldSelf.spec.timeline)) && self.spec.timeline == oldSelf.spec.timeline : !(has(oldSelf.spec.timeline)))"
+          message: "spec.timeline cannot be changed once the restore has started or finished: create one with another name"
+        - rule: "!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase in ['Pending', 'AwaitingApproval'] || ((has(self.spec.allowDamagedLog)) ? (has(oldSelf.spec.allowDamagedLog)) && self.spec.allowDamagedLog == oldSelf.spec.allowDamagedLog : !(has(oldSelf.spec.allowDamagedLog)))"
+          message: "spec.allowDamagedLog cannot be changed once the restore has started or finished: create one with another name"
+        - rule: "!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase in ['Pending', 'AwaitingApproval'] || ((has(self.spec.requestID)) ? (has(oldSelf.spec.requestID)) && self.spec.requestID == oldSelf.spec.requestID : !(has(oldSelf.spec.requestID)))"
+          message: "spec.requestID cannot be changed once the restore has started or finished: create one with another name"
+        - rule: "!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase in ['Pending', 'AwaitingApproval'] || ((has(self.spec.undo)) ? (has(oldSelf.spec.undo)) && self.spec.undo == oldSelf.spec.undo : !(has(oldSelf.spec.undo)))"
+          message: "spec.undo cannot be changed once the restore has started or finished: create one with another name"
+        - rule: "!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase in ['Pending', 'AwaitingApproval'] || ((has(self.spec.target) && has(self.spec.target.endOfArchive)) ? (has(oldSelf.spec.target) && has(oldSelf.spec.target.endOfArchive)) && self.spec.target.endOfArchive == oldSelf.spec.target.endOfArchive : !(has(oldSelf.spec.target) && has(oldSelf.spec.target.endOfArchive)))"
+          message: "spec.target.endOfArchive cannot be changed once the restore has started or finished: create one with another name"
+        - rule: "!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase in ['Pending', 'AwaitingApproval'] || ((has(self.spec.target) && has(self.spec.target.revision)) ? (has(oldSelf.spec.target) && has(oldSelf.spec.target.revision)) && self.spec.target.revision == oldSelf.spec.target.revision : !(has(oldSelf.spec.target) && has(oldSelf.spec.target.revision)))"
+          message: "spec.target.revision cannot be changed once the restore has started or finished: create one with another name"
+        - rule: "!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase in ['Pending', 'AwaitingApproval'] || ((has(self.spec.target) && has(self.spec.target.time)) ? (has(oldSelf.spec.target) && has(oldSelf.spec.target.time)) && self.spec.target.time == oldSelf.spec.target.time : !(has(oldSelf.spec.target) && has(oldSelf.spec.target.time)))"
+          message: "spec.target.time cannot be changed once the restore has started or finished: create one with another name"
+        - rule: "!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase in ['Pending', 'AwaitingApproval'] || ((has(self.spec.target) && has(self.spec.target.beforeDelete)) ? (has(oldSelf.spec.target) && has(oldSelf.spec.target.beforeDelete)) && self.spec.target.beforeDelete == oldSelf.spec.target.beforeDelete : !(has(oldSelf.spec.target) && has(oldSelf.spec.target.beforeDelete)))"
+          message: "spec.target.beforeDelete cannot be changed once the restore has started or finished: create one with another name"
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -3460,7 +3526,7 @@ spec:
                 description: The scenarios, in order. quorate drill --list explains them.
               schedule:
                 type: string
-                description: "The schedule, as five cron fields. Scheduled drills run on a copy of the cluster. If omitted, run it with quorate drill -f FILE."
+                description: "The schedule, as five cron fields. Scheduled drills run on a copy of the cluster. If omitted, run it with quorate drill -f FILE, or the annotation requests.quorate.dev/run: Copy."
               timeZone:
                 type: string
                 minLength: 1
