@@ -218,6 +218,23 @@ import WALArchive
         #expect(report.revision == 3 && report.hashKV == 185_645_693)
     }
 
+    @Test("A store in the grace period of a retention change lists both policies, and restores to the hash that etcd reported")
+    func retentionRecord() async throws {
+        let directory = try TemporaryDirectory()
+        _ = try self.load("f78c02d", in: directory)
+        let store = "\(directory.path)/bucket"
+        let listing = try await DirectorySnapshotStore(path: store, disk: RealDisk(), inspect: SnapshotInspector.inspect).list()
+        var change = RetentionChange(earlierRules: Retention(keepLast: 30))
+        change.earlierRules.window = .seconds(14 * 86_400)
+        change.id = "change-c4037fa9ad4b"
+        change.deadline = Timestamp(rfc3339: "2027-01-02T21:59:36.067024016Z")
+        let policy = RetentionPolicy(rules: Retention(keepLast: 1), hasArchive: true, schedule: nil)
+        let uid = try #require(listing.snapshots.last).labels.uid
+        #expect(listing.retentionRecords == [uid: .readable(RetentionRecord(policy: policy, change: change))])
+        let report = try Restore.resolve(RestoreRequest(from: [store], to: "\(directory.path)/out"), disk: RealDisk())
+        #expect(report.revision == 3 && report.hashKV == 1_090_769_097)
+    }
+
     @Test func theLogInPiecesIsRestoredToItsEnd() throws {
         let disk = RealDisk()
         let directory = try TemporaryDirectory()

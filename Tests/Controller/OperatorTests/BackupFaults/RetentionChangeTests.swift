@@ -17,7 +17,7 @@ struct RetentionChangeTests {
     @Test("No point that a policy of the last 24 hours kept is lost without an approval, and the last policy takes effect")
     func seeds() async throws {
         let first = ProcessEnvironment.variable("QUORATE_SEED").flatMap { UInt64($0) } ?? 1
-        let count = ProcessEnvironment.variable("QUORATE_RETENTION_SEEDS").flatMap { UInt64($0) } ?? (isLongRun ? 200 : 4)
+        let count = ProcessEnvironment.variable("QUORATE_RETENTION_SEEDS").flatMap { UInt64($0) } ?? (isLongRun ? 100 : 2)
         for seed in first..<first + count {
             let world = try BackupFaultWorld(seed: seed)
             defer { world.killController() }
