@@ -64,7 +64,7 @@ package struct SnapshotDirectory: Sendable {
         var listing: SnapshotListing {
             var listing = SnapshotListing(snapshots: self.whole.compactMap { self.links[$0]?.manifest }, damaged: self.damaged)
             listing.pinned = self.pinned.intersection(self.whole)
-            listing.retentionRecords = self.retentionRecords
+            listing.retentionRecords = self.retentionRecords.isEmpty ? nil : self.retentionRecords
             return listing
         }
 

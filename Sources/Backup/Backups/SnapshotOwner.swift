@@ -79,6 +79,7 @@ extension SnapshotStore {
     /// All snapshots, and whether the cluster may write.
     private func listAll(for owner: SnapshotOwner) async throws(BackupError) -> SnapshotListing {
         var all = try await self.list()
+        if owner.retentionPolicy != nil, self is FileSnapshotStore { all.retentionRecords = all.retentionRecords ?? [:] }
         if all.snapshots.isEmpty, owner.clusterID == nil, let store = self as? FileSnapshotStore {
             all.earlierBackups = try await store.earlierBackups()
         }

@@ -69,7 +69,7 @@ public struct SnapshotListing: Sendable, Hashable {
     public var limitation: String?
     /// The names of the snapshots that the store has a pin for.
     package var pinned: Set<String> = []
-    /// By the uid of their cluster. Nil for a kind of store that keeps none.
+    /// By the uid of their cluster. Nil if there are none, and none is expected.
     package var retentionRecords: [String: RetentionRecord.Stored]?
     /// Looked up only for a cluster that is yet to be created, in a store without snapshots.
     package var earlierBackups: EarlierBackups?

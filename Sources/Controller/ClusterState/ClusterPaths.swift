@@ -154,7 +154,9 @@ extension SnapshotOwner {
         self.init(uid: status.backup.writer?.uid ?? place.uid, key: place.key, clusterID: place.clusterID)
         self.writer.term = status.backup.writer?.term ?? place.term ?? 0
         self.writer.replacesEarlierTerm = RecoveredStore(cluster)?.isAt(store) != false || spec.backup?.supersedes == place.uid
-        self.pinChanges = PinRequest(in: cluster.metadata).changes
+        self.pinChanges = PinRequest(in: cluster.metadata).changes.filter { name, isPinned in
+            isPinned || !status.backup.completedUnpins.contains(name)
+        }
         guard let backup = spec.backup else { return }
         self.retentionPolicy = RetentionPolicy(backup, status)
         self.retentionApprovals = PendingRemoval.approvals(in: cluster.metadata)

@@ -39,6 +39,9 @@ package struct CopyObservation: Sendable, Hashable {
 }
 
 extension SnapshotListing {
-    /// The names of the snapshots that must stay: those with a pin, and those that are to get one.
-    package func pins(of cluster: EtcdCluster) -> Set<String> { self.pinned.union(PinRequest(in: cluster.metadata).pinned) }
+    /// The names of the snapshots that must stay: those with a pin, and those that are to get one. A standby
+    /// cannot write pins, so its requests keep nothing.
+    package func pins(of cluster: EtcdCluster) -> Set<String> {
+        self.pinned.union(cluster.status.isStandby ? [] : PinRequest(in: cluster.metadata).pinned)
+    }
 }

@@ -159,6 +159,8 @@ public struct BackupStatus: Sendable, Hashable {
     package var pendingRemovals: [PendingRemoval] = []
     /// The names of the snapshots that planned and running restores begin with. Retention spares them in every store.
     package var restoreSnapshots: [String] = []
+    /// The names in the unpin annotation that have been unpinned in every store, and must not cancel a later pin.
+    package var completedUnpins: [String] = []
 
     public init() {}
 }

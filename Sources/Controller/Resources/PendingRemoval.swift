@@ -55,7 +55,7 @@ extension PendingRemoval: Fielded {
     package mutating func fields(_ list: inout Fields) {
         list.field("copy", &self.copy, .text, "The name of the copy. Absent for the first store.")
         list.field("id", &self.id, .text, "The ID of the change, which an approval names.")
-        list.field("cause", &self.cause, .text, "What has changed.")
+        list.field("cause", &self.cause, .text, "The change of policy that causes the removal.")
         list.field("deadline", &self.deadline, .timestamp, "When the grace period ends.")
         list.field("snapshotCount", &self.snapshotCount, .integer, "The number of snapshots that will be removed.")
         list.field("walBefore", &self.walBefore, .timestamp, "The WAL before this time will be removed.")

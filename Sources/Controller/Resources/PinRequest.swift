@@ -3,6 +3,8 @@
 package struct PinRequest: Sendable, Hashable {
     package static let pinAnnotation = "requests.quorate.dev/pin-snapshots"
     package static let unpinAnnotation = "requests.quorate.dev/unpin-snapshots"
+    /// The action in `status.blocked` while a pin names no snapshot.
+    package static let blockedAction = "ExpireSnapshots"
     /// How many names the list of unpinned snapshots keeps.
     private static let maxUnpinned = 20
 

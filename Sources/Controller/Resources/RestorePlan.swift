@@ -47,8 +47,13 @@ extension EtcdRestore {
 
     /// The value of `--plan` that approves the current plan: the request's name, or `NAME@GENERATION` after an edit. A command
     /// that was printed before the edit therefore does not approve the new plan.
+    ///
+    /// Generated names have a time in them. Any other may be deleted and used again, so its ID also has a hash of the spec.
     package var planID: String {
         let generation = self.status.basis.map { $0.generation ?? 1 } ?? self.metadata.generation
+        guard self.metadata.name.split(separator: "-").contains(where: { $0.count == 16 && $0.hasSuffix("z") }) else {
+            return "\(self.metadata.name)@\(generation)-\((self.status.basis?.specHash ?? self.spec.source.specHash).suffix(8))"
+        }
         return generation > 1 ? "\(self.metadata.name)@\(generation)" : self.metadata.name
     }
 

@@ -92,7 +92,8 @@ struct OneTimeRequestTests {
         play.step()
         #expect(play.requests.restores.first?.status.report == nil)
         #expect(play.run { $0.requests.restores.first?.status.report?.revision == 10 })
-        #expect(play.requests.restores.first?.status.message.hasSuffix("--plan plan@2") == true)
+        let hash = play.requests.restores.first?.spec.source.specHash.suffix(8) ?? ""
+        #expect(play.requests.restores.first?.status.message.hasSuffix("--plan plan@2-\(hash)") == true)
         Self.edit(&play) { $0.approved = true }
         let ending = Self.endings(&play, turns: 100)["plan"]
         #expect(ending?.phase == .succeeded && ending?.report?.revision == 10)

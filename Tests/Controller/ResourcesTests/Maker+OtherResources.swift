@@ -33,6 +33,8 @@ extension Maker {
         restore.status.basis = self.maybe { make in
             RestoreBasis(clusterID: make.text(), isQuorate: make.pick([true, false]), survivors: make.pick([[], ["a-1"]]))
         }
+        restore.status.basis?.specHash = self.maybe { $0.text() }
+        restore.status.basis?.generation = self.maybe { $0.int() }
         restore.status.phase = self.pick(RestorePhase.allCases)
         restore.status.message = self.text()
         restore.status.startedAt = self.maybe { $0.time() }

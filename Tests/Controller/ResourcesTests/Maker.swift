@@ -305,6 +305,7 @@ struct Maker {
             if hasBackup { bootstrap.mode = make.maybe { _ in .auto } }
             bootstrap.restore = make.maybe { make in
                 var source = RestoreSource(from: make.maybe { $0.pick(["file:///a/b", "./x"]) }, target: make.target())
+                source = make.pick([source, RestoreSource()])
                 if source == RestoreSource() { source.isEndOfArchive = make.pick([true, false]) }
                 source.allowsDamagedLog = make.pick([true, false])
                 source.timeline = make.maybe { $0.pick(["a1", "6b02f5a1c41d9e07"]) }
@@ -436,6 +437,7 @@ struct Maker {
         status.backup.nextScheduledTime = self.maybe { $0.time() }
         status.backup.missedRuns = self.int()
         status.backup.copies = self.list { $0.copyStatus() }
+        status.backup.completedUnpins = self.list { $0.text() }
         status.backup.restoreSnapshots = self.list { $0.text() }
         status.backup.pendingRemovals = self.list { $0.pendingRemoval() }
         status.backup.lastFailure = self.maybe { $0.text() }

@@ -57,7 +57,7 @@ struct TroubleTests {
             ("BackupVerified", .false, "SnapshotDamaged", "Backup damaged", "quorate snapshot orders"),
             ("BackupVerified", .unknown, "NotProven", "Backup not verified", "on schedule."),
             ("BackupReady", .unknown, "StoreUnreadable", "Backups cannot be read", "quorate snapshot orders"),
-            ("BackupReady", .unknown, "StoreFull", "Backups cannot be read", "spec.backup.retention."),
+            ("BackupReady", .unknown, "StoreFull", "Backups cannot be read", "--apply-retention"),
             ("Synced", .false, "SpecRejected", "Spec file refused", ""),
             ("Synced", .false, "SpecRefused", "Spec refused", "kubectl edit etcdcluster orders"),
             ("AllMembersUpdated", .false, "DowngradeRefused", "Change refused", ""),

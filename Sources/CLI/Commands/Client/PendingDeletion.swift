@@ -69,6 +69,7 @@ extension EtcdCluster {
 
     fileprivate var deletionStep: String {
         if let obstacle = self.deletionObstacle { return "\(obstacle.reason); blocked until \(obstacle.unblockedWhen)" }
+        guard self.spec.external == nil else { return "stopping its backups; its members keep running" }
         let running = self.status.members.count { $0.pid != nil }
         guard running > 0 else { return "all members have stopped" }
         let first = self.status.operation?.step == "Snapshot" ? "a final snapshot is taken, then there are " : ""

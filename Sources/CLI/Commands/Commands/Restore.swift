@@ -301,8 +301,11 @@ struct Restore: ControllerCommand {
         if let end = plan.end, end <= context.now {
             return try await self.showAnew(plan, because: "It expired at \(end).", in: context)
         }
-        guard plan.planID == id, !plan.hasStalePlan else {
-            context.note("\(plan.reference) was edited, so \(id) is not its current plan. This is what it would do now.\n")
+        // Earlier versions printed the name alone, which still approves a request that was never edited.
+        let isUnedited = (plan.status.basis.map { $0.generation ?? 1 } ?? plan.metadata.generation) <= 1
+        guard plan.planID == id || id == name && isUnedited, !plan.hasStalePlan else {
+            context.note(
+                "\(plan.reference) was edited or replaced, so \(id) is not its current plan. This is what it would do now.\n")
             return try await self.show(plan, in: context)
         }
         // The version makes the approval fail if the request is edited in between. Until there is a plan, progress changes it.

@@ -16,9 +16,21 @@ struct SnapshotKeeping {
     func setPinned(_ isPinned: Bool, _ name: String) async throws {
         let report = try await self.context.client.backups(of: self.cluster)
         let object = try await self.context.client.get(EtcdCluster.self, self.cluster)
+        let copied = report.pendingRemovals.flatMap(\.snapshots).first { $0.name == PinRequest.snapshotName(name) }?.name
+        if isPinned, let copied, report.snapshot(named: copied) == nil {
+            try await self.request(copied, isPinned: true)
+            return self.context.print("\(copied) is only in a copy; its pin is requested, and retention keeps it")
+        }
         // A copy may have a pinned snapshot that the first store has lost.
         let isRequested = !isPinned && PinRequest(in: object.metadata).pinned.contains(PinRequest.snapshotName(name))
-        let name = isRequested ? PinRequest.snapshotName(name) : try self.row(name, in: report).name
+        let name = isRequested ? PinRequest.snapshotName(name) : try self.row(copied ?? name, in: report).name
+        if !isPinned, object.status.backup.completedUnpins.contains(name), report.snapshot(named: name)?.isPinned == true {
+            // An unpin is carried out once, so the controller must first see the earlier one withdrawn.
+            try await self.request(name, isPinned: true)
+            try await self.wait(for: "\(name) is still pinned") { _ in
+                try await !self.writersObject().status.backup.completedUnpins.contains(name)
+            }
+        }
         try await self.request(name, isPinned: isPinned)
         try await self.awaitPin(name, isPinned: isPinned)
         self.context.print(isPinned ? "\(name) is pinned" : "\(name) is unpinned; retention may remove it at once")
@@ -79,6 +91,12 @@ struct SnapshotKeeping {
             }
         }
         guard !pending.isEmpty else { return self.context.print("\(object.reference): no removal is pending") }
+        // An approval would outlast the pause, and take effect at a time that nobody has chosen.
+        let isPinBlocked = object.status.blocked.contains { $0.action == PinRequest.blockedAction }
+        guard !isPinBlocked, !object.spec.paused, object.status.backup.verification?.damage == nil else {
+            throw CommandError(
+                .unsafe, "nothing was removed: retention is paused. To see why:  quorate backups \(self.cluster)")
+        }
         self.context.print(["These backups will be removed now. This cannot be undone."] + BackupsView.pending(pending))
         try confirm()
         let ids = pending.compactMap(\.summary.id)
@@ -128,11 +146,11 @@ struct SnapshotKeeping {
         _ = try await self.context.client.patch(EtcdCluster.self, self.cluster, String(decoding: patch, as: UTF8.self))
     }
 
-    private func wait(for problem: String, until isDone: (BackupReport) -> Bool) async throws {
+    private func wait(for problem: String, until isDone: (BackupReport) async throws -> Bool) async throws {
         let start = self.context.clock.uptime()
         while true {
             let report = try await self.context.client.backups(of: self.cluster)
-            if !report.isStoreUnreadable, !report.isOutOfDate, isDone(report) { return }
+            if !report.isStoreUnreadable, !report.isOutOfDate, try await isDone(report) { return }
             guard self.context.clock.uptime() - start < Self.timeout else {
                 throw CommandError(
                     .failed, "\(problem). The controller keeps trying; to see why:  quorate describe ec \(self.cluster)")

@@ -28,7 +28,9 @@ package struct StoreRetention: Sendable {
         }
         self.copy = copy
         self.listing = listing
-        self.pins = listing.pins(of: cluster)
+        var current = cluster
+        current.status = status
+        self.pins = listing.pins(of: current)
         self.request = BackupRemovalRequest(in: cluster.metadata)
         let verified = copy == nil ? status.backup.verification?.underWay?.snapshot : nil
         self.inUse = Set(status.backup.restoreSnapshots + [verified].compactMap(\.self))

@@ -67,6 +67,9 @@ extension DecisionBuilder {
                     || request.includes(snapshot: $0.name, takenAt: $0.labels.takenAt)
             }
             return .accepted(if: namesAny, else: "it names no backup of this object; see quorate backups \(self.name)")
+        case PinRequest.pinAnnotation where self.status.isStandby:
+            let isStored = self.input.observed.snapshots?.pinned.isSuperset(of: PinRequest(in: self.cluster.metadata).pinned)
+            return isStored == false ? .notInEffect("this controller stands by; pin the snapshots on the writer") : .inEffect
         case PinRequest.pinAnnotation:
             return self.unresolvedPins.first.map {
                 .notInEffect("no snapshot is named \(IgnoredRequest.quote($0)), so retention is paused; its other pins apply")
@@ -84,11 +87,14 @@ extension DecisionBuilder {
 
     /// Unpinned snapshots expire while their names stay in the list. It is mistaken only if a pin remains that it may mean.
     private func resolveUnpins() -> RequestResolution {
-        guard let snapshots = self.snapshotsInAllStores else { return .unknown }
+        guard let snapshots = self.snapshotsInAllStores else { return .inEffect }
         let request = PinRequest(in: self.cluster.metadata)
-        return .accepted(
-            if: self.pins.isSubset(of: request.pinned) || snapshots.contains { request.unpinned.contains($0.name) },
-            else: "it names no snapshot; see quorate backups \(self.name)")
+        let remaining = self.pins.subtracting(request.pinned)
+        if let name = self.status.backup.completedUnpins.first(where: remaining.contains) {
+            return .notInEffect("\(name) was pinned again later; remove it from the list, and add it again to unpin it")
+        }
+        if remaining.isEmpty || snapshots.contains(where: { request.unpinned.contains($0.name) }) { return .inEffect }
+        return .notInEffect("it names no snapshot that still exists; correct or remove it")
     }
 
     /// Nil while the backup store cannot be listed.

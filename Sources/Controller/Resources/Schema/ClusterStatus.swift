@@ -131,6 +131,9 @@ extension BackupStatus: Fielded {
         list.field(
             "restoreSnapshots", &self.restoreSnapshots, .list(of: .text),
             "The snapshots that retention spares because a restore needs them.", isOmitted: self.restoreSnapshots.isEmpty)
+        list.field(
+            "completedUnpins", &self.completedUnpins, .list(of: .text),
+            "The requested unpins that were carried out, and are not repeated.", isOmitted: self.completedUnpins.isEmpty)
     }
 }
 

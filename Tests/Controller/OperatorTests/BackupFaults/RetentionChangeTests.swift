@@ -210,6 +210,22 @@ struct RetentionChangeTests {
         }
     }
 
+    @Test("An unpin that was carried out does not cancel a later pin")
+    func staleUnpin() async throws {
+        try await Self.withFourSnapshots(keepLast: 4) { world in
+            let name = try #require(try world.storedSnapshots().first).name
+            for isPinned in [true, false] {
+                world.setPinned(isPinned, name)
+                try await world.run(for: .seconds(45))
+            }
+            // As another writer does.
+            try world.store.write(".\(name).pin", [1])
+            try await world.pass(hours: 1)
+            #expect(try Self.counts(world) == [5, 5])
+            #expect(world.status.conditions.contains { $0.type == IgnoredRequest.condition })
+        }
+    }
+
     @Test("A pin may be a URI, and one that names nothing pauses retention in every store")
     func pins() async throws {
         try await Self.withFourSnapshots(keepLast: 4) { world in
@@ -218,7 +234,9 @@ struct RetentionChangeTests {
             for _ in 0..<2 { try await world.pass(hours: 1) }
             #expect(try Self.counts(world) == [6, 6])
             #expect(world.status.conditions.contains { $0.type == IgnoredRequest.condition })
-            #expect(world.status.blocked.contains { $0.action == "Retention" && $0.reason.contains("\(oldest.name)x") })
+            #expect(
+                world.status.blocked.contains { $0.action == PinRequest.blockedAction && $0.reason.contains("\(oldest.name)x") }
+            )
             world.stored.cluster.metadata.annotations[PinRequest.pinAnnotation] = oldest.uri
             try await world.run(for: .seconds(75))
             #expect(try Self.counts(world) == [5, 5] && Self.report(world).snapshots.first?.keptBy == ["pinned"])

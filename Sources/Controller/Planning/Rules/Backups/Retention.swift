@@ -43,9 +43,10 @@ extension BackupRules {
     /// Puts the pending removals in the status, and records an event for each new one.
     mutating func reportRetention() {
         self.followRestoreSnapshots()
+        self.followUnpins()
         if let pin = self.unresolvedPins.first {
             self.block(
-                "Retention", "the pin \(pin) names no snapshot",
+                PinRequest.blockedAction, "the pin \(pin) names no snapshot",
                 until: "it is corrected or removed in the annotation \(PinRequest.pinAnnotation)")
         }
         let known = self.status.backup.pendingRemovals
@@ -57,6 +58,15 @@ extension BackupRules {
             self.event(PendingRemoval.condition, "\(removal.message) \(PendingRemoval.remedy(cluster: self.name))", .warning)
         }
         self.state.backup.pendingRemovals = pending
+    }
+
+    /// An annotation outlasts its request. Meanwhile a spec file or another writer may have pinned the snapshot again.
+    private mutating func followUnpins() {
+        let (observed, completed) = (self.input.observed, self.status.backup.completedUnpins)
+        let listings = [observed.storeTrouble == nil ? observed.snapshots : nil] + observed.copies.map(\.snapshots)
+        self.state.backup.completedUnpins = PinRequest(in: self.cluster.metadata).unpinned.filter { name in
+            completed.contains(name) || listings.allSatisfy { $0?.pinned.contains(name) == false }
+        }
     }
 
     /// A restore reads its snapshot again after the approval. A plan that nobody approves must not keep it, and its WAL, forever.

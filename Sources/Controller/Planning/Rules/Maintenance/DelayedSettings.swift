@@ -16,6 +16,11 @@ extension MaintenanceRules {
             self.spec.maintenance.compaction ?? status.compaction.inForce, after: self.compactionDelay, now: now)
         status.keepRemoved.follow(self.spec.recovery.keepRemoved, after: self.keepRemovedDelay, now: now)
         guard status != self.status.maintenance else { return }
+        let earlier = self.status.maintenance.compaction
+        if earlier.pending != nil, earlier.pending == status.compaction.inForce, earlier.pendingUntil ?? now > now {
+            self.event(
+                "DelayEnded", "spec.maintenance.compaction applies early, because a member uses 80 % of its quota.", .warning)
+        }
         self.state.maintenance = status
         for note in self.delayNotes where !before.contains(note) { self.event("ChangeDelayed", note) }
     }
