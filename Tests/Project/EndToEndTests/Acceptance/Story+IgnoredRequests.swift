@@ -21,6 +21,6 @@ extension Story {
             return text?.contains("no spec.schedule") == true ? text : nil
         }
         try #require(status.contains("the closest is requests.quorate.dev/run"))
-        try await self.quorate("delete", "ed", "misspelt")
+        try await self.quorate("delete", "ed", "misspelt", "--approve")
     }
 }
