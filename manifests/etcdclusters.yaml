@@ -2464,7 +2464,7 @@ spec:
                           description: The ID of the change, which an approval names.
                         cause:
                           type: string
-                          description: What has changed.
+                          description: The change of policy that causes the removal.
                         deadline:
                           type: string
                           format: date-time
@@ -2483,6 +2483,11 @@ spec:
                     items:
                       type: string
                     description: The snapshots that retention spares because a restore needs them.
+                  completedUnpins:
+                    type: array
+                    items:
+                      type: string
+                    description: The requested unpins that were carried out, and are not repeated.
                 description: Snapshots and the WAL archive.
               maintenance:
                 type: object
