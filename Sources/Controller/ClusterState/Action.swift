@@ -5,7 +5,7 @@ public import Resources
 public import Runtimes
 
 /// One thing done to a cluster. Every one may be carried out twice, or be found done already.
-public enum Action: Sendable, Hashable {
+public indirect enum Action: Sendable, Hashable {
     /// Gives members a place.
     /// - Parameters:
     ///   - hosts: The machine of each, by the member's name; empty where all are on the controller's.

@@ -18,7 +18,10 @@ public struct ObservedCluster: Sendable, Hashable {
     /// What was moved aside of its members; nil when that is not known.
     public var removed: RemovedListing?
     /// See ``RuntimeReader/volumes(of:)``.
-    public var volumes: VolumeObservation?
+    public var volumes: VolumeObservation? {
+        get { self.storedVolumes }
+        set { self.storedVolumes = newValue }
+    }
     /// Every running member, sorted by name, with its answer.
     public var probes: [MemberProbe] = []
     /// The member list as the leader gave it; nil when there is no leader or it did not answer.
@@ -33,7 +36,7 @@ public struct ObservedCluster: Sendable, Hashable {
     /// The cluster that `spec.bootstrap.adopt` names; nil where the spec names none.
     public var adopted: AdoptedObservation?
     /// Nil unless the spec has `external`.
-    package var external: ExternalObservation?
+    @Indirect package var external: ExternalObservation?
     /// Members of etcd that run where this cluster's would, and are in nobody's care; looked for where the spec adopts a
     /// cluster in place.
     public var found: [FoundProcess] = []
@@ -48,7 +51,10 @@ public struct ObservedCluster: Sendable, Hashable {
     /// Nil when the cluster has no backup store, or it could not be read.
     public var snapshots: SnapshotListing?
     /// The state of the log's archive; nil when the spec asks for none.
-    public var archive: ArchiveObservation?
+    public var archive: ArchiveObservation? {
+        get { self.storedArchive }
+        set { self.storedArchive = newValue }
+    }
     /// The segments of the cluster's WAL archives in the backup store.
     public var archives = ArchiveListing()
     /// Whether this controller is restoring from the backup store, for this cluster or another. Retention waits for that.
@@ -74,6 +80,9 @@ public struct ObservedCluster: Sendable, Hashable {
     /// What members' metrics said last, by the member's name. They are asked every 15 seconds, and no turn waits for them:
     /// their time tells how old they are.
     public var metrics: [String: MemberMetrics] = [:]
+
+    @Indirect private var storedArchive: ArchiveObservation?
+    @Indirect private var storedVolumes: VolumeObservation?
 
     public init() {}
 }

@@ -25,7 +25,7 @@ enum Refusal: Hashable {
 struct MemberView: Hashable {
     var name: String
     /// Nil when it has no place on the machine.
-    var process: MemberProcess?
+    @Indirect var process: MemberProcess?
     /// Nil when etcd's list does not hold it, or is not known.
     var entry: Member?
     /// Nil when it did not answer.
@@ -34,11 +34,11 @@ struct MemberView: Hashable {
     /// Whether it refuses the controller, and was seen to reach a quorum.
     var reachesQuorum = false
     /// Its part of the last status.
-    var previous: MemberStatus?
+    @Indirect var previous: MemberStatus?
     /// Whether it is a member of an adopted cluster that is to leave: it has no process of ours.
     var isAdopted = false
     /// What such a member answered; nil where it was not asked.
-    var adopted: AdoptedMember?
+    @Indirect var adopted: AdoptedMember?
     /// For a member of an external cluster: the client URL that was called, or an empty string if it has none.
     var externalEndpoint: String?
 

@@ -20,7 +20,7 @@ package struct Operation: Hashable {
     var move: MemberMove?
 
     /// What is changed, with what the steps need to know.
-    package enum Change: Hashable {
+    package indirect enum Change: Hashable {
         /// An adoption brings back members whose data was kept.
         case bootstrap(members: [String], isAdoption: Bool)
         case addMember(String, replacing: String?)

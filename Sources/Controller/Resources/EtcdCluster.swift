@@ -21,21 +21,42 @@ public struct EtcdClusterSpec: Sendable, Hashable {
     /// Desired member count, 1 to 9.
     public var replicas: Int = 3
     public var engine = Engine()
-    public var runtime = RuntimeSpec()
+    public var runtime: RuntimeSpec {
+        get { self.storedRuntime }
+        set { self.storedRuntime = newValue }
+    }
     public var storage = StorageSpec()
     public var options = EtcdOptions()
     /// Nil for clear text.
-    public var tls: TLSSpec?
+    public var tls: TLSSpec? {
+        get { self.storedTLS }
+        set { self.storedTLS = newValue }
+    }
     /// Nil where the controller leaves etcd's users alone.
-    public var auth: AuthSpec?
-    public var backup: BackupSpec?
+    public var auth: AuthSpec? {
+        get { self.storedAuth }
+        set { self.storedAuth = newValue }
+    }
+    public var backup: BackupSpec? {
+        get { self.storedBackup }
+        set { self.storedBackup = newValue }
+    }
     public var maintenance = MaintenanceSpec()
     public var recovery = RecoverySpec()
-    public var bootstrap: BootstrapSpec?
+    public var bootstrap: BootstrapSpec? {
+        get { self.storedBootstrap }
+        set { self.storedBootstrap = newValue }
+    }
     /// Nil if the controller runs the members.
-    package var external: ExternalSpec?
+    @Indirect package var external: ExternalSpec?
     public var paused = false
     public var deletionPolicy: DeletionPolicy = .retain
+
+    @Indirect private var storedRuntime = RuntimeSpec()
+    @Indirect private var storedTLS: TLSSpec?
+    @Indirect private var storedAuth: AuthSpec?
+    @Indirect private var storedBackup: BackupSpec?
+    @Indirect private var storedBootstrap: BootstrapSpec?
 
     public init() {}
 }

@@ -30,8 +30,14 @@ public struct EtcdClusterStatus: Sendable, Hashable {
     /// Fingerprints of the request annotations that were valid when they were seen, oldest first. Nil in a status that an
     /// earlier version wrote.
     package var acceptedRequests: [String]?
-    public var backup = BackupStatus()
-    public var maintenance = MaintenanceStatus()
+    public var backup: BackupStatus {
+        get { self.storedBackup }
+        set { self.storedBackup = newValue }
+    }
+    public var maintenance: MaintenanceStatus {
+        get { self.storedMaintenance }
+        set { self.storedMaintenance = newValue }
+    }
     /// Nil for a cluster without TLS.
     public var tls: TLSStatus?
     /// The one change in flight, written before it is carried out.
@@ -47,10 +53,17 @@ public struct EtcdClusterStatus: Sendable, Hashable {
     /// The fingerprints of the restore requests that the data has been through, oldest first.
     package var completedRestores: [String] = []
     /// Nil where no running cluster was adopted.
-    public var adoption: AdoptionStatus?
+    public var adoption: AdoptionStatus? {
+        get { self.storedAdoption }
+        set { self.storedAdoption = newValue }
+    }
     /// Why nothing is happening.
     public var blocked: [BlockedAction] = []
     public var conditions: [Condition] = []
+
+    @Indirect private var storedBackup = BackupStatus()
+    @Indirect private var storedMaintenance = MaintenanceStatus()
+    @Indirect private var storedAdoption: AdoptionStatus?
 
     public init() {}
 }

@@ -1,7 +1,7 @@
 public import YAML
 
 /// A resource of any kind.
-public enum AnyResource: Sendable, Hashable {
+public indirect enum AnyResource: Sendable, Hashable {
     case cluster(EtcdCluster)
     case snapshot(EtcdSnapshot)
     case restore(EtcdRestore)
