@@ -4,6 +4,12 @@ internal import YAML
 
 /// What decides how long the backups in one store last.
 package struct RetentionPolicy: Sendable, Hashable {
+    /// How much history compaction leaves in etcd itself.
+    package enum History: Sendable, Hashable {
+        case period(Duration)
+        case revisions(Int64)
+    }
+
     package var rules: Retention
     /// With a WAL archive, the snapshots that its ranges begin with are kept too.
     package var hasArchive: Bool
@@ -11,6 +17,8 @@ package struct RetentionPolicy: Sendable, Hashable {
     package var schedule: String?
     /// The etcd cluster that the data was last restored from. A restore can bring a predecessor's snapshots under the rules.
     package var restoredFrom: String?
+    /// The compaction in force for an external cluster. The controller that takes over compares its own with it.
+    package var history: History?
 
     package init(rules: Retention, hasArchive: Bool, schedule: String?) {
         self.rules = rules
@@ -68,6 +76,11 @@ package struct RetentionRecord: Sendable, Hashable {
             rules: try reader.rules("rules"), hasArchive: reader.object["archive"]?.bool ?? true,
             schedule: reader.object["schedule"]?.string)
         self.policy.restoredFrom = reader.object["restoredFrom"]?.string
+        if let period = reader.object["historyNanoseconds"]?.int, period > 0 {
+            self.policy.history = .period(.nanoseconds(Int64(clamping: period)))
+        } else if let count = reader.object["historyRevisions"]?.int, count > 0 {
+            self.policy.history = .revisions(Int64(clamping: count))
+        }
         guard let fields = reader.object["change"].map({ FieldReader(object: $0, path: path) }) else { return }
         var change = RetentionChange(earlierRules: try fields.rules("earlierRules"))
         change.causes = Set(try fields.texts("causes").map { RetentionChange.Cause(rawValue: $0) ?? .policyUnknown })
@@ -84,6 +97,11 @@ package struct RetentionRecord: Sendable, Hashable {
         ]
         if let schedule = self.policy.schedule { object["schedule"] = .string(schedule) }
         if let source = self.policy.restoredFrom { object["restoredFrom"] = .string(source) }
+        switch self.policy.history {
+        case .period(let period)?: object["historyNanoseconds"] = .int(period.nanoseconds)
+        case .revisions(let count)?: object["historyRevisions"] = .int(count)
+        case nil: break
+        }
         if let change {
             object["change"] = .mapping([
                 "id": .string(change.id ?? ""), "deadline": .string(change.deadline?.exact ?? ""),

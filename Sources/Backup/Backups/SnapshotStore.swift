@@ -71,6 +71,8 @@ public struct SnapshotListing: Sendable, Hashable {
     package var pinned: Set<String> = []
     /// By the uid of their cluster. Nil if there are none, and none is expected.
     package var retentionRecords: [String: RetentionRecord.Stored]?
+    /// Why the cluster's retention record could not be updated.
+    package var retentionFailure: String?
     /// Looked up only for a cluster that is yet to be created, in a store without snapshots.
     package var earlierBackups: EarlierBackups?
 

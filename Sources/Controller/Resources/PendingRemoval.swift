@@ -37,7 +37,7 @@ package struct PendingRemoval: Sendable, Hashable {
         let count = self.snapshotCount
         let backups =
             (count == 0 ? [] : ["\(count) snapshot\(count == 1 ? "" : "s")"])
-            + [self.walBefore].compactMap { $0.map { "the WAL before \($0)" } }
+            + [self.walBefore].compactMap { $0.map { "any WAL before \($0)" } }
         let store = self.copy.map { "the copy \($0)" } ?? "the backup store"
         let time = self.deadline.map { "by \($0)" } ?? "24 hours after it has recorded the change"
         return "Retention will remove \(backups.joined(separator: " and ")) from \(store) \(time), because \(self.cause)."

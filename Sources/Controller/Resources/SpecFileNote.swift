@@ -26,6 +26,8 @@ public struct SpecFileNote: Sendable, Hashable {
     /// The line of each field of it.
     public var lines: [String: Int]
     public var problem: Problem?
+    /// The snapshots that the file's annotation pins.
+    package var pins: [String] = []
 
     public init(file: String, line: Int, spec: Node? = nil, lines: [String: Int] = [:], problem: Problem? = nil) {
         self.file = file
@@ -40,6 +42,7 @@ public struct SpecFileNote: Sendable, Hashable {
         guard let text, let node = try? Node.read(json: Array(text.utf8)), let file = node["file"]?.string else { return nil }
         self.init(file: file, line: Self.line(node["line"]), spec: node["spec"])
         for entry in node["lines"]?.mapping?.entries ?? [] { self.lines[entry.key] = Self.line(entry.value) }
+        self.pins = node["pins"]?.sequence?.compactMap(\.string) ?? []
         if let reason = node["reason"]?.string {
             self.problem = Problem(reason: reason, message: node["message"]?.string ?? "")
         }
@@ -55,6 +58,7 @@ public struct SpecFileNote: Sendable, Hashable {
             document["message"] = .string(problem.message)
         }
         if let spec = self.spec { document["spec"] = spec }
+        if !self.pins.isEmpty { document["pins"] = .sequence(self.pins.map { .string($0) }) }
         if !self.lines.isEmpty {
             let lines = self.lines.sorted { ($0.value, $0.key) < ($1.value, $1.key) }
             document["lines"] = .mapping(Mapping(lines.map { ($0.key, .int($0.value)) }))
@@ -86,7 +90,9 @@ public struct SpecFileNote: Sendable, Hashable {
             differences.append(
                 "\(path) is \(Self.words(here)), and \(Self.words(there)) in \(self.file):\(self.line(of: path))\(left)")
         }
+        let pinned = PinRequest(in: cluster.metadata).pinned
         return differences
+            + self.pins.filter { !pinned.contains($0) }.map { "the pin of \($0) is withdrawn, but still in \(self.file)" }
     }
 
     private static func words(_ value: Node?) -> String {

@@ -8,6 +8,24 @@ import Testing
 
 @Suite("Directories of specs from Git")
 struct SpecDirectoryTests {
+    @Test("A cluster differs from its file once a snapshot that the file pins is unpinned")
+    func withdrawnPin() async throws {
+        let desk = try await SpecDesk()
+        let text = """
+            apiVersion: quorate.dev/v1alpha1
+            kind: EtcdCluster
+            metadata: {name: orders, annotations: {\(PinRequest.pinAnnotation): before-upgrade.snapshot}}
+            spec: {replicas: 1}
+
+            """
+        try await desk.write(text, to: "/specs/orders.yaml")
+        var cluster = try #require(try await desk.cluster("orders"))
+        let note = try #require(SpecFileNote(cluster.metadata.annotations[SpecFileNote.annotation]))
+        #expect(note.differences(from: cluster) == [])
+        cluster.metadata.annotations[PinRequest.pinAnnotation] = nil
+        #expect(note.differences(from: cluster) == ["the pin of before-upgrade is withdrawn, but still in /specs/orders.yaml"])
+    }
+
     @Test("A file that moves to a skipped subdirectory is reported once, and --recursive finds it")
     func moved() async throws {
         let desk = try await SpecDesk()

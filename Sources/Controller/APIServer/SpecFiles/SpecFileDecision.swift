@@ -177,6 +177,7 @@ struct SpecFileDecision<Object: AdmittedResource> {
         var note = SpecFileNote(file: document.file, line: document.line, problem: self.problem)
         if Object.self == EtcdCluster.self, document.resource != nil {
             note.spec = document.statement.spec
+            note.pins = document.resource.map { PinRequest(in: $0.metadata).pinned } ?? []
             note.lines = document.lines.filter { $0.key.hasPrefix("spec.") }
         }
         self.object?.metadata.annotations[SpecFileNote.annotation] = note.text

@@ -10,6 +10,22 @@ extension RetentionPolicy {
             rules: backup.copies.first { $0.name == copy }?.retention ?? backup.retention, hasArchive: backup.archive != nil,
             schedule: backup.schedule)
         self.restoredFrom = status.lastRestore?.sourceClusterID
+        guard copy == nil, status.timelineID != nil else { return }
+        self.history = status.maintenance.compaction.inForce.map { rule in
+            switch rule {
+            case .periodic(let retention): .period(retention)
+            case .revision(let retention): .revisions(retention)
+            }
+        }
+    }
+
+    /// ``history`` as a spec has it.
+    package var compaction: CompactionSpec? {
+        switch self.history {
+        case .period(let period)?: .periodic(retention: period)
+        case .revisions(let count)?: .revision(retention: count)
+        case nil: nil
+        }
     }
 
     /// Whether snapshots are scheduled at least a fifth more often than under the other policy.
@@ -55,6 +71,7 @@ extension SnapshotListing {
         }
         // The next schedule is compared with the last one, also if there was none in between.
         policy.schedule = policy.schedule ?? earlier.policy.schedule
+        policy.history = policy.history ?? earlier.policy.history
         if earlier.policy.hasArchive, !policy.hasArchive { causes.insert(.archiveDisabled) }
         if policy.hasShorterSchedule(than: earlier.policy) { causes.insert(.scheduleShortened) }
         if policy.restoredFrom != earlier.policy.restoredFrom,

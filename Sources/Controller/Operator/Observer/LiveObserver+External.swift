@@ -53,6 +53,8 @@ extension LiveObserver {
         // The status must have the previous writer's timeline first.
         let isInherited = election.lease?.isInherited(by: cluster.status, uid: cluster.metadata.uid) ?? cluster.status.isStandby
         cluster.status.backup.writer = election.writer(after: cluster.status.backup.writer)
+        // The store's record must keep the previous writer's value until the status has it.
+        if isInherited { cluster.status.maintenance.compaction = DelayedSetting() }
         return isInherited || continuity == .pending ? nil : continuity == .confirmed
     }
 

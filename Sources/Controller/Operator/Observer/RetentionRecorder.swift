@@ -39,9 +39,12 @@ final class RetentionRecorder: Sendable {
             record.change?.deadline = now + PendingRemoval.gracePeriod
         }
         let (change, uptime) = (record.change, self.clock.uptime())
-        guard listing.retentionRecords?[owner.uid] != .readable(record),
-            (try? await store.write(record, of: owner.writer)) != nil
-        else { return listing }
+        guard listing.retentionRecords?[owner.uid] != .readable(record) else { return listing }
+        var updated = listing
+        do { try await store.write(record, of: owner.writer) } catch {
+            updated.retentionFailure = "\(error)"
+            return updated
+        }
         if change?.id != earlierID {
             self.deadlines.withLock { deadlines in
                 if let earlierID { deadlines[earlierID] = nil }
@@ -50,7 +53,6 @@ final class RetentionRecorder: Sendable {
                 }
             }
         }
-        var updated = listing
         updated.retentionRecords?[owner.uid] = .readable(record)
         return updated
     }

@@ -6,7 +6,7 @@ internal import Runtimes
 extension LiveObserver {
     /// Lists a cluster's copies for a plan or a report, and changes nothing. One that cannot be listed is left out.
     func observeCopies(of cluster: EtcdCluster) async -> [CopyObservation] {
-        guard cluster.status.clusterID != nil, !cluster.status.isStandby else { return [] }
+        guard cluster.status.clusterID != nil else { return [] }
         var paths = ClusterPaths(cluster)
         var copies: [CopyObservation] = []
         for location in paths.copies {

@@ -200,6 +200,21 @@ struct RetentionChangeTests {
         }
     }
 
+    @Test("A standby's own pins are not in force, and a record that cannot be written is reported")
+    func unrecorded() async throws {
+        try await Self.withFourSnapshots { world in
+            var input = try #require(world.controller?.lastInput)
+            input.observed.snapshots?.retentionFailure = "access denied"
+            #expect(decide(input).blocked.contains { $0.reason == "access denied" })
+
+            let listing = try #require(input.observed.snapshots)
+            input.cluster.metadata.annotations[PinRequest.pinAnnotation] = listing.snapshots[0].name
+            #expect(listing.pins(of: input.cluster) == [listing.snapshots[0].name])
+            input.cluster.status.backup.writer = BackupWriter(uid: "other", term: 1, host: "cp-2", isStandby: true)
+            #expect(listing.pins(of: input.cluster) == [])
+        }
+    }
+
     @Test("A more frequent schedule does not push the earlier snapshots out at once")
     func shorterSchedule() async throws {
         try await Self.withFourSnapshots(keepLast: 4) { world in

@@ -9,7 +9,7 @@ internal import Testing
 internal import YAML
 
 extension EndToEnd.AcceptanceTests {
-    /// Two controllers of one external cluster, with the same spec and an encrypted store.
+    /// Two controllers of one external cluster, with an encrypted store.
     @Suite(.enabled(if: EtcdVersion.v35.isEnabled)) struct Failover {
         /// After SIGKILL the lease must expire, which makes the test take over a minute.
         @Test(
@@ -43,12 +43,14 @@ private final class FailoverSite {
             metadata: {name: c}
             spec:
               external: {endpoints: ['\(self.member.clientURL)'], hostFiles: [\(self.keyFile)]}
+              maintenance: {compaction: {mode: Revision, retention: 5000}}
               backup:
                 store: {directory: {path: \(self.workspace.backups)}}
                 encryption: {recipients: [\(self.workspace.recipient)]}
                 archive: {}
             """
         try Files.write(manifest, to: "\(self.workspace.home)/c.yaml")
+        try Files.write(manifest.replacing("retention: 5000", with: "retention: 1"), to: "\(self.workspace.home)/short.yaml")
     }
 
     func stop() async {
@@ -58,9 +60,9 @@ private final class FailoverSite {
 
     private func socket(_ name: String) -> String { "unix:\(self.workspace.site)/\(name).sock" }
 
-    private func start(_ name: String) throws {
+    private func start(_ name: String, spec: String = "c.yaml") throws {
         self.controllers[name] = try self.workspace.start(
-            ["quorate", "run", "\(self.workspace.home)/c.yaml", "--data-dir", name, "--listen", self.socket(name)],
+            ["quorate", "run", "\(self.workspace.home)/\(spec)", "--data-dir", name, "--listen", self.socket(name)],
             in: self.workspace.site, log: name)
     }
 
@@ -98,11 +100,13 @@ private final class FailoverSite {
         try await self.refuseHostFilesFromAPI()
         let first = try await self.wait(on: "a", until: "a writes") { $0.condition("BackupReady")?.status == .true }
         #expect(self.logs.split(separator: "\n").contains { $0.contains("warning") && $0.contains("sa.key does not exist") })
-        try self.start("b")
+        try self.start("b", spec: "short.yaml")
         try await self.wait(on: "b", until: "b stands by") { $0.condition("Standby")?.reason == "WriterActive" }
         let refusal = try await self.workspace.run(
             ["QUORATE_SERVER=\(self.socket("b"))", "quorate", "snapshot", "c", "--wait"], exitCode: 1)
         #expect(refusal.contains("stands by"), "\(refusal)")
+        let record = "\(self.workspace.backups)/.retention.\(try #require(first.backup.writer).uid).json"
+        try await waitUntil("a has recorded its compaction") { Files.read(record).contains("historyRevisions") }
 
         _ = try await client.put(PutRequest(key: [1]))
         let stopped = try #require(self.controllers["a"])
@@ -115,6 +119,8 @@ private final class FailoverSite {
             $0.status.backup.recoveryWindow?.latest ?? written > written && $0.condition("BackupReady")?.status == .true
         }
         #expect(second.timelineID == first.timelineID)
+        let compaction = second.maintenance.compaction
+        #expect(compaction.inForce == .revision(retention: 5000) && compaction.pending == .revision(retention: 1))
 
         try self.start("a")
         try await self.wait(on: "a", until: "a stands by") { $0.status.isStandby }

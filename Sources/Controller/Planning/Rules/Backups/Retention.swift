@@ -49,10 +49,15 @@ extension BackupRules {
                 PinRequest.blockedAction, "the pin \(pin) names no snapshot",
                 until: "it is corrected or removed in the annotation \(PinRequest.pinAnnotation)")
         }
+        for copy in self.storeNames {
+            guard let failure = self.listing(ofCopy: copy)?.retentionFailure else { continue }
+            self.block(
+                "Record the retention policy" + (copy.map { " of the copy \($0)" } ?? ""), failure,
+                until: "the store accepts the write; this is retried", isTransient: true)
+        }
         let known = self.status.backup.pendingRemovals
         let pending = (self.status.isStandby ? [] : self.storeNames).compactMap { copy -> PendingRemoval? in
-            let listing = copy == nil ? self.input.observed.snapshots : self.observation(ofCopy: copy)?.snapshots
-            return listing == nil ? known.first { $0.copy == copy } : self.pendingRemoval(inCopy: copy)?.summary
+            self.listing(ofCopy: copy) == nil ? known.first { $0.copy == copy } : self.pendingRemoval(inCopy: copy)?.summary
         }
         for removal in pending where removal.id != nil && !known.contains(where: { $0.id == removal.id }) {
             self.event(PendingRemoval.condition, "\(removal.message) \(PendingRemoval.remedy(cluster: self.name))", .warning)
@@ -123,6 +128,10 @@ extension RuleContext {
 
     fileprivate func observation(ofCopy name: String?) -> CopyObservation? {
         self.input.observed.copies.first { $0.name == name }
+    }
+
+    fileprivate func listing(ofCopy name: String?) -> SnapshotListing? {
+        name == nil ? self.input.observed.snapshots : self.observation(ofCopy: name)?.snapshots
     }
 
     fileprivate func pendingRemoval(inCopy name: String?) -> PendingRemovalReport? {

@@ -1,3 +1,4 @@
+internal import Backups
 internal import ClusterState
 internal import EtcdWire
 internal import Platform
@@ -10,10 +11,13 @@ extension MaintenanceRules {
 
     mutating func followDelayedSettings() {
         let (now, before) = (self.now, self.delayNotes)
+        let isCompactionKnown = self.inheritCompaction()
         var status = self.status.maintenance
         // Nothing is compacted while the field is missing. The last value stays, for the next one to be compared with.
-        status.compaction.follow(
-            self.spec.maintenance.compaction ?? status.compaction.inForce, after: self.compactionDelay, now: now)
+        if isCompactionKnown {
+            status.compaction.follow(
+                self.spec.maintenance.compaction ?? status.compaction.inForce, after: self.compactionDelay, now: now)
+        }
         status.keepRemoved.follow(self.spec.recovery.keepRemoved, after: self.keepRemovedDelay, now: now)
         guard status != self.status.maintenance else { return }
         let earlier = self.status.maintenance.compaction
@@ -25,16 +29,34 @@ extension MaintenanceRules {
         for note in self.delayNotes where !before.contains(note) { self.event("ChangeDelayed", note) }
     }
 
+    /// Makes a takeover count as an edit: the new writer starts from the value that the previous one recorded in the store.
+    /// - Returns: False on a standby, and until the new writer has listed the store.
+    private mutating func inheritCompaction() -> Bool {
+        guard let writer = self.status.backup.writer, self.spec.backup != nil else { return true }
+        let lease = self.input.observed.external?.election?.lease
+        if writer.isStandby || lease?.isInherited(by: self.cluster.status, uid: self.cluster.metadata.uid) == true {
+            self.state.maintenance.compaction = DelayedSetting()
+            return false
+        }
+        guard self.status.maintenance.compaction.inForce == nil else { return true }
+        guard let listing = self.input.observed.snapshots else { return self.isNearlyFull }
+        if case .readable(let record)? = listing.retentionRecords?[writer.uid] {
+            self.state.maintenance.compaction = DelayedSetting(record.policy.compaction)
+        }
+        return true
+    }
+
+    /// Compaction does not wait then: a NOSPACE alarm would stop writes, and cost all history.
+    private var isNearlyFull: Bool {
+        self.view.listed.contains { Double($0.response?.dbSizeInUse ?? 0) >= 0.8 * Double(self.runningQuota(of: $0) ?? .max) }
+    }
+
     private var compactionDelay: Duration {
         guard let old = self.status.maintenance.compaction.inForce, let new = self.spec.maintenance.compaction, old != new
         else {
             return .zero
         }
-        // A NOSPACE alarm would stop writes, and cost all history.
-        let isNearlyFull = self.view.listed.contains {
-            Double($0.response?.dbSizeInUse ?? 0) >= 0.8 * Double(self.runningQuota(of: $0) ?? .max)
-        }
-        if isNearlyFull { return .zero }
+        if self.isNearlyFull { return .zero }
         return switch (old, new) {
         case (.periodic(let before), .periodic(let after)) where after > before: .zero
         case (.revision(let before), .revision(let after)) where after > before: .zero

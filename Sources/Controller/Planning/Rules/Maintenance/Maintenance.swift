@@ -22,7 +22,7 @@ extension MaintenanceRules {
         }
         guard let wanted = self.spec.maintenance.compaction else { return nil }
         // While a change is delayed, only what both values discard is compacted.
-        let rule = self.status.maintenance.compaction.inForce ?? wanted
+        guard let rule = self.status.maintenance.compaction.inForce else { return nil }
         if let retention = rule.period ?? wanted.period { self.sampleRevision(for: retention) }
         let target = min(self.oldestRevision(keptBy: rule), self.oldestRevision(keptBy: wanted), self.compactionLimit)
         switch rule {
