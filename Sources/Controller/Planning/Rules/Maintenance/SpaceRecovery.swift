@@ -125,12 +125,28 @@ extension MaintenanceRules {
 
     private mutating func compactEverything() -> RuleResult? {
         self.enterStep(.compact)
-        if self.compactionLimit < self.view.revision, self.now - (self.operation?.startedAt ?? self.now) < .seconds(30) {
+        guard let revision = self.recoveryCompactionTarget else {
+            self.block(
+                Self.disarming, "the WAL archive lacks revisions that must be compacted",
+                until: "it has caught up or has failed, or spec.backup.archive is removed", isTransient: true)
             return self.wait("Waiting for the archive to have the revisions that will be compacted.", for: .milliseconds(500))
         }
         return self.act(
-            .compact(revision: self.view.revision, via: self.view.endpoints),
+            .compact(revision: revision, via: self.view.endpoints),
             why: "Defragmentation did not free enough space, so the history is compacted.", yielding: true)
+    }
+
+    /// Nil while an external cluster's archive is catching up. Leases expire during the alarm too, so the archive may never have
+    /// the very last revision.
+    private var recoveryCompactionTarget: Int64? {
+        let (limit, revision) = (self.compactionLimit, self.view.revision)
+        guard limit < revision else { return revision }
+        guard let archived = self.archivedRevisions else {
+            let cannotStart = self.input.observed.storeTrouble != nil || self.status.backup.lastFailure != nil
+            return cannotStart ? revision : nil
+        }
+        let hasCaughtUp = archived.completeUntil.map { $0 >= self.operation?.startedAt ?? self.now } ?? false
+        return hasCaughtUp && limit > self.status.maintenance.lastCompactedRevision ? limit : nil
     }
 
     private mutating func enterStep(_ step: Operation.Step) {
