@@ -31,7 +31,7 @@ public struct ClusterPlans: Sendable {
     ///   - cluster: As it is stored, or as it would be.
     ///   - proposed: Another spec to plan for: what a file says of the cluster is not asked about then.
     public func plan(for cluster: EtcdCluster, proposed: EtcdClusterSpec? = nil) async throws -> Plan {
-        let dropsAuth = cluster.spec.auth != nil && proposed.map { $0.auth == nil } == true
+        let warnings = proposed.map(cluster.warnings(changingTo:)) ?? []
         var cluster = cluster
         if let proposed {
             cluster.spec = proposed
@@ -41,11 +41,7 @@ public struct ClusterPlans: Sendable {
         input.observed.engineRefusal = await self.observer.engineRefusal(of: cluster)
         input.observed.copies = await (self.observer as? LiveObserver)?.observeCopies(of: input.cluster) ?? []
         var plan = Planner.plan(input)
-        if dropsAuth {
-            plan.summary +=
-                " Without spec.auth, authentication stays enabled and the controller keeps its access as root; to turn it off, "
-                + "run `etcdctl auth disable` afterwards."
-        }
+        plan.summary = ([plan.summary] + warnings).joined(separator: " ")
         return plan
     }
 
