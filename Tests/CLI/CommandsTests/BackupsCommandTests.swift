@@ -67,6 +67,25 @@ struct BackupsCommandTests {
         }
     }
 
+    @Test("While retention is paused, a pending removal is not approved, but a snapshot that only a copy has can be pinned")
+    func pendingRemoval() async throws {
+        var (report, paused) = (Self.report, Samples.cluster())
+        paused.spec.paused = true
+        var removal = PendingRemoval(copy: "offsite", cause: "retention changed")
+        removal.id = "change-1"
+        let copied = Self.row("01", 10, 1 << 20, [], until: "21")
+        report.pendingRemovals = [PendingRemovalReport(removal, snapshots: [copied])]
+        let (response, cluster) = (report.json(), paused.json())
+        try await FakeController.run { request in
+            .ok(request.path == Self.path ? response : cluster)
+        } _: { controller, address in
+            #expect(await Recorder().run(["backups", "orders", "--apply-retention", "--approve"], at: address) == .unsafe)
+            #expect(controller.requests.allSatisfy { $0.body.isEmpty })
+            #expect(await Recorder().run(["backups", "orders", "--pin", copied.name], at: address) == .done)
+            #expect(controller.requests.contains { String(decoding: $0.body, as: UTF8.self).contains(copied.name) })
+        }
+    }
+
     @Test("A predecessor's backups are removed only after a preview and a confirmation")
     func removal() async throws {
         var report = Self.report

@@ -1,4 +1,5 @@
 @testable import Detectors
+import Backups
 import ClusterState
 import EtcdWire
 import Platform
@@ -9,7 +10,7 @@ import Testing
 
 @Suite("Diagnosis and maintenance of an external cluster")
 struct DiagnosisTests {
-    private let now = Timestamp(seconds: 1_800_000_000)
+    private var now = Timestamp(seconds: 1_800_000_000)
     private var cluster = EtcdCluster(metadata: ObjectMeta(name: "cp"), spec: EtcdClusterSpec())
     private var observed = ObservedCluster()
     private var metrics: MemberMetrics
@@ -48,7 +49,7 @@ struct DiagnosisTests {
         change(&test)
         return decide(
             DecisionInput(
-                cluster: test.cluster, requests: Requests(), observed: test.observed, memory: ClusterMemory(), now: self.now,
+                cluster: test.cluster, requests: Requests(), observed: test.observed, memory: ClusterMemory(), now: test.now,
                 zones: [:]))
     }
 
@@ -135,6 +136,28 @@ struct DiagnosisTests {
             $0.cluster.spec.external?.clearNoSpace = isAllowed
         }
         #expect(decision.action?.id.kind == (isAllowed ? .defragment : nil))
+    }
+
+    @Test("After NOSPACE, history is compacted once the archive has it or has failed, however long that takes")
+    func noSpaceWaitsForArchive() {
+        var test = self
+        test.fill()
+        for index in 0..<3 { test.observed.probes[index].status?.dbSizeInUse = 64 << 20 }
+        test.cluster.spec.external?.quota = 64 << 20
+        test.cluster.spec.external?.clearNoSpace = true
+        test.cluster.status = test.decision { _ in }.status
+        test.cluster.status.maintenance.lastDefragmentation["m1"] = self.now + .seconds(1)
+        test.cluster.spec.backup = BackupSpec()
+        test.cluster.spec.backup?.archive = ArchiveSpec()
+        test.now = self.now + .seconds(3600)
+        let position = LogPosition(index: 900, term: 1)
+        test.observed.archive = ArchiveObservation(base: position, position: position, clusterID: "a", openedAt: self.now)
+        func compacted(_ change: (inout Self) -> Void) -> Int64? {
+            if case .compact(let revision, _)? = test.decision(change).action { revision } else { nil }
+        }
+        #expect(compacted { _ in } == nil)
+        #expect(compacted { $0.observed.archive?.completeUntil = self.now + .seconds(1) } == 900)
+        #expect(compacted { $0.observed.archive?.failure = "the spool is full" } == 1000)
     }
 
     @Test("Nothing is done about NOSPACE while a member's quota is unknown, or known only from old metrics")

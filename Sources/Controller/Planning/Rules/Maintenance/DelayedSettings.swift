@@ -39,7 +39,7 @@ extension MaintenanceRules {
             return false
         }
         guard self.status.maintenance.compaction.inForce == nil else { return true }
-        guard let listing = self.input.observed.snapshots else { return self.isNearlyFull }
+        guard let listing = self.input.observed.snapshots else { return writer.term == 0 || self.isNearlyFull }
         if case .readable(let record)? = listing.retentionRecords?[writer.uid] {
             self.state.maintenance.compaction = DelayedSetting(record.policy.compaction)
         }
