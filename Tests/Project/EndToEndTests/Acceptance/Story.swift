@@ -62,6 +62,22 @@ final class Story {
         ]
     }
 
+    /// The steps that a short run leaves to one of its two configurations. No later step may depend on them.
+    private static let sharedSteps: [String: StoryConfiguration.Runtime] = [
+        "compact and defragment": .pods, "compact and defragment on request": .processes,
+        "shorten the compaction retention, and revert": .pods, "replace a member": .pods, "restart the members": .processes,
+        "report ignored requests": .pods, "unmount the store": .pods, "drill": .processes,
+        "restore to the end of the archive": .processes, "edit a restore in a repository": .pods, "undelete": .processes,
+        "recover Kubernetes objects": .pods, "dashboard": .pods, "delete many keys": .pods,
+        "pin and remove a snapshot": .processes, "check and heartbeat": .processes, "lose the site and its store": .processes,
+    ]
+
+    private func includes(_ step: String) -> Bool {
+        let isComplete =
+            isLongRun || ProcessEnvironment.variable("QUORATE_STORY") != nil || self.deployment is KubectlDeployment
+        return isComplete || [nil, self.configuration.runtime].contains(Self.sharedSteps[step])
+    }
+
     private init(_ configuration: StoryConfiguration, _ workspace: Workspace, _ deployment: any Deployment) async throws {
         self.configuration = configuration
         self.workspace = workspace
@@ -89,7 +105,7 @@ final class Story {
         if isLongRun, self.external == nil { try await self.perform("stay idle", self.stayIdle) }
         try await whilst([self.clients.runWriter, self.clients.runWatcher]) {
             try await self.perform("start the clients", self.checkClaims)
-            for (name, step) in self.external.map(self.steps(of:)) ?? self.steps {
+            for (name, step) in self.external.map(self.steps(of:)) ?? self.steps where self.includes(name) {
                 try await self.perform(name) {
                     try await step()
                     try await self.checkClaims()
