@@ -34,7 +34,12 @@ package enum BackupsView {
             lines += ["", style.paint(title, .bold)]
             lines += rows.map { "  \($0.takenAt)  \($0.uri)" }
         }
-        if !report.notes.isEmpty { lines += ["", style.paint("Note", .bold)] + report.notes.map { "  \($0)" } }
+        let findings = report.findings.filter { $0.severity != .info }
+        if !findings.isEmpty {
+            lines += ["", style.paint("Findings", .bold)] + findings.map { "  \($0.severity.label) \($0.text)" }
+        }
+        let notes = report.notes.filter { note in !findings.contains { $0.message == note } }
+        if !notes.isEmpty { lines += ["", style.paint("Note", .bold)] + notes.map { "  \($0)" } }
         return lines
     }
 
@@ -178,4 +183,9 @@ package enum BackupsView {
         }
         return table
     }
+}
+
+extension BackupFinding.Severity {
+    /// The four letters that begin a finding's line.
+    package var label: String { self.isFailure ? "FAIL" : self == .warning ? "WARN" : "INFO" }
 }

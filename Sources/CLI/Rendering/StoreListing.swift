@@ -15,7 +15,11 @@ package struct StoreListing {
         let reader = CatalogReader(source, disk: disk, comparesManifests: true)
         self.path = path
         self.timelines = reader.catalog.timelines
-        self.problems = reader.unreadableRoots.map { "The WAL archive cannot be read: \($0)" }
+        let names: [String?] = source.clusterNames.count > 1 ? source.clusterNames : [nil]
+        let failures = names.flatMap { name in
+            StoreVerdict(reader.contents, reader.results, cluster: name).failures.map { "\(name ?? path): \($0)" }
+        }
+        self.problems = reader.unreadableRoots.map { "The WAL archive cannot be read: \($0)" } + failures
     }
 
     package var lines: [String] {

@@ -2,7 +2,7 @@ internal import Planning
 
 /// What the controller that acts tells of its clusters.
 extension Alert {
-    public static let ofClusters: [Alert] = Self.ofService + Self.ofTroubles + Self.ofBackups
+    public static let ofClusters: [Alert] = Self.ofService + Self.ofTroubles + Self.ofBackups + [Self.ofOtherFindings]
 
     /// A series for each cluster whose condition has this status. It stays the same one when another controller takes over.
     /// - Parameter status: `true`, `false` or `unknown`.
@@ -110,6 +110,14 @@ extension Alert {
         let limit = "max by (namespace, cluster) (quorate_backup_archive_max_lag_seconds)"
         return "(\(limit) unless on (namespace, cluster) (min by (namespace, cluster) (\(lag)) <= \(limit)))"
     }
+
+    /// Every finding about backups whose condition has no alert of its own.
+    private static let ofOtherFindings = Alert(
+        "EtcdBackupFinding",
+        "max by (namespace, cluster, reason) (quorate_backup_findings{severity!='info',"
+            + "condition!~'\(Set(Self.ofBackups.map(\.part)).sorted().joined(separator: "|"))'}) > 0",
+        minutes: 15, .warning, "The backups have a problem: {{ $labels.reason }}.",
+        advice: "Fix the cause that status.backup.findings names.", part: "Findings")
 
     private static let ofBackups: [Alert] = [
         Alert(

@@ -103,7 +103,7 @@ public final class ClusterReconciler: Sendable {
         cluster.status = decision.status
         onStatus(cluster, decision.memory.metrics)
         self.problems.update(cluster, events: decision.events, at: now)
-        (self.executor as? LiveExecutor)?.heartbeats?.sendIfDue(for: cluster, observed)
+        (self.executor as? LiveExecutor)?.heartbeats?.sendIfDue(for: cluster)
         do {
             try await self.end(others, "it was requested for an earlier cluster of this name")
             return try await self.carryOut(decision, on: stored)

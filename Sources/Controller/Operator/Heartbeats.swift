@@ -46,9 +46,9 @@ final class Heartbeats: Sendable {
     /// Starts a request if one is due, and does not wait for it.
     /// - Parameter cluster: With the status that was just decided.
     @discardableResult
-    func sendIfDue(for cluster: EtcdCluster, _ observed: ObservedCluster) -> Task<Void, Never>? {
+    func sendIfDue(for cluster: EtcdCluster) -> Task<Void, Never>? {
         let (uid, uptime) = (cluster.metadata.uid, self.clock.uptime())
-        guard let spec = cluster.spec.backup?.heartbeat, Self.areBackupsGood(cluster, observed) else {
+        guard let spec = cluster.spec.backup?.heartbeat, Self.shouldSend(for: cluster) else {
             // No request is made that would show whether the last failure still holds.
             self.entries.withLock { $0[uid]?.failure = nil }
             return nil
@@ -76,13 +76,11 @@ final class Heartbeats: Sendable {
         }
     }
 
-    /// The conditions wait a minute before they report a store that does not respond. A heartbeat does not.
-    private static func areBackupsGood(_ cluster: EtcdCluster, _ observed: ObservedCluster) -> Bool {
-        func status(_ type: String) -> Condition.Status? { cluster.status.conditions.first { $0.type == type }?.status }
+    /// Whether this controller is making backups, and no finding is a failure. The heartbeat's own failure is retried.
+    private static func shouldSend(for cluster: EtcdCluster) -> Bool {
         let isStopped = cluster.spec.backup?.archive == nil && (cluster.spec.paused || cluster.spec.backup?.suspend == true)
-        return status("BackupReady") == .true && status("BackupVerified") != .false
-            && status(BackupCopyStatus.condition) ?? .true == .true && observed.storeTrouble == nil
-            && observed.copies.allSatisfy { $0.failure == nil } && !isStopped && !cluster.status.isStandby
+        return !isStopped && !cluster.status.isStandby
+            && !cluster.status.backup.findings.contains { $0.severity.isFailure && $0.condition != HeartbeatSpec.condition }
     }
 
     /// Reads the URL, and checks that it may be requested. Blocks.

@@ -27,7 +27,9 @@ final class ProblemLog: Sendable {
     ///   - cluster: With its new status.
     ///   - events: Those of the same turn, which are logged anyway.
     func update(_ cluster: EtcdCluster, events: [PendingEvent], at now: Timestamp) {
-        let conditions = cluster.status.conditions.map { [$0.type, $0.status.rawValue, $0.reason] }
+        let conditions =
+            cluster.status.conditions.map { [$0.type, $0.status.rawValue, $0.reason] }
+            + cluster.status.backup.findings.map { [$0.severity.rawValue, $0.reason] }
         let last = self.entries.withLock { $0[cluster.storeKey] }
         if let last, last.conditions == conditions, last.nextAt.map({ now < $0 }) ?? true { return }
         var cluster = cluster

@@ -32,6 +32,7 @@ public struct BackupReport: Sendable, Hashable {
     package var isStoreUnreadable = false
     /// Whether the snapshots are from an earlier listing, because the store cannot be listed now.
     package var isOutOfDate = false
+    package var findings: [BackupFinding] = []
     package var copies: [BackupCopyStatus] = []
     package var pendingRemovals: [PendingRemovalReport] = []
     /// What a reader must know besides: a sentence each.

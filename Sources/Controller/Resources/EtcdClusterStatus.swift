@@ -168,6 +168,8 @@ public struct BackupStatus: Sendable, Hashable {
     package var divergences: [DivergenceStatus] = []
     /// Nil unless the cluster is external, and its backup store has a lease.
     package var writer: BackupWriter?
+    /// The most severe first.
+    package var findings: [BackupFinding] = []
     package var copies: [BackupCopyStatus] = []
     package var pendingRemovals: [PendingRemoval] = []
     /// The names of the snapshots that planned and running restores begin with. Retention spares them in every store.

@@ -90,6 +90,9 @@ extension Metric {
     package static let copyWindowEnd = Metric(
         "quorate_backup_copy_recovery_window_end_timestamp_seconds", .gauge, labels: Self.cluster + ["copy"],
         "The newest point in time that can be restored from the copy.")
+    package static let backupFindings = Metric(
+        "quorate_backup_findings", .gauge, labels: Self.cluster + ["severity", "reason", "condition"],
+        "Number of findings about the backups. Absent while there are none.")
     public static let damagedBackups = Metric(
         "quorate_backup_damaged", .gauge, labels: Self.cluster, "Stored snapshots that were found damaged.")
     public static let backupFailures = Metric(
@@ -193,6 +196,7 @@ extension EtcdCluster {
         MetricRow(.copyLag) { $0.copySamples(\.lagSeconds) },
         MetricRow(.copyWindowStart) { $0.copySamples(\.recoveryWindow?.earliest.seconds) },
         MetricRow(.copyWindowEnd) { $0.copySamples(\.latest?.seconds) },
+        MetricRow(.backupFindings) { $0.findingSamples },
         MetricRow(.damagedBackups) { cluster in
             cluster.status.backup.verification.map { verification in
                 [cluster.sample(Double(verification.proofs.count { $0.result == .damaged }))]
@@ -204,6 +208,13 @@ extension EtcdCluster {
     /// - Parameter labels: What follows the cluster's name and namespace.
     private func sample(_ value: Double, _ labels: String...) -> Metric.Sample {
         Metric.Sample([self.metadata.name, self.metadata.namespace] + labels, .number(value))
+    }
+
+    private var findingSamples: [Metric.Sample] {
+        let all = self.status.backup.findings.map { [$0.severity.rawValue.lowercased(), $0.reason, $0.condition ?? ""] }
+        return Set(all).sorted { $0.lexicographicallyPrecedes($1) }.map { labels in
+            self.sample(Double(all.count { $0 == labels }), labels[0], labels[1], labels[2])
+        }
     }
 
     private func copySamples(_ value: (BackupCopyStatus) -> Int64?) -> [Metric.Sample] {

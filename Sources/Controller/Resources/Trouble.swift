@@ -72,9 +72,21 @@ extension EtcdCluster {
                     begins: self.isChanging ? blocked.since + .seconds(60) : nil))
             if !blocked.unblockedWhen.isEmpty { troubles[troubles.count - 1].unblockedWhen = blocked.unblockedWhen }
         }
+        if self.metadata.deletionTimestamp == nil { troubles += self.unrankedFindings }
         // Several conditions may say the same.
         var said: Set<String> = []
         return troubles.filter { $0.message.isEmpty || said.insert($0.message).inserted }
+    }
+
+    /// The findings about backups that have no title and remedy of their own here.
+    private var unrankedFindings: [Trouble] {
+        self.status.backup.findings.compactMap { finding in
+            guard [.critical, .warning].contains(finding.severity), !Alarm.all.contains(where: { $0.type == finding.condition })
+            else { return nil }
+            return Trouble(
+                what: "Backups: \(finding.reason)", message: finding.text, remedy: "", urgency: Alarm.all.count + 1,
+                isGrave: false)
+        }
     }
 
     /// Replaces the remedies that assume that the controller runs the members.

@@ -63,6 +63,7 @@ struct ClusterMetricsTests {
         (copy.ready, copy.message, copy.lagSeconds) = (.true, secret, 9)
         copy.recoveryWindow = cluster.status.backup.recoveryWindow
         cluster.status.backup.copies = [copy]
+        cluster.status.backup.findings = [BackupFinding(.warning, "RetentionPaused", secret)]
         cluster.status.backup.verification = VerificationStatus()
         cluster.status.backup.verification?.proofs = [
             SnapshotVerification(

@@ -28,17 +28,13 @@ struct HeartbeatTests {
 
     private let clock = TestClock()
 
-    private func cluster(_ conditions: [String: Condition.Status] = [:], file: String? = nil) -> EtcdCluster {
+    private func cluster(_ severities: [BackupFinding.Severity] = [], file: String? = nil) -> EtcdCluster {
         var cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())
         cluster.spec.backup = BackupSpec()
         cluster.spec.backup?.heartbeat = HeartbeatSpec()
         cluster.spec.backup?.heartbeat?.urlFile = file
         cluster.spec.backup?.heartbeat?.urlSecret = file == nil ? SecretNameSpec(name: "ping") : nil
-        cluster.status.conditions = ["BackupReady": .true].merging(conditions) { $1 }.map { type, status in
-            Condition(
-                type: type, status: status, reason: "", message: "", observedGeneration: 1, lastTransitionTime: self.clock.now()
-            )
-        }
+        cluster.status.backup.findings = severities.map { BackupFinding($0, "AnyReason", "") }
         return cluster
     }
 
@@ -55,20 +51,15 @@ struct HeartbeatTests {
     func onlyWhileGood() async {
         let service = Service(url: "https://ping.example/token")
         let heartbeats = self.heartbeats(service, allowing: nil)
-        var (away, suspended) = (ObservedCluster(), self.cluster())
-        away.storeTrouble = BackupStoreProblem(BackupError(.unavailable, ""))
+        var (good, suspended) = (self.cluster([.warning, .info]), self.cluster())
+        good.status.backup.findings.append(BackupFinding(.critical, "RequestFailed", "", condition: HeartbeatSpec.condition))
         suspended.spec.backup?.suspend = true
-        let bad: [[String: Condition.Status]] = [
-            ["BackupReady": .false], ["BackupReady": .unknown], ["BackupVerified": .false],
-            [BackupCopyStatus.condition: .unknown],
-        ]
-        for cluster in bad.map({ self.cluster($0) }) + [suspended] {
-            await heartbeats.sendIfDue(for: cluster, ObservedCluster())?.value
+        for cluster in [self.cluster([.critical]), self.cluster([.unknown]), suspended] {
+            await heartbeats.sendIfDue(for: cluster)?.value
         }
-        await heartbeats.sendIfDue(for: self.cluster(), away)?.value
         #expect(service.requests.withLock(\.count) == 0)
         for _ in 0..<4 {
-            await heartbeats.sendIfDue(for: self.cluster(), ObservedCluster())?.value
+            await heartbeats.sendIfDue(for: good)?.value
             self.clock.advance(by: .seconds(30))
         }
         #expect(service.requests.withLock(\.self) == [service.url, service.url])
@@ -85,7 +76,7 @@ struct HeartbeatTests {
     func origins(url: String, isAllowed: Bool) async {
         let service = Service(url: url)
         let heartbeats = self.heartbeats(service, allowing: ["https://ping.example"])
-        await heartbeats.sendIfDue(for: self.cluster(), ObservedCluster())?.value
+        await heartbeats.sendIfDue(for: self.cluster())?.value
         let failure = heartbeats.failure(of: self.cluster())
         #expect(service.requests.withLock(\.self) == (isAllowed ? [url] : []))
         #expect((failure == nil) == isAllowed && failure?.contains("token") != true)
@@ -94,9 +85,9 @@ struct HeartbeatTests {
     @Test("A failure is no longer reported once bad backups have stopped the requests")
     func staleFailure() async {
         let heartbeats = self.heartbeats(Service(url: ""), allowing: nil)
-        await heartbeats.sendIfDue(for: self.cluster(file: "/missing"), ObservedCluster())?.value
+        await heartbeats.sendIfDue(for: self.cluster(file: "/missing"))?.value
         #expect(heartbeats.failure(of: self.cluster(file: "/missing")) != nil)
-        await heartbeats.sendIfDue(for: self.cluster(["BackupReady": .false], file: "/missing"), ObservedCluster())?.value
+        await heartbeats.sendIfDue(for: self.cluster([.critical], file: "/missing"))?.value
         #expect(heartbeats.failure(of: self.cluster(file: "/missing")) == nil)
     }
 
@@ -105,7 +96,7 @@ struct HeartbeatTests {
         let (service, disk) = (Service(url: "https://ping.example/token"), SimulatedDisk(seed: 1))
         try disk.replace("/ping", with: Array("\u{FEFF}\(service.url)\r\n".utf8))
         let heartbeats = self.heartbeats(service, allowing: isTenant ? ["https://ping.example"] : nil, disk: disk)
-        await heartbeats.sendIfDue(for: self.cluster(file: "/ping"), ObservedCluster())?.value
+        await heartbeats.sendIfDue(for: self.cluster(file: "/ping"))?.value
         #expect(service.requests.withLock(\.self) == (isTenant ? [] : [service.url]))
     }
 }

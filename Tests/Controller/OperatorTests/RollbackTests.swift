@@ -3,6 +3,7 @@ import ClusterState
 import Domain
 import EtcdWire
 import Platform
+import Recovery
 import Resources
 import Testing
 
@@ -149,6 +150,19 @@ struct RollbackTests {
         play.accept(play.cluster.status.rollbackID)
         play.run()
         #expect(BackupAccount.report(play.input).newestCommand?.contains("--timeline") == false)
+    }
+
+    @Test("The verdicts on the cluster and on its store fail until the rollback is accepted")
+    func verdicts() {
+        var play = Self.play(after: .emptied).play
+        func failures() -> [Int] {
+            let store = StoreVerdict(StoreContents(snapshots: play.snapshots), VerificationResults())
+            return [play.cluster.status.backup.findings.count { $0.severity.isFailure }, store.failures.count]
+        }
+        #expect(failures() == [1, 1])
+        play.accept(play.cluster.status.rollbackID)
+        play.run()
+        #expect(failures() == [0, 0])
     }
 
     @Test("The commands and the notice of a kubeadm cluster name restore-host", arguments: [false, true])

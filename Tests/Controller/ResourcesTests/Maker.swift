@@ -436,6 +436,7 @@ struct Maker {
         status.backup.lastScheduledTime = self.maybe { $0.time() }
         status.backup.nextScheduledTime = self.maybe { $0.time() }
         status.backup.missedRuns = self.int()
+        status.backup.findings = self.list { $0.finding() }
         status.backup.copies = self.list { $0.copyStatus() }
         status.backup.completedUnpins = self.list { $0.text() }
         status.backup.restoreSnapshots = self.list { $0.text() }

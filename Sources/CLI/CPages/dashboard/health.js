@@ -64,12 +64,16 @@ function faultTolerance(cluster) {
 }
 
 function recoverability(cluster) {
-  const { recoveryWindow: window, lastSnapshot: last, oldestSnapshot: oldest } = cluster.status.backup ?? {};
+  const { recoveryWindow: window, lastSnapshot: last, oldestSnapshot: oldest, findings = [] } = cluster.status.backup ?? {};
   if (!window && !last) {
     return cluster.spec.backup ? answer("warn", "No known backup") : answer("warn", "No backups", "Add spec.backup.");
   }
-  const isReady = conditionOf(cluster, "BackupReady")?.status === "True"
-    && conditionOf(cluster, "BackupVerified")?.status !== "False";
+  const obstacle = findings.find(finding => finding.preventsRestore);
+  if (obstacle?.severity === "Critical") return answer("bad", "Nothing from its store", obstacle.message);
+  if (obstacle) return answer("warn", "Unknown", obstacle.message);
+  // An older controller records no findings.
+  const isReady = findings.every(({ severity }) => severity === "Info")
+    && conditionOf(cluster, "BackupReady")?.status === "True";
   const tone = isStale(cluster) ? "soft" : isReady ? "good" : "warn";
   const first = oldest ?? window?.earliest ?? last.takenAt;
   if (!window) return answer(tone, `Snapshot of ${ageOf(last.takenAt)} ago`,

@@ -7,7 +7,7 @@ internal import Rendering
 internal import Resources
 internal import WALArchive
 
-/// The findings of `quorate check`.
+/// The output of `quorate check`: the findings of a cluster or a store, and its ages compared with the limits of the flags.
 struct BackupCheck {
     private static let archiveAge = Duration.seconds(300)
     private static let snapshotAge = Duration.seconds(26 * 3600)
@@ -18,7 +18,8 @@ struct BackupCheck {
     private let now: Timestamp
     private let maxAge: Duration?
     private let maxVerificationAge: Duration?
-    private var findings: [(subject: String, message: String, isGood: Bool)] = []
+    /// A check that passed has no severity.
+    private var findings: [(subject: String, message: String, severity: BackupFinding.Severity?)] = []
 
     /// Nil selects the default limit.
     init(now: Timestamp, maxAge: Duration?, maxVerificationAge: Duration?) {
@@ -28,17 +29,21 @@ struct BackupCheck {
     }
 
     private mutating func add(_ subject: String, _ finding: String, isGood: Bool) {
-        let text = finding.split(whereSeparator: \.isNewline).joined(separator: " ")
-        self.findings.append((subject, text, isGood))
+        self.add(subject, finding, severity: isGood ? nil : .critical)
     }
 
-    var hasFailed: Bool { self.findings.contains { !$0.isGood } }
-    var lines: [String] { self.findings.map { "\($0.isGood ? "OK  " : "FAIL") \($0.subject): \($0.message)" } }
+    private mutating func add(_ subject: String, _ finding: String, severity: BackupFinding.Severity?) {
+        self.findings.append((subject, finding.split(whereSeparator: \.isNewline).joined(separator: " "), severity))
+    }
+
+    var hasFailed: Bool { self.findings.contains { $0.severity?.isFailure == true } }
+    var lines: [String] { self.findings.map { "\($0.severity?.label ?? "OK  ") \($0.subject): \($0.message)" } }
 
     var document: Node {
         let findings = self.findings.map { finding in
             Node.mapping([
-                "subject": .string(finding.subject), "message": .string(finding.message), "ok": .bool(finding.isGood),
+                "subject": .string(finding.subject), "message": .string(finding.message),
+                "ok": .bool(finding.severity?.isFailure != true), "severity": .string((finding.severity ?? .info).rawValue),
             ])
         }
         return .mapping(["ok": .bool(!self.hasFailed), "findings": .sequence(findings)])
@@ -79,10 +84,12 @@ struct BackupCheck {
         } else {
             self.add(name, "nothing can be restored", isGood: false)
         }
-        for condition in status.conditions where condition.status != .true {
-            let isWatched = ["BackupReady", "BackupVerified", HeartbeatSpec.condition].contains(condition.type)
-            guard isWatched, condition.reason != "NoProof" else { continue }
-            self.add(name, "\(condition.type) is \(condition.status.rawValue): \(condition.message)", isGood: false)
+        let findings = status.reportedBackupFindings
+        for finding in findings {
+            let subject = finding.copy.map { "\(name), copy \($0)" } ?? name
+            let condition = status.conditions.first { $0.type == finding.condition && finding.copy == nil }
+            let prefix = condition.map { "\($0.type) is \($0.status.rawValue): " } ?? ""
+            self.add(subject, prefix + finding.message, severity: finding.severity)
         }
         if let last = status.backup.verification?.lastGood?.time {
             self.addVerification(name, at: last)
@@ -92,10 +99,9 @@ struct BackupCheck {
             let due = created + (self.maxVerificationAge ?? Self.verificationAge)
             self.add(name, "no snapshot has been verified yet; the limit for the first is \(due)", isGood: self.now <= due)
         }
-        for copy in report.copies {
+        for copy in status.backup.copies where copy.ready == .true && !findings.contains(where: { $0.copy == copy.name }) {
             self.add(
-                "\(name), copy \(copy.name)", copy.message.isEmpty ? "it is up to date" : copy.message,
-                isGood: copy.ready == .true)
+                "\(name), copy \(copy.name)", copy.message.isEmpty ? "it is up to date" : copy.message, isGood: true)
         }
     }
 
@@ -133,12 +139,9 @@ struct BackupCheck {
     ) throws {
         let reader = CatalogReader(source, disk: disk, comparesManifests: true)
         if let error = reader.unreadableRoots.first { throw error }
-        guard let path = reader.catalog.paths(to: .latest).first else {
-            return self.add(name, "nothing can be restored", isGood: false)
-        }
-        if let gap = path.gap {
-            self.add(name, "a restore of the latest point would be refused: \(gap.message)", isGood: false)
-        }
+        let verdict = StoreVerdict(reader.contents, reader.results)
+        for failure in verdict.failures { self.add(name, failure, isGood: false) }
+        guard let path = verdict.path else { return }
         let marked = path.segments.last { $0.times != nil }
         let times = [path.snapshot?.labels.takenAt, marked?.runs.last?.last.time].compactMap(\.self)
         guard let latest = times.max() else { return self.add(name, "the backups have no timestamps", isGood: false) }

@@ -9,7 +9,8 @@ struct Check: ControllerCommand {
         abstract: "Check that backups are recent and verified, for cron or a monitoring agent.",
         discussion: """
             Prints one line for each finding. Exits with 1 if the newest restorable point or the last verification is too old, \
-            or if the backups, a copy or the controller cannot be checked.
+            if backups are failing, if a restore of the latest point would be refused, or if the backups, a copy or the \
+            controller cannot be checked.
 
             A path with a slash, or a URI, is a backup store. That needs no controller and no identity, so cron on another host \
             can run it. It reads listings and timestamps; `quorate verify` reads everything.

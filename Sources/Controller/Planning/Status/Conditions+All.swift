@@ -21,7 +21,7 @@ extension Conditions {
         case .quorate: [self.quorate()]
         case .allMembersReady: [self.allMembersReady()]
         case .allMembersUpdated: [self.allMembersUpdated()]
-        case .backupReady: [self.backupReady()]
+        case .backupReady: ifAny(self.backupReady())
         case .authenticationRequired: [self.authenticationRequired()]
         case .certificateExpiry: [self.certificateExpiry()]
         case .schedulesReady: [self.schedulesReady()]
@@ -37,14 +37,14 @@ extension Conditions {
         case .storageAdvised: ifAny(self.storageAdvised())
         case .backupStoreLimited: ifAny(self.backupStoreLimited())
         case .backupCopiesReady: ifAny(self.backupCopiesReady())
-        case .heartbeatSent: ifAny(self.heartbeatSent())
+        case .heartbeatSent: ifAny(self.displayFinding(as: HeartbeatSpec.condition))
         case .backupRemovalPending: ifAny(self.backupRemovalPending())
         case .retentionDiffers: ifAny(self.retentionDiffers())
         case .requestIgnored: ifAny(self.requestIgnored())
         case .predecessorBackups: ifAny(self.predecessorBackups())
-        case .rollbackDetected: ifAny(self.rollbackDetected())
+        case .rollbackDetected: ifAny(self.displayFinding(as: RollbackAcceptance.condition, failing: .true))
         case .standby: ifAny(self.standby())
-        case .encryptionKeysAtRisk: ifAny(self.encryptionKeysAtRisk())
+        case .encryptionKeysAtRisk: ifAny(self.displayFinding(as: "EncryptionKeysAtRisk", failing: .true))
         case .adopting: ifAny(self.adopting())
         case .quorumAtRisk: ifAny(self.quorumAtRisk())
         case .fieldsDeferred: ifAny(self.fieldsDeferred())

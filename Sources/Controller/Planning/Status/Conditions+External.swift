@@ -10,8 +10,6 @@ extension Conditions {
             [self.make("Progressing", .false, "AsSpecified", "Quorate does not change the members of an external cluster.")]
         case .degraded: (self.withoutMembers() ?? self.withHiddenMembers("Degraded")).map { [$0] }
         case .allMembersReady: self.withHiddenMembers("AllMembersReady").map { [$0] }
-        case .backupReady:
-            self.status.isStandby ? [self.standbyBackupReady()].compactMap(\.self) : self.withHostFiles().map { [$0] }
         case .backupVerified: self.status.isStandby ? [] : nil
         case .quorate: (self.withoutQuorum("Quorate") ?? self.withHiddenQuorum()).map { [$0] }
         case .authenticationRequired: self.refusedUser().map { [$0] }
@@ -20,26 +18,6 @@ extension Conditions {
             self.builder.clusterMismatch.map { [self.make("ClusterIDMismatch", .true, "AnotherCluster", $0)] }
         default: nil
         }
-    }
-
-    func rollbackDetected() -> Condition? {
-        self.builder.rollbackNotice.map { self.make(RollbackAcceptance.condition, .true, "NotAccepted", $0) }
-    }
-
-    func encryptionKeysAtRisk() -> Condition? {
-        let external = self.builder.input.observed.external
-        return external?.missingEncryptionKeys.map { self.make("EncryptionKeysAtRisk", .true, "NotBackedUp", $0) }
-            ?? external?.kmsAdvice.map { self.make("EncryptionKeysAtRisk", .unknown, "HeldByKMS", $0) }
-    }
-
-    /// `BackupReady` while the data is backed up, and the host files are not.
-    private func withHostFiles() -> Condition? {
-        guard let files = self.builder.input.observed.external?.hostFiles, files != .stored, self.backupReady().status == .true
-        else { return nil }
-        guard case .failed(let cause) = files else {
-            return self.make("BackupReady", .unknown, "HostFilesPending", "spec.external.hostFiles have not been stored yet.")
-        }
-        return self.make("BackupReady", .false, "HostFilesFailed", "spec.external.hostFiles are not backed up: \(cause).")
     }
 
     /// Unknown while all members that can be observed are ready, and others cannot be observed.

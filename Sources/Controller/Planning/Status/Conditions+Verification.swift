@@ -12,18 +12,10 @@ extension Conditions {
 
     /// Present if the spec has copies. It names the first one that is not ready.
     func backupCopiesReady() -> Condition? {
+        if let finding = self.displayFinding(as: BackupCopyStatus.condition) { return finding }
         let copies = self.status.backup.copies
-        guard let copy = copies.first(where: { $0.ready == .false }) ?? copies.first(where: { $0.ready != .true }) else {
-            let message =
-                copies.first { !$0.message.isEmpty }.map { "\($0.name): \($0.message)" } ?? "Every copy is up to date."
-            return copies.isEmpty ? nil : self.make(BackupCopyStatus.condition, .true, "UpToDate", message)
-        }
-        return self.make(BackupCopyStatus.condition, copy.ready, copy.reason, "\(copy.name): \(copy.message)")
-    }
-
-    /// Present while requests of the heartbeat fail.
-    func heartbeatSent() -> Condition? {
-        self.builder.input.observed.heartbeatFailure.map { self.make(HeartbeatSpec.condition, .false, "RequestFailed", $0) }
+        let message = copies.first { !$0.message.isEmpty }.map { "\($0.name): \($0.message)" } ?? "Every copy is up to date."
+        return copies.isEmpty ? nil : self.make(BackupCopyStatus.condition, .true, "UpToDate", message)
     }
 
     /// Present while the backup store has snapshots that retention leaves alone, because they are an earlier cluster's.
@@ -33,22 +25,8 @@ extension Conditions {
 
     /// Whether the last snapshot that was put to the proof is good; nil where the spec asks for no proofs.
     func backupVerified() -> Condition? {
-        guard let known = self.status.backup.verification else { return nil }
-        if let notice = known.disabledNotice { return self.make("BackupVerified", .false, "VerificationDisabled", notice) }
-        if let damage = known.damage {
-            return self.make(
-                "BackupVerified", .false, "SnapshotDamaged",
-                "\(damage.snapshot): \(damage.message). No snapshot is removed until a newer one has been verified.")
-        }
-        if let gap = self.builder.archiveDamage {
-            return self.make("BackupVerified", .false, "ArchiveDamaged", "A restore would be incomplete: \(gap.message).")
-        }
-        guard let last = known.proofs.last else {
-            return self.make("BackupVerified", .unknown, "NoProof", "No snapshot has been verified yet.")
-        }
-        guard last.result.isGood else {
-            return self.make("BackupVerified", .unknown, "NotProven", "\(last.snapshot), at \(last.time): \(last.message)")
-        }
+        if let finding = self.displayFinding(as: "BackupVerified") { return finding }
+        guard let known = self.status.backup.verification, let last = known.proofs.last else { return nil }
         let damaged = known.proofs.filter { $0.result == .damaged }.map(\.snapshot).sorted()
         var rest = damaged.isEmpty ? "" : " Older ones are damaged: \(damaged.joined(separator: ", "))."
         if self.builder.catalog.timelines.contains(where: { $0.gaps.contains { $0.cause == .damagedArchive } }) {

@@ -11,6 +11,8 @@ struct Conditions {
     let status: EtcdClusterStatus
     /// Why the turn does what it does.
     let why: String
+    /// See ``BackupVerdict``.
+    let findings: [BackupFinding]
 
     var view: ClusterView { self.builder.view }
     var isBlind: Bool { self.builder.input.observed.runtimeFailure != nil }
@@ -110,81 +112,24 @@ struct Conditions {
         return self.make("Quorate", .false, "QuorumLost", self.why)
     }
 
-    func backupReady() -> Condition {
-        if let problem = self.builder.ownershipProblem {
-            return self.make("BackupReady", .false, problem.reason, problem.message)
+    /// The most severe of the findings that belong to a condition; nil if it has none.
+    /// - Parameter failing: The condition's status for a critical finding.
+    func displayFinding(as type: String, failing: Condition.Status = .false) -> Condition? {
+        self.findings.first { $0.condition == type }.map {
+            self.make(type, $0.severity == .critical ? failing : .unknown, $0.reason, $0.text)
         }
-        if let problem = self.builder.ephemeralStore, self.builder.spec.backup != nil || self.status.backup.lastSnapshot != nil
-        {
-            let remedy = "Use a bucket, or a directory under ./backups on the operator's PVC."
-            return self.make("BackupReady", .false, "EphemeralStore", "\(problem). \(remedy)")
-        }
-        if self.builder.input.observed.hasIdentityMismatch {
-            return self.make(
-                "BackupReady", .false, "IdentityMismatch",
-                "No identity in spec.backup.encryption matches a recipient, so new backups could not be decrypted. Add a "
-                    + "recipient's identity, or add the identity's public key to recipients.")
-        }
-        if let problem = self.builder.storeProblem {
-            return self.make("BackupReady", .unknown, problem.reason, problem.message)
-        }
-        if let failure = self.status.backup.lastFailure {
-            return self.make("BackupReady", .false, "SnapshotFailed", failure)
-        }
-        // A snapshot is tried for ten minutes before it counts as failed: nobody should wait so long to hear why.
-        let trials = self.builder.memory.sortedFailures.filter { $0.reason == ActionError.storeAway && $0.count >= 3 }
-        if let trial = trials.last ?? self.stalledSnapshot {
-            return self.make("BackupReady", .false, trial.reason, trial.message)
-        }
-        if let damage = self.builder.recentDamage { return self.make("BackupReady", .false, "DamagedSnapshot", damage) }
-        if let problem = self.builder.divergenceProblem ?? self.builder.archiveProblem {
-            return self.make("BackupReady", .false, problem.reason, problem.message)
-        }
-        if let last = self.status.backup.lastSnapshot, self.builder.input.observed.snapshots?.snapshots.isEmpty == true {
-            let message = "\(self.builder.storePath) has no snapshot of this cluster. The last one was written to \(last.uri)"
-            return self.make("BackupReady", .false, "NoSnapshot", message)
-        }
-        if self.builder.lacksBase, self.status.backup.lastSnapshot != nil {
-            let start = self.builder.mode.archivesFromWatch ? "the last gap" : "the last restore"
-            return self.make(
-                "BackupReady", .false, "NoSnapshot",
-                "Every snapshot predates \(start), so none has the writes made since.")
-        }
-        guard let last = self.status.backup.lastSnapshot else {
-            return self.make("BackupReady", .false, "NoSnapshot", "There is no snapshot yet.")
-        }
-        if let due = self.overdueSnapshot {
-            return self.make(
-                "BackupReady", .false, "SnapshotOverdue",
-                "The snapshot scheduled for \(due) was not taken. The last one holds revision \(last.revision).")
-        }
-        if self.builder.spec.backup?.archive != nil, self.status.backup.archiveLag == nil {
-            return self.make(
-                "BackupReady", .unknown, "ArchiveLagUnknown",
-                "It is not known whether the latest writes are in the backup store: the WAL archive has not started yet, or no "
-                    + "member responds.")
-        }
+    }
+
+    /// A standby has it only while it could not take over.
+    func backupReady() -> Condition? {
+        if let failure = self.displayFinding(as: "BackupReady") { return failure }
+        guard !self.status.isStandby, let last = self.status.backup.lastSnapshot else { return nil }
         let end = self.builder.spec.backup?.suspend == true ? " No more are taken: spec.backup.suspend is true." : ""
         let window = self.status.backup.recoveryWindow?.summary ?? ""
         let hasDamage = self.builder.input.observed.snapshots?.damaged.isEmpty == false
         let damage = hasDamage ? " Older files are damaged: see quorate backups \(self.builder.name)." : ""
         return self.make(
             "BackupReady", .true, "SnapshotSucceeded", "The last one holds revision \(last.revision).\(window)\(damage)\(end)")
-    }
-
-    private var stalledSnapshot: ClusterMemory.Failure? {
-        let stalled = self.builder.memory.failures.filter {
-            $0.key.kind == .takeSnapshot && $0.value.reason == ActionError.stalled
-        }
-        return stalled.values.max { $0.last < $1.last }
-    }
-
-    /// When a snapshot was due that is not even begun.
-    private var overdueSnapshot: Timestamp? {
-        guard let spec = self.builder.spec.backup, spec.schedule != nil, !spec.suspend,
-            let due = self.status.backup.nextScheduledTime, self.builder.now - due > .seconds(300)
-        else { return nil }
-        return due
     }
 
     func certificateExpiry() -> Condition {

@@ -64,7 +64,9 @@ extension DecisionBuilder {
         self.reportRequests(in: &status)
         status.blocked = self.blocked
         status.phase = self.phase(status)
-        status.conditions = Conditions(builder: self, status: status, why: turn.why).all()
+        let findings = BackupVerdict(builder: self, status: status).findings
+        status.backup.findings = self.spec.backup == nil && status.backup.lastSnapshot == nil ? [] : findings
+        status.conditions = Conditions(builder: self, status: status, why: turn.why, findings: findings).all()
         status.observedGeneration = self.cluster.metadata.generation
         return Decision(
             status: status, action: turn.action, why: turn.why,

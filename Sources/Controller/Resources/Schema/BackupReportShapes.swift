@@ -20,6 +20,7 @@ extension BackupReport: Fielded, Documented {
         list.field("external", &self.isExternal, .bool, "Whether the cluster is external.", isOmitted: !self.isExternal)
         list.field("storeUnreadable", &self.isStoreUnreadable, .bool, "", isOmitted: !self.isStoreUnreadable)
         list.field("outOfDate", &self.isOutOfDate, .bool, "", isOmitted: !self.isOutOfDate)
+        list.field("findings", &self.findings, .list(of: .object), "", isOmitted: self.findings.isEmpty)
         list.field("copies", &self.copies, .list(of: .object), "", isOmitted: self.copies.isEmpty)
         list.field("pendingRemovals", &self.pendingRemovals, .list(of: .object), "", isOmitted: self.pendingRemovals.isEmpty)
         list.field("newestCommand", &self.newestCommand, .text, "")

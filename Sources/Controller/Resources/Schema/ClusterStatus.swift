@@ -123,6 +123,9 @@ extension BackupStatus: Fielded {
             "Members whose data differed, until a snapshot records which backups came from them.",
             isOmitted: self.divergences.isEmpty)
         list.field("writer", &self.writer, .object, "For an external cluster, which of its controllers writes the backups.")
+        list.field(
+            "findings", &self.findings, .list(of: .object), "The problems of the backups, the most severe first.",
+            isOmitted: self.findings.isEmpty)
         list.field("copies", &self.copies, .list(of: .object), "Each copy of the backups.", isOmitted: self.copies.isEmpty)
         list.field(
             "pendingRemovals", &self.pendingRemovals, .list(of: .object),

@@ -225,3 +225,17 @@ tests:
     eval_time: 5m
     exp_samples:
     - {labels: "{alertname='EtcdDrillFailed',namespace='shop',cluster='DrillFailed'}", value: 1}
+# Findings, with and without an alert of their own.
+- interval: 1m
+  input_series:
+  - {series: "quorate_leader{instance='a'}", values: "1+0x20"}
+  - {series: "quorate_backup_findings{namespace='shop',cluster='keys',severity='critical',reason='NotBackedUp',condition='EncryptionKeysAtRisk'}", values: "1+0x20"}
+  - {series: "quorate_backup_findings{namespace='shop',cluster='pin',severity='warning',reason='RetentionPaused'}", values: "1+0x20"}
+  - {series: "quorate_backup_findings{namespace='shop',cluster='fine',severity='info',reason='RetentionPaused'}", values: "1+0x20"}
+  - {series: "quorate_backup_findings{namespace='shop',cluster='other',severity='critical',reason='NoSnapshot',condition='BackupReady'}", values: "1+0x20"}
+  promql_expr_test:
+  - expr: count by (alertname, namespace, cluster) (ALERTS{alertstate='firing'})
+    eval_time: 20m
+    exp_samples:
+    - {labels: "{alertname='EtcdBackupFinding',namespace='shop',cluster='keys'}", value: 1}
+    - {labels: "{alertname='EtcdBackupFinding',namespace='shop',cluster='pin'}", value: 1}

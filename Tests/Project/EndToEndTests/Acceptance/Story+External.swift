@@ -118,6 +118,8 @@ extension Story {
         let timeline = try #require(earlier.last?.clusterID)
         let error = try await #require(throws: TestSupportError.self) { try await self.rehearse() }
         try #require("\(error)".contains("\(timeline) (before the rollback"), "\(error)")
+        try #require(try await self.quorate("check", Workspace.cluster, exitCode: 1).contains("RollbackDetected is True"))
+        try #require(try await self.readStore(["backups"]).contains("would be refused"))
         _ = try await self.rehearse("--timeline", timeline)
         try await self.quorate("backups", Workspace.cluster, "--accept-rollback", try #require(cluster.status.rollbackID))
         try await self.wait(until: "a snapshot records the acceptance") { $0.status.rollbackID == nil }

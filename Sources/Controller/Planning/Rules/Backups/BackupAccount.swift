@@ -13,6 +13,7 @@ package enum BackupAccount {
         builder.backups { $0.measureArchive() }
         var report = BackupReport(time: input.now)
         report.isExternal = input.cluster.spec.external != nil
+        report.findings = input.cluster.status.backup.findings
         report.copies = input.cluster.status.backup.copies
         report.isOutOfDate = input.observed.storeTrouble != nil
         guard let listing = input.observed.snapshots else {

@@ -102,21 +102,22 @@ extension Conditions {
         return self.make(
             type, .true, "WriterActive", "\(writer) writes the backups. This one takes over if it stops.")
     }
+}
 
-    /// `BackupReady` of a standby, which has it only while it could not take over. The writer reports on the backups.
-    func standbyBackupReady() -> Condition? {
+extension BackupVerdict {
+    /// Why a standby could not take over. The writer reports on the backups.
+    var standbyFailure: BackupFinding? {
         let external = self.builder.input.observed.external
         if let problem = self.builder.storeProblem {
-            return self.make("BackupReady", .unknown, problem.reason, problem.message)
+            return BackupFinding(.unknown, problem.reason, problem.message)
         }
         let missing = self.builder.input.observed.snapshots?.conflict == .missing ? "the backup store is missing or empty" : nil
         if let failure = external?.electionFailure ?? missing {
-            return self.make(
-                "BackupReady", .unknown, BackupWriter.unavailableReason, "This controller could not take over: \(failure)")
+            return BackupFinding(.unknown, BackupWriter.unavailableReason, "This controller could not take over: \(failure)")
         }
         guard let lease = external?.election?.lease, lease.liveness == .expired else { return nil }
-        return self.make(
-            "BackupReady", .false, "WriterLost",
+        return BackupFinding(
+            .critical, "WriterLost",
             "\(self.builder.writerName) has stopped writing backups, and the store has no conditional writes for a failover. "
                 + "To take over, set on only one host spec.backup.supersedes: \"\(lease.holder)\"")
     }
