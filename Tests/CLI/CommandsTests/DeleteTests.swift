@@ -66,7 +66,8 @@ struct DeleteTests {
             cluster.status.clusterID = "abc"
             cluster.status.adoption = AdoptionStatus(source: AdoptSpec())
             cluster.status.adoption?.source.endpoints = ["http://old:2379"]
-            cluster.status.adoption?.members = [FormerMember(id: cluster.status.members[0].id, name: "old", peerURLs: [])]
+            let former = FormerMember(id: cluster.status.members[0].id, name: "old", peerURLs: [])
+            cluster.status.adoption?.members = [former]
         }
         #expect(Delete.meaning(of: cluster).hasPrefix("This will abort the adoption"))
         try await FakeController.run { _ in

@@ -54,8 +54,9 @@ final class ModelExecutor: ActionExecutor {
             probe?.endpoint = managed.member(named: entry.name)?.endpoint
             return probe
         }
-        observed.external = ExternalObservation()
-        observed.external?.revision = observed.probes.first?.status?.header.revision
+        var external = ExternalObservation()
+        external.revision = observed.probes.first?.status?.header.revision
+        observed.external = external
         return observed
     }
 }
