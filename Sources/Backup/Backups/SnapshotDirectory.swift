@@ -7,7 +7,7 @@ internal import YAML
 /// removed on purpose. `.NAME.manifest.json.tmp` says that a snapshot is being written: it is there before the snapshot has its
 /// name, and goes once the manifest has its own. `.NAME.owner` says which cluster owns a snapshot, and overrides its manifest,
 /// which cannot change: the next manifest holds its hash. `.NAME.pin` keeps a snapshot from being removed. A
-/// bucket may also have a ``SnapshotIndex``.
+/// bucket may also have a ``SnapshotIndex``. Files with other names, such as `lost+found`, are ignored.
 package struct SnapshotDirectory: Sendable {
     package static let snapshotSuffix = ".snapshot"
     package static let manifestSuffix = ".manifest.json"
@@ -44,6 +44,7 @@ package struct SnapshotDirectory: Sendable {
         /// The names whose snapshot is whole, oldest first.
         var whole: [String] = []
         var damaged: [String: String] = [:]
+        var unreadable: Set<String> = []
         /// Hashes of the manifests that were removed on purpose, by name.
         var pruned: Set<Pruned> = []
         /// The file that lists them.
@@ -63,6 +64,7 @@ package struct SnapshotDirectory: Sendable {
 
         var listing: SnapshotListing {
             var listing = SnapshotListing(snapshots: self.whole.compactMap { self.links[$0]?.manifest }, damaged: self.damaged)
+            listing.unreadable = self.unreadable
             listing.pinned = self.pinned.intersection(self.whole)
             listing.retentionRecords = self.retentionRecords.isEmpty ? nil : self.retentionRecords
             return listing
@@ -154,9 +156,6 @@ package struct SnapshotDirectory: Sendable {
                 try self.addManifest(name, link, files, to: &catalog)
             } else if let name = Self.name(in: entry.name, "", Self.snapshotSuffix) {
                 if !catalog.manifests.contains(name) { catalog.orphans[name] = entry }
-            } else {
-                let name = entry.name.hasSuffix("/") ? String(entry.name.dropLast()) : entry.name
-                catalog.damaged[name] = "is not a file of a snapshot directory"
             }
         }
         // A snapshot that is being written or removed is neither listed nor damaged.
@@ -240,6 +239,7 @@ package struct SnapshotDirectory: Sendable {
             if error.isPassing { throw error }
             if try self.isThere(file, ifUnknown: true) {
                 catalog.damaged[file] = error.message
+                if !error.provesDamage { catalog.unreadable.insert(file) }
             } else {
                 // Removed since it was listed.
                 catalog.links[name] = nil

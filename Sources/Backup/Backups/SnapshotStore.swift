@@ -61,6 +61,8 @@ public struct SnapshotListing: Sendable, Hashable {
     public var snapshots: [SnapshotManifest]
     /// What is wrong with each damaged manifest or file, by name.
     public var damaged: [String: String]
+    /// The manifests in ``damaged`` that could not be read, and so may be intact.
+    package var unreadable: Set<String> = []
     /// Whole ones that are not of the cluster that was asked for, oldest first.
     public var others: [SnapshotManifest] = []
     /// Why the cluster that was asked for may not write to the store; nil if it may.

@@ -92,7 +92,7 @@ import Testing
             try files.list("").map(\.name) == [".s2.owner", "chain.json", "s2.manifest.json", "s2.snapshot"])
     }
 
-    @Test(arguments: Kind.allCases) func damageAndForeignFilesAreNamed(kind: Kind) async throws {
+    @Test(arguments: Kind.allCases) func damageIsNamedAndForeignFilesAreIgnored(kind: Kind) async throws {
         let (store, files) = self.store(kind)
         for (index, name) in ["a", "b", "c"].enumerated() {
             try await store.receive(name, Feed(revision: UInt8(index)), at: Int64(index))
@@ -103,7 +103,7 @@ import Testing
         let listing = try await store.list()
         #expect(listing.snapshots.map(\.name) == ["c"])
         #expect(
-            listing.damaged.keys.sorted() == ["a.manifest.json", "b.manifest.json", "hand.snapshot", "notes.txt", "other"])
+            listing.damaged.keys.sorted() == ["a.manifest.json", "b.manifest.json", "hand.snapshot"])
         // What others have put here is never removed.
         await #expect(throws: BackupError.self) { try await store.begin("hand") }
         #expect(try files.stat("hand.snapshot") != nil)

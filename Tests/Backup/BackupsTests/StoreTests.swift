@@ -127,7 +127,7 @@ import Testing
         #expect(error?.code == .refused)
     }
 
-    @Test func damageAndForeignFilesAreNamed() async throws {
+    @Test func damageIsNamedAndForeignFilesAreIgnored() async throws {
         for (index, name) in ["a", "b", "c", "d", "e"].enumerated() {
             try await self.store.receive(name, Feed(revision: UInt8(index)), at: Int64(index))
         }
@@ -142,8 +142,9 @@ import Testing
         #expect(
             listing.damaged.keys.sorted() == [
                 "a.manifest.json", "b.manifest.json", "d.manifest.json", "d.snapshot", "empty.manifest.json", "hand.snapshot",
-                "notes.txt", "x.manifest.json",
+                "x.manifest.json",
             ])
+        #expect(listing.unreadable.isEmpty)
     }
 
     /// Each byte of a manifest, and each cut: the snapshot is left out, and told of.
