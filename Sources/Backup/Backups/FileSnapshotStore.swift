@@ -100,7 +100,7 @@ public struct FileSnapshotStore: SnapshotStore {
         let (directory, inspect) = (self.directory, self.inspect)
         let catalog = try await self.threads.store.run { () throws(BackupError) in try directory.catalog(readsAll: true) }
         guard let link = catalog.links[manifest.name] else { throw Self.absent(manifest, catalog) }
-        guard link.manifest == manifest else {
+        guard link.manifest == manifest.ignoringColdStorage else {
             let path = directory.path(SnapshotDirectory.manifest(manifest.name))
             throw BackupError(.damaged, "\(path): is a different manifest from the one being verified")
         }

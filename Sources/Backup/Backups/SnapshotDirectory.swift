@@ -45,6 +45,8 @@ package struct SnapshotDirectory: Sendable {
         var whole: [String] = []
         var damaged: [String: String] = [:]
         var unreadable: Set<String> = []
+        /// The storage classes of the snapshots in cold storage, by name.
+        var cold: [String: String] = [:]
         /// Hashes of the manifests that were removed on purpose, by name.
         var pruned: Set<Pruned> = []
         /// The file that lists them.
@@ -64,6 +66,9 @@ package struct SnapshotDirectory: Sendable {
 
         var listing: SnapshotListing {
             var listing = SnapshotListing(snapshots: self.whole.compactMap { self.links[$0]?.manifest }, damaged: self.damaged)
+            for place in listing.snapshots.indices {
+                listing.snapshots[place].coldStorageClass = self.cold[listing.snapshots[place].name]
+            }
             listing.unreadable = self.unreadable
             listing.pinned = self.pinned.intersection(self.whole)
             listing.retentionRecords = self.retentionRecords.isEmpty ? nil : self.retentionRecords
@@ -235,6 +240,7 @@ package struct SnapshotDirectory: Sendable {
                     .damaged, "\(path): has \(snapshot.size) bytes, not the \(manifest.storedBytes) of its manifest")
             }
             catalog.whole.append(name)
+            catalog.cold[name] = snapshot.coldStorageClass
         } catch {
             if error.isPassing { throw error }
             if try self.isThere(file, ifUnknown: true) {

@@ -164,6 +164,8 @@ public struct SnapshotManifest: Sendable, Hashable {
     public var number: Int64
     /// Nil if the file is neither compressed nor encrypted.
     public var stored: StoredForm?
+    /// The ``BackupFile/coldStorageClass`` of the snapshot's file. It comes from a listing, and is not stored.
+    package var coldStorageClass: String?
 
     /// The entry of the WAL archive that the snapshot ends with. An external cluster's entries are numbered by revision.
     package var lastEntry: UInt64 {

@@ -88,6 +88,7 @@ public final class S3Files: BackupFiles {
         _ prefix: String, delimiter: String? = nil, after name: String = "", _ take: (ObjectPage) -> Bool
     ) throws(BackupError) {
         var token: String?
+        var asksRestoreStatus = false
         while true {
             var request = S3Request(method: "GET", key: "", right: "s3:ListBucket", root: "ListBucketResult")
             request.query = [("list-type", "2"), ("prefix", self.client.place.key(prefix))]
@@ -97,13 +98,38 @@ public final class S3Files: BackupFiles {
             } else if !name.isEmpty {
                 request.query.append(("start-after", self.client.place.key(name)))
             }
+            if asksRestoreStatus { request.headers = [("x-amz-optional-object-attributes", "RestoreStatus")] }
             let response = try self.client.call(request)
-            guard let page = ObjectPage(response.document) else { throw self.client.error(request, response, .unavailable) }
+            guard var page = ObjectPage(response.document) else { throw self.client.error(request, response, .unavailable) }
+            if let cold = page.files.first(where: { $0.coldStorageClass != nil }) {
+                // Only a store that has such objects is sent a header that it may not know.
+                guard asksRestoreStatus else {
+                    asksRestoreStatus = true
+                    continue
+                }
+                if try self.isReadable(key: cold.name) {
+                    for place in page.files.indices { page.files[place].coldStorageClass = nil }
+                }
+            }
             guard take(page), let next = page.next else { return }
             guard next != token else {
                 throw BackupError(.unavailable, "\(self.uri): LIST: the store keeps returning the same page")
             }
             token = next
+        }
+    }
+
+    /// Whether an object can be read although it is listed as archived. In a store other than AWS, the name of a storage class
+    /// may not have that meaning.
+    private func isReadable(key: String) throws(BackupError) -> Bool {
+        var request = S3Request(method: "GET", key: key, right: "s3:GetObject")
+        request.headers = [("range", "bytes=0-0")]
+        do throws(BackupError) {
+            _ = try self.client.call(request)
+            return true
+        } catch {
+            if error.code == .unavailable { throw error }
+            return false
         }
     }
 
@@ -368,7 +394,14 @@ struct ObjectPage {
             guard let key = object["Key"], let size = object["Size"].flatMap({ Int64($0) }), size >= 0,
                 let tag = object["ETag"], let modified = object["LastModified"].flatMap({ Timestamp(rfc3339: $0) })
             else { return nil }
-            self.files.append(BackupFile(name: key, size: size, modified: modified.wholeSeconds, tag: unquoted(tag)))
+            var file = BackupFile(name: key, size: size, modified: modified.wholeSeconds, tag: unquoted(tag))
+            // An object keeps its class while a restored copy of it can be read. Only such a copy has an expiry date.
+            if let storageClass = object["StorageClass"], ["GLACIER", "DEEP_ARCHIVE"].contains(storageClass),
+                object.all("RestoreStatus").first?["RestoreExpiryDate"] == nil
+            {
+                file.coldStorageClass = storageClass
+            }
+            self.files.append(file)
         }
         self.folders = document.all("CommonPrefixes").flatMap { $0.all("Prefix") }.map(\.text)
         guard document["IsTruncated"] == "true" else { return }

@@ -9,7 +9,7 @@ extension [SegmentSummary] {
         var isInRun = false
         for segment in self {
             let isOrdinary =
-                segment.damage == nil && !segment.lacksTimes && segment.after < segment.last
+                segment.damage == nil && !segment.lacksTimes && segment.after < segment.last && segment.coldStorageClass == nil
                 && (kept.isEmpty || !kept.contains(segment.path))
             if isOrdinary, isInRun, var run = merged.last, run.last == segment.after, run.directory == segment.directory,
                 run.runs.isEmpty == segment.runs.isEmpty

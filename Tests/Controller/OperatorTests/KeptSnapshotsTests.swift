@@ -52,4 +52,11 @@ struct KeptSnapshotsTests {
         listing.unreadable = ["x.manifest.json"]
         #expect(Self.oldest(listing) == nil)
     }
+
+    @Test("A snapshot in cold storage keeps its WAL")
+    func cold() {
+        var listing = Self.listing(["a", "a"])
+        listing.snapshots[0].coldStorageClass = "GLACIER"
+        #expect(Self.oldest(listing, keepLast: 2) == [0xa: 10])
+    }
 }

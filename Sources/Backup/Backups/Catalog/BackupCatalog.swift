@@ -8,16 +8,31 @@ public import Domain
 public struct BackupCatalog: Sendable, Hashable {
     /// Oldest first.
     public let timelines: [Timeline]
-    /// The snapshots of all timelines that are not known to be damaged, oldest first.
+    /// The snapshots of all timelines that are neither known to be damaged nor in cold storage, oldest first.
     public let usableSnapshots: [SnapshotManifest]
+    /// The snapshots that retention counts: the usable ones and those in cold storage, oldest first.
+    package let intactSnapshots: [SnapshotManifest]
+    /// The timelines as they are once everything is restored from cold storage; empty if nothing is there.
+    private let restoredTimelines: [Timeline]
 
     public init(_ contents: StoreContents, _ results: VerificationResults = VerificationResults()) {
         let verified = Dictionary(results.damagedSegments.map { ($0.path, $0) }) { $1 }
         let segments = contents.segments.map { $0.isVerified || verified.isEmpty ? $0 : verified[$0.path] ?? $0 }
+        let hasCold =
+            contents.snapshots.contains { $0.coldStorageClass != nil } || segments.contains { $0.coldStorageClass != nil }
+        self.timelines = Self.timelines(contents.snapshots, hasCold ? segments.withoutColdEntries : segments, results)
+        self.restoredTimelines = hasCold ? Self.timelines(contents.snapshots.map(\.ignoringColdStorage), segments, results) : []
+        self.intactSnapshots = contents.snapshots.filter { results.damagedSnapshots[$0.name] == nil }
+        self.usableSnapshots = self.intactSnapshots.filter { $0.coldStorageClass == nil }
+    }
+
+    private static func timelines(
+        _ snapshots: [SnapshotManifest], _ segments: [SegmentSummary], _ results: VerificationResults
+    ) -> [Timeline] {
         let segmentsByID = Dictionary(grouping: segments, by: \.clusterID)
-        let snapshotsByID = Dictionary(grouping: contents.snapshots, by: \.labels.clusterID)
+        let snapshotsByID = Dictionary(grouping: snapshots, by: \.labels.clusterID)
         var seen: Set<String> = []
-        let chain = contents.snapshots.filter(\.hasManifest).map(\.labels.clusterID)
+        let chain = snapshots.filter(\.hasManifest).map(\.labels.clusterID)
         let ids = (chain + snapshotsByID.keys.sorted() + segmentsByID.keys.sorted()).filter { seen.insert($0).inserted }
         let all = ids.map { id in
             Timeline(id, snapshotsByID[id] ?? [], segmentsByID[id] ?? [], damaged: results.damagedSnapshots)
@@ -27,14 +42,13 @@ public struct BackupCatalog: Sendable, Hashable {
         for timeline in all where !timeline.isChained {
             timelines.insert(timeline, at: timelines.firstIndex { timeline.precedes($0) } ?? timelines.endIndex)
         }
-        self.timelines = timelines
-        self.usableSnapshots = contents.snapshots.filter { results.damagedSnapshots[$0.name] == nil }
+        return timelines
     }
 
     /// The timeline of an etcd cluster, by the cluster's hexadecimal id.
     public subscript(clusterID: String?) -> Timeline? { self.timelines.first { $0.clusterID == clusterID } }
 
-    /// Which usable snapshots stay, and why; oldest first. Damaged snapshots are neither counted nor removed.
+    /// Which intact snapshots stay, and why; oldest first. Damaged snapshots are neither counted nor removed.
     ///
     /// Retention promises every restorable point from the oldest kept snapshot on. After a gap or a restore, the archive can be
     /// replayed only from a later snapshot, so the first one of each such range stays too.
@@ -42,9 +56,13 @@ public struct BackupCatalog: Sendable, Hashable {
 
     /// - Parameter pinned: The names of the snapshots that stay in any case.
     package func verdicts(of retention: Retention, pinned: Set<String>) -> [Retention.Verdict] {
-        var verdicts = retention.verdicts(on: self.usableSnapshots, pinned: pinned)
+        var verdicts = retention.verdicts(on: self.intactSnapshots, pinned: pinned)
+        // Snapshots in cold storage must not displace the last one that can be read.
+        if let last = verdicts.lastIndex(where: { $0.snapshot.coldStorageClass == nil }), !verdicts[last].isKept {
+            verdicts[last].reasons = [.newest]
+        }
         guard let oldest = verdicts.firstIndex(where: \.keepsWAL) else { return verdicts }
-        let anchors = Set(self.timelines.flatMap(\.ranges).compactMap { $0.snapshots.first?.uri })
+        let anchors = Set((self.timelines + self.restoredTimelines).flatMap(\.ranges).compactMap { $0.snapshots.first?.uri })
         for place in verdicts.indices[oldest...] where !verdicts[place].isKept {
             if anchors.contains(verdicts[place].snapshot.uri) { verdicts[place].reasons = [.recoveryWindow] }
         }

@@ -78,7 +78,7 @@ extension BackupCatalog {
         var path = newestFirst[place].path(from: newestFirst[place].snapshots.last)
         if newestFirst[..<place].contains(where: { !$0.ranges.isEmpty }) { path.gap = path.gap ?? path.gapBeforeNextTimeline }
         for newer in newestFirst[..<place].reversed() {
-            guard let snapshot = newer.damagedSnapshots.last else { continue }
+            guard let snapshot = newer.unusableSnapshots.last else { continue }
             path.gap = newer.gap(of: snapshot, after: path.lastEntry)
         }
         return path
@@ -158,8 +158,8 @@ extension Timeline {
                     + "revision")
         } else if let gap = self.gap(at: time, from: base?.lastEntry ?? 0) {
             path.gap = gap
-        } else if path.gap?.cause == .damagedSnapshot {
-            let skipped = self.damagedSnapshots.last { $0.lastEntry > path.lastEntry && self.time(of: $0) <= time }
+        } else if path.gap?.cause.isOfSnapshot == true {
+            let skipped = self.unusableSnapshots.last { $0.lastEntry > path.lastEntry && self.time(of: $0) <= time }
             path.gap = skipped.map { self.gap(of: $0, after: path.lastEntry) }
         }
         return path

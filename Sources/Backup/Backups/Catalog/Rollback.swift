@@ -84,7 +84,7 @@ extension BackupCatalog {
 extension Timeline {
     /// Also those of damaged snapshots, in the order of their revisions.
     fileprivate var manifests: [SnapshotManifest] {
-        (self.snapshots + self.damagedSnapshots).filter(\.hasManifest).oldestFirst
+        self.allSnapshots.filter(\.hasManifest).oldestFirst
     }
 
     /// False if the backups show that more than a gap lies between the two.

@@ -48,6 +48,8 @@ public struct SegmentSummary: Sendable, Hashable {
     package var hasUnknownRecipients = false
     /// Whether the store has some of it in plaintext, although it has recipients.
     package var hasPlaintextPieces = false
+    /// The ``BackupFile/coldStorageClass`` of the segment or of its time marks.
+    package var coldStorageClass: String?
 
     public init(directory: String, name: String, clusterID: String, after: UInt64, last: UInt64) {
         self.directory = directory

@@ -11,7 +11,7 @@ extension Timeline {
         package var continuesInNextTimeline: Bool { self == .revisions }
     }
 
-    package var unit: Unit { (self.snapshots.first ?? self.damagedSnapshots.first)?.labels.unit ?? .raftEntries }
+    package var unit: Unit { (self.snapshots.first ?? self.unusableSnapshots.first)?.labels.unit ?? .raftEntries }
 }
 
 extension SnapshotLabels {

@@ -31,6 +31,10 @@ public struct Timeline: Sendable, Hashable {
             case lostTimes
             /// A newer snapshot is damaged, and no archive has its entries.
             case damagedSnapshot
+            /// A newer snapshot is in cold storage, and no archive has its entries.
+            case coldSnapshot
+            /// A file of the WAL archive is in cold storage.
+            case coldArchive
         }
 
         public var cause: Cause
@@ -47,6 +51,10 @@ public struct Timeline: Sendable, Hashable {
     /// Snapshots that cannot be restored, oldest first, and why each cannot, by its name.
     public let damagedSnapshots: [SnapshotManifest]
     let damageReasons: [String: String]
+    /// Intact snapshots that are in cold storage, oldest first.
+    package let coldSnapshots: [SnapshotManifest]
+    /// The damaged snapshots and those in cold storage, oldest first.
+    let unusableSnapshots: [SnapshotManifest]
     /// Oldest first.
     public private(set) var ranges: [WALRange] = []
     /// All copies of all segments.
@@ -57,7 +65,9 @@ public struct Timeline: Sendable, Hashable {
         let ordered = snapshots.enumerated()
             .sorted { ($0.element.lastEntry, $0.offset) < ($1.element.lastEntry, $1.offset) }.map(\.element)
         self.clusterID = clusterID
-        self.snapshots = ordered.filter { damaged[$0.name] == nil }
+        self.snapshots = ordered.filter { damaged[$0.name] == nil && $0.coldStorageClass == nil }
+        self.coldSnapshots = ordered.filter { damaged[$0.name] == nil && $0.coldStorageClass != nil }
+        self.unusableSnapshots = ordered.filter { damaged[$0.name] != nil || $0.coldStorageClass != nil }
         self.damagedSnapshots = ordered.filter { damaged[$0.name] != nil }
         self.damageReasons = damaged
         // Of two copies the one that reaches further comes first. Of equal ones a sound one, then a local one.
@@ -71,15 +81,18 @@ public struct Timeline: Sendable, Hashable {
         self.ranges = self.makeRanges()
     }
 
+    /// The usable snapshots, and then the others.
+    package var allSnapshots: [SnapshotManifest] { self.snapshots + self.unusableSnapshots }
+
     /// The last entry that any file holds or is known to have held.
     public var lastKnownEntry: UInt64 {
         let archived = self.segments.map { max($0.last, $0.damage?.lostThrough ?? 0) }
-        return (archived + (self.snapshots + self.damagedSnapshots).map(\.lastEntry)).max() ?? 0
+        return (archived + self.allSnapshots.map(\.lastEntry)).max() ?? 0
     }
 
     /// An upper bound of the revisions in its backups: each entry makes at most one.
     public var highestRevision: Int64 {
-        let newest = (self.snapshots + self.damagedSnapshots).max { $0.lastEntry < $1.lastEntry }
+        let newest = self.allSnapshots.max { $0.lastEntry < $1.lastEntry }
         let entries = Int64(clamping: self.lastKnownEntry - (newest?.lastEntry ?? 0))
         let (sum, overflow) = (newest?.contents.reached ?? 1).addingReportingOverflow(entries)
         return overflow ? .max : sum
@@ -98,7 +111,7 @@ public struct Timeline: Sendable, Hashable {
         let ends = (bases + self.ranges.map(\.last).filter { $0 >= first }).map { self.range(continuing: $0)?.last ?? $0 }
         var seen: Set<String> = []
         return Set(ends).sorted().compactMap { self.gap(after: $0) }
-            .filter { $0.cause != .damagedSnapshot && seen.insert($0.message).inserted }
+            .filter { !$0.cause.isOfSnapshot && seen.insert($0.message).inserted }
     }
 
     /// From when on a snapshot's data is the state of the cluster: when the archive saw its last entry, or else when it was
@@ -146,6 +159,12 @@ public struct Timeline: Sendable, Hashable {
             }
             let hasCopy = self.segments.contains { $0.name == segment.name && $0.last >= segment.last && $0.damage == nil }
             guard damage.lostThrough ?? (hasCopy ? segment.last : bound?.after ?? .max) > index else { continue }
+            if let storageClass = segment.coldStorageClass {
+                return Gap(
+                    cause: .coldArchive, after: index,
+                    message: "the WAL archive is in cold storage (\(storageClass)) after entry \(segment.last): \(segment.path)"
+                )
+            }
             return Gap(
                 cause: .damagedArchive, after: index,
                 message: "the WAL archive is damaged after entry \(segment.last): \(segment.path): \(damage.reason)")
@@ -155,13 +174,18 @@ public struct Timeline: Sendable, Hashable {
                 cause: .notArchived, after: index,
                 message: "the WAL archive of cluster \(self.clusterID) has a gap before entry \(next.after + 1)")
         }
-        return self.damagedSnapshots.last { $0.lastEntry > index }.map { self.gap(of: $0, after: index) }
+        return self.unusableSnapshots.last { $0.lastEntry > index }.map { self.gap(of: $0, after: index) }
     }
 
-    func gap(of damaged: SnapshotManifest, after index: UInt64) -> Gap {
-        Gap(
+    func gap(of snapshot: SnapshotManifest, after index: UInt64) -> Gap {
+        if let storageClass = snapshot.coldStorageClass, self.damageReasons[snapshot.name] == nil {
+            return Gap(
+                cause: .coldSnapshot, after: index,
+                message: "the snapshot \(snapshot.uri) is in cold storage (\(storageClass))")
+        }
+        return Gap(
             cause: .damagedSnapshot, after: index,
-            message: "the newer snapshot \(damaged.name) cannot be restored: \(self.damageReasons[damaged.name] ?? "")")
+            message: "the newer snapshot \(snapshot.name) cannot be restored: \(self.damageReasons[snapshot.name] ?? "")")
     }
 
     // MARK: Ranges
@@ -230,12 +254,12 @@ public struct Timeline: Sendable, Hashable {
     // MARK: Order
 
     /// Whether one of its snapshots has a manifest, and so a place in the chain of manifests.
-    var isChained: Bool { (self.snapshots + self.damagedSnapshots).contains(where: \.hasManifest) }
+    var isChained: Bool { self.allSnapshots.contains(where: \.hasManifest) }
 
     /// The earliest time that a time mark or a manifest records; nil if there are only snapshots without manifests.
     package var startTime: Timestamp? {
         let first = self.ranges.lazy.compactMap(\.times.periods.first?.first).first
-        let labelled = (self.snapshots + self.damagedSnapshots).filter {
+        let labelled = self.allSnapshots.filter {
             $0.hasManifest && $0.lastEntry <= first?.index ?? .max
         }
         return (labelled.map(\.labels.takenAt) + [first?.time].compactMap(\.self)).min()

@@ -123,6 +123,8 @@ public struct BackupFile: Sendable, Hashable {
     public var modified: Timestamp
     /// Differs whenever the contents do. Nothing else can be read from it. Empty where the store tells nothing of the file.
     public var tag: String
+    /// The storage class, if the file cannot be read until it is restored from cold storage. Only listings have it.
+    package var coldStorageClass: String?
 
     public init(name: String, size: Int64, modified: Timestamp, tag: String) {
         self.name = name

@@ -42,12 +42,14 @@ public struct BackupSource: Sendable, Hashable {
         let manifests = try RecoveryError.inStore { () throws(BackupError) in
             try SnapshotManifest.beside(files, in: path, disk: disk)
         }
+        let cold = disk.coldFiles(in: path)
         for (file, manifest) in zip(files, manifests) {
             // A manifest under another name describes another snapshot, and must not stand in for that one.
-            guard let manifest, manifest.name + ".snapshot" == file else {
+            guard var manifest, manifest.name + ".snapshot" == file else {
                 unlabelled.append("\(path)/\(file)")
                 continue
             }
+            manifest.coldStorageClass = cold[file]
             self.snapshots.append(manifest)
             if !present.contains(file) { self.results.damagedSnapshots[manifest.name] = "it is missing" }
         }

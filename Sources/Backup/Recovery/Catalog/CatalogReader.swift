@@ -144,7 +144,8 @@ public struct CatalogReader {
     mutating func verify(_ segments: [SegmentSummary]) throws(RecoveryError) -> Bool {
         let wanted = Set(segments.map(\.path))
         let places = self.contents.segments.indices.filter {
-            !self.contents.segments[$0].isVerified && wanted.contains(self.contents.segments[$0].path)
+            let segment = self.contents.segments[$0]
+            return !segment.isVerified && segment.coldStorageClass == nil && wanted.contains(segment.path)
         }
         let prefetcher = SegmentPrefetcher(places.map { self.contents.segments[$0].path }, disk: self.inventory.disk)
         for (done, place) in places.enumerated() {

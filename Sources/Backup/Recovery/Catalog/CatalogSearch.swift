@@ -191,7 +191,7 @@ final class CatalogSearch {
         } _: { path throws(RecoveryError) -> Bool? in
             // Members' files may bridge the gap. Otherwise the lost entries may hold a later deletion than any that is found.
             let gap = self.files.isEmpty ? path.gap : nil
-            if let gap, gap.cause == .damagedArchive, refusesDamage { throw RecoveryError(gap) }
+            if let gap, [.damagedArchive, .coldArchive].contains(gap.cause), refusesDamage { throw RecoveryError(gap) }
             let isWanted = try shouldContinue(self.choose(path, to: target, askedFor: target))
             notes += self.distrusted.warnings(along: path, to: target).filter { !notes.contains($0) }
             if let gap, !path.segments.isEmpty || gap.cause != .notArchived {
@@ -202,6 +202,7 @@ final class CatalogSearch {
         // A search from the newest path is limited only if it runs out of paths.
         guard isStopped == nil else { return newestFirst ? notes : limits + notes }
         if let unreadable = self.reader.unreadableSnapshot { notes.append("\(unreadable)") }
+        if let notice = self.reader.catalog.coldStorageNotice { notes.append(notice) }
         return limits + notes + (self.visited.isEmpty ? ["no backup covers this period"] : [])
     }
 
@@ -276,7 +277,7 @@ final class CatalogSearch {
             paths = catalog.timelines.filter { $0.clusterID == newest?.labels.clusterID }.map { timeline in
                 var path = timeline.path(from: timeline.snapshots.last)
                 (path.segments, path.isSnapshotAlone) = ([], true)
-                if path.gap?.cause != .damagedSnapshot { path.gap = nil }
+                if path.gap?.cause.isOfSnapshot != true { path.gap = nil }
                 return path
             }
         }
@@ -383,6 +384,9 @@ final class CatalogSearch {
         let chosen = self.input.timeline
         let timelines = self.reader.catalog.timelines.filter { chosen ?? $0.clusterID == $0.clusterID }
         let snapshots = self.reader.catalog.usableSnapshots.filter { chosen ?? $0.labels.clusterID == $0.labels.clusterID }
+        if let notice = self.reader.catalog.coldStorageNotice {
+            return RecoveryError(.unreachable, "", "no readable backup can restore \(target); \(notice)")
+        }
         guard let oldest = snapshots.first else {
             let damaged = self.reader.results.damagedSnapshots.min { $0.key < $1.key }.map { "; \($0.key): \($0.value)" } ?? ""
             return RecoveryError(.notFound, "", "there is no usable snapshot to restore from\(damaged)")
@@ -448,9 +452,10 @@ extension RecoveryError {
 
     /// Refuses a restore that would end at a gap.
     init(_ gap: Timeline.Gap) {
+        let remedy = gap.cause.isColdStorage ? ". \(ColdStorage.remedy)" : ""
         self.init(
-            .damaged, "",
-            "\(gap.message). To restore everything before that, and lose what follows, add --allow-damaged-log "
+            gap.cause.isColdStorage ? .refused : .damaged, "",
+            "\(gap.message)\(remedy). To restore everything before that, and lose what follows, add --allow-damaged-log "
                 + "(in a spec: allowDamagedLog: true)")
     }
 }

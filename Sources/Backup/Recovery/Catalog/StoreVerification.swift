@@ -28,6 +28,7 @@ public struct StoreVerification: Sendable {
     {
         var reader = CatalogReader(source, disk: disk, progress: progress)
         if let unreadable = reader.unreadableRoots.first { throw RecoveryError(unreadable) }
+        if let notice = reader.catalog.coldStorageNotice { throw RecoveryError(.disk, "", notice) }
         for snapshot in reader.catalog.usableSnapshots {
             do throws(RecoveryError) {
                 try SnapshotTrial.check(snapshot, at: try snapshot.path, disk: disk, progress: progress)
@@ -101,7 +102,7 @@ public struct StoreVerification: Sendable {
         let missing = reader.missingIdentity(along: path)
         guard let scratch, missing == nil, path.replays else { return (damaged, nil, missing) }
         let replay = try self.replay(path, scratch, reader)
-        let isComplete = damaged.allSatisfy { $0.damage?.lostThrough == $0.last }
+        let isComplete = path.gap?.cause != .coldArchive && damaged.allSatisfy { $0.damage?.lostThrough == $0.last }
         // A hash does not tell which revision is wrong, so the first segment after the snapshot counts as damaged.
         if isComplete, let hash, var segment = path.segments.first(where: { $0.last > snapshot.lastEntry }),
             let mismatch = try ArchiveHashCheck.mismatch(along: path, with: hash, scratch, reader)

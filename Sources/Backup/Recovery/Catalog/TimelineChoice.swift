@@ -59,7 +59,7 @@ struct TimelineChoice {
 
     /// The last timeline before each rollback, and the newest.
     private func ends(_ rollback: Rollback) -> [String] {
-        let later = self.catalog.timelines.last { ($0.snapshots + $0.damagedSnapshots).contains(where: \.hasManifest) }
+        let later = self.catalog.timelines.last { $0.allSnapshots.contains(where: \.hasManifest) }
         return rollback.abandonedTimelines + (later.map { [$0.clusterID] } ?? [])
     }
 

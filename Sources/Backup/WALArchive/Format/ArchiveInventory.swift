@@ -85,6 +85,7 @@ public struct ArchiveInventory {
             try Self.marks(of: segment, isListed: false, disk, skips).marks
         }
         return zip(segments, marks).map { segment, marks in
+            guard segment.coldStorageClass == nil else { return segment }
             var segment = segment
             self.add(marks, to: &segment)
             segment.lacksTimes = segment.lacksTimes || marks.last?.index ?? segment.after < segment.last
@@ -203,7 +204,7 @@ public struct ArchiveInventory {
             }
             segment.hasUnknownRecipients =
                 catalog?.stored[segment.name] == nil && segment.recipientIDs.isEmpty && has(ArchiveDirectory.storedSuffix)
-            guard catalog?.damaged[segment.name] != nil else { return segment }
+            guard catalog?.damaged[segment.name] != nil, segment.coldStorageClass == nil else { return segment }
             do throws(BackupError) { return try self.verify(segment) } catch {
                 guard error.code == .needsIdentity else { throw error }
                 return segment
@@ -252,14 +253,15 @@ public struct ArchiveInventory {
             file.name >= first
                 || keepsEarlier && names.isSuperset(of: [file.name, file.name + ArchiveDirectory.timesSuffix])
         }.sorted { $0.name < $1.name }
+        let cold = self.source.coldFiles(in: directory)
         var segments = files.indices.map { place in
             let (file, end) = (files[place], place + 1 < files.count ? files[place + 1].after : nil)
             var segment = SegmentSummary(
                 directory: directory, name: file.name, clusterID: clusterID, after: file.after, last: max(file.after, end ?? 0))
             segment.end = end
             segment.hasTimeJump = names.contains(file.name + ArchiveDirectory.jumpSuffix)
+            segment.coldStorageClass = cold[file.name] ?? cold[file.name + ArchiveDirectory.timesSuffix]
             return segment
-
         }
         func hasSuccessor(_ place: Int) -> Bool {
             place + 1 < files.count && files[place + 1].sequence == files[place].sequence &+ 1
@@ -277,6 +279,11 @@ public struct ArchiveInventory {
             })
         // A snapshot at the end of one segment is also at the start of the next.
         wanted.formUnion(withSnapshot.prefix(Self.datedCount) + withSnapshot.suffix(Self.datedCount))
+        // Recovery windows end before segments in cold storage, and begin with the first snapshot after them.
+        for place in segments.indices.dropFirst()
+        where (segments[place].coldStorageClass == nil) != (segments[place - 1].coldStorageClass == nil) {
+            wanted.formUnion([place - 1, place] + withSnapshot.drop { $0 < place }.prefix(2))
+        }
         var described: Set<Int> = []
         while !wanted.isEmpty {
             let (places, disk, skips) = (wanted.sorted(), self.disk, self.skipsUnreadableFiles)
@@ -322,7 +329,7 @@ public struct ArchiveInventory {
             segment.last = min(segment.last, marked)
             segment.damage = .init(broken.reason, lostThrough: end ?? broken.lostThrough)
         }
-        segment.lacksTimes = timesFailure != nil || marked < segment.last
+        segment.lacksTimes = segment.coldStorageClass == nil && (timesFailure != nil || marked < segment.last)
         self.add(marks, to: &segment)
     }
 
@@ -343,6 +350,7 @@ public struct ArchiveInventory {
     private static func marks(
         of segment: SegmentSummary, isListed: Bool, _ disk: any Disk, _ skipsUnreadable: Bool
     ) throws(BackupError) -> Marks {
+        guard segment.coldStorageClass == nil else { return ([], nil) }
         do throws(BackupError) {
             let directory = ArchiveDirectory(segment.directory, disk: disk)
             let marks = try isListed ? directory.listedTimes(of: segment.name) : directory.times(of: segment.name)

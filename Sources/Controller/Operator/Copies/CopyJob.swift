@@ -26,7 +26,9 @@ struct CopyJob: Sendable {
         self.cluster = cluster
         self.paths = paths
         self.location = location
-        self.snapshots = SnapshotLineage(cluster, status, listing).own.filter { damaged[$0.name] == nil }
+        self.snapshots = SnapshotLineage(cluster, status, listing).own.filter {
+            damaged[$0.name] == nil && $0.coldStorageClass == nil
+        }
         self.archive = observed.archive.flatMap { $0.clusterID == status.currentTimeline ? $0 : nil }
         self.mayCopy = listing != nil && listing?.conflict == nil && status.currentTimeline != nil
         self.mayRemove =

@@ -15,7 +15,8 @@ extension KeptSnapshots {
             !ReleaseRequest.isGiven(to: cluster.metadata)
         else { return nil }
         let verification = cluster.status.backup.verification
-        let own = SnapshotLineage(cluster, cluster.status, listing).own
+        // A snapshot in cold storage needs its WAL once it is restored.
+        let own = SnapshotLineage(cluster, cluster.status, listing).own.map(\.ignoringColdStorage)
         let catalog = BackupCatalog(StoreContents(snapshots: own), verification?.results(for: []) ?? VerificationResults())
         // While retention is paused, it would keep pinned snapshots without their pins too.
         let isPaused = cluster.spec.paused || cluster.status.rollbackID != nil || verification?.damage != nil

@@ -28,7 +28,7 @@ final class SegmentTimesCache: Sendable {
         let unread = segments.indices.filter { place in
             let segment = segments[place]
             return segment.runs.isEmpty && segment.after < segment.last && segment.damage == nil && !segment.lacksTimes
-                && segment.directory.hasPrefix(places.archives)
+                && segment.coldStorageClass == nil && segment.directory.hasPrefix(places.archives)
         }
         for place in unread { segments[place].runs = known[segments[place].path] ?? [] }
         let recent = unread.suffix(Self.recentCount).first ?? 0

@@ -40,7 +40,7 @@ extension BackupRules {
     }
 
     /// Whether a snapshot is due whatever the schedule says.
-    private var needsSnapshot: Bool { self.lacksBase || self.hasUnrecordedAcceptance }
+    private var needsSnapshot: Bool { self.lacksBase || self.hasUnrecordedAcceptance || self.needsReadableSnapshot }
 
     var openSnapshots: [EtcdSnapshot] {
         self.input.requests.snapshots.filter { snapshot in

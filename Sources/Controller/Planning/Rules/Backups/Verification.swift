@@ -82,7 +82,8 @@ extension BackupRules {
 
     /// Starts the verification that is due.
     mutating func verifySnapshots() -> RuleResult? {
-        guard let spec = self.spec.backup?.verification, let snapshots = self.input.observed.snapshots?.snapshots,
+        guard let spec = self.spec.backup?.verification,
+            let snapshots = self.input.observed.snapshots?.snapshots.filter({ $0.coldStorageClass == nil }),
             !self.input.isPlan,
             // A snapshot that retention is removing is still listed, and must not be chosen.
             self.jobs[.retention] == nil

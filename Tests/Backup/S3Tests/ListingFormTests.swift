@@ -1,0 +1,53 @@
+import Backups
+import Platform
+import TestSupport
+import Testing
+
+@testable import S3
+
+/// A store whose responses a test writes out.
+private struct ScriptedStore: S3Transport {
+    let respond: @Sendable (S3HTTPRequest) -> (status: Int, body: String)
+
+    func send(_ call: S3HTTPRequest) -> S3HTTPResponse {
+        let (status, body) = self.respond(call)
+        return S3HTTPResponse(status: status, headers: [:], body: Array(body.utf8))
+    }
+
+    func files() throws -> S3Files {
+        try S3Files(
+            S3Location(endpoint: "https://store.example", bucket: "bucket", prefix: "c"),
+            environment: ["AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "secret"], over: self,
+            disk: SimulatedDisk(seed: 1), clock: TestClock(), limits: S3Limits()
+        ) { _ in }
+    }
+}
+
+@Suite("What different stores put in listings")
+struct ListingFormTests {
+    private static func fields(_ name: String, at second: Int64 = 1) -> String {
+        "<Key>c/\(name)</Key><Size>1</Size><ETag>\(second)</ETag><LastModified>\(Timestamp(seconds: second))</LastModified>"
+    }
+
+    @Test(
+        "An archived object is in cold storage unless it is restored, or the store reads it anyway", arguments: [false, true])
+    func storageClasses(isReadable: Bool) throws {
+        let store = ScriptedStore { call in
+            guard call.url.contains("list-type") else {
+                return isReadable ? (200, "x") : (403, "<Error><Code>InvalidObjectState</Code></Error>")
+            }
+            let isAsked = call.headers.contains { $0.0 == "x-amz-optional-object-attributes" }
+            let objects = [
+                ("a", "GLACIER", "<RestoreExpiryDate>2030-01-01T00:00:00Z</RestoreExpiryDate>"),
+                ("b", "GLACIER", "<IsRestoreInProgress>true</IsRestoreInProgress>"), ("c", "DEEP_ARCHIVE", ""),
+                ("d", "GLACIER_IR", ""),
+            ].map { name, storageClass, restore in
+                let status = isAsked && !restore.isEmpty ? "<RestoreStatus>\(restore)</RestoreStatus>" : ""
+                return "<Contents>\(Self.fields(name))<StorageClass>\(storageClass)</StorageClass>\(status)</Contents>"
+            }
+            return (200, "<ListBucketResult>\(objects.joined())</ListBucketResult>")
+        }
+        let cold = try store.files().list("").filter { $0.coldStorageClass != nil }
+        #expect(cold.map(\.name) == (isReadable ? [] : ["b", "c"]))
+    }
+}
