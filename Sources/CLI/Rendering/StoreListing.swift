@@ -19,7 +19,9 @@ package struct StoreListing {
         let failures = names.flatMap { name in
             StoreVerdict(reader.contents, reader.results, cluster: name).failures.map { "\(name ?? path): \($0)" }
         }
-        self.problems = reader.unreadableRoots.map { "The WAL archive cannot be read: \($0)" } + failures
+        self.problems =
+            reader.unreadableRoots.map { "The WAL archive cannot be read: \($0)" } + failures
+            + [reader.catalog.coldStorageNotice.map { "Some \($0)." }].compactMap(\.self)
     }
 
     package var lines: [String] {

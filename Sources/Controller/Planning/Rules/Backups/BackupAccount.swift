@@ -241,6 +241,7 @@ package enum BackupAccount {
             report.notes.append("the list of snapshots is \(age): \(problem.error.message)")
         }
         report.notes += builder.divergenceNotes
+        if let notice = builder.catalog.coldStorageNotice { report.notes.append(notice) }
         if let writer = builder.status.backup.writer, writer.isStandby {
             report.notes.append("this controller stands by: see \(writer.host) for whether new writes are being backed up")
         }
@@ -258,7 +259,7 @@ package enum BackupAccount {
         if backup.archive == nil {
             report.notes.append(
                 "spec.backup.archive is missing: writes after a snapshot cannot be restored until the next snapshot")
-        } else if let problem = builder.archiveProblem {
+        } else if let problem = builder.archiveProblem, builder.coldStorageProblem == nil {
             report.notes.append(problem.message)
         }
     }
