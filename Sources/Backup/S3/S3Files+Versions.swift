@@ -7,16 +7,38 @@ struct ObjectVersion: Sendable {
     var file: BackupFile
     var id: String
     var isDeleteMarker: Bool
+    /// Whether ``id`` is a generation of Google Cloud Storage, which has no delete markers.
+    var isGeneration: Bool
+    /// When a generation was deleted or replaced.
+    fileprivate var deletedAt: Timestamp?
 
     /// Nil for an element that lacks a field.
     fileprivate init?(_ element: XMLElement) {
         self.isDeleteMarker = element.name == "DeleteMarker"
-        guard let key = element["Key"], let id = element["VersionId"],
+        guard let key = element["Key"], let id = element["VersionId"] ?? element["Generation"],
             let modified = element["LastModified"].flatMap({ Timestamp(rfc3339: $0) }),
             let size = self.isDeleteMarker ? 0 : element["Size"].flatMap({ Int64($0) }), size >= 0
         else { return nil }
         self.file = BackupFile(name: key, size: size, modified: modified, tag: unquoted(element["ETag"] ?? ""))
         self.id = id
+        self.isGeneration = element["VersionId"] == nil
+        self.deletedAt = element["DeletedTime"].flatMap { Timestamp(rfc3339: $0) }
+    }
+
+    /// The generations of one object as S3 would list them: newest first, with a delete marker for each deletion.
+    fileprivate static func history(of generations: [ObjectVersion]) -> [ObjectVersion] {
+        var history: [ObjectVersion] = []
+        for version in generations.sorted(by: { ($0.file.modified, $0.id) > ($1.file.modified, $1.id) }) {
+            // The two times of a replacement are not documented to be equal.
+            if let time = version.deletedAt, history.last.map({ $0.file.modified - time > .seconds(1) }) ?? true {
+                var marker = version
+                marker.isDeleteMarker = true
+                marker.file = BackupFile(name: version.file.name, size: 0, modified: time, tag: "")
+                history.append(marker)
+            }
+            history.append(version)
+        }
+        return history
     }
 }
 
@@ -30,32 +52,47 @@ extension S3Files {
         var request = S3Request(method: "GET", key: "", right: "s3:ListBucketVersions", root: "ListVersionsResult")
         let query = [("versions", ""), ("prefix", self.client.place.key(folder)), ("delimiter", "/")]
         var (folders, marker) = (Set<String>(), ["", ""])
+        // Those of the last object, which may continue on the next page.
+        var generations: [ObjectVersion] = []
+        func flush() {
+            ObjectVersion.history(of: generations).forEach(visit)
+            generations = []
+        }
+        request.query = query
         while true {
-            request.query = query + zip(["key-marker", "version-id-marker"], marker).filter { !$0.1.isEmpty }
-            // A store that does not know the request may take it for a plain listing.
             let response = try self.client.call(request, accepting: [S3Response.broken])
-            guard let page = response.document, response.code.isEmpty else {
-                let isPlainListing = response.document?.name == "ListBucketResult"
-                guard isPlainListing else { throw self.client.error(request, response, .unavailable) }
-                throw BackupError(.refused, "\(self.uri): the store does not list versions")
+            // Google Cloud Storage uses the root of a plain listing, and so does a store that ignores `versions`.
+            let hasPlainRoot = response.document?.name == "ListBucketResult"
+            guard let page = response.document, response.code.isEmpty || hasPlainRoot else {
+                throw self.client.error(request, response, .unavailable)
             }
+            guard page["Contents"] == nil else { throw BackupError(.refused, "\(self.uri): the store does not list versions") }
             for element in page.children where ["Version", "DeleteMarker"].contains(element.name) {
                 guard var version = ObjectVersion(element) else { throw self.client.error(request, response, .unavailable) }
                 guard let file = self.ours([version.file]).first else { continue }
                 version.file = file
-                visit(version)
+                if generations.last?.file.name != file.name { flush() }
+                if version.isGeneration { generations.append(version) } else { visit(version) }
             }
             let start = self.client.place.key("")
             for name in page.all("CommonPrefixes").flatMap({ $0.all("Prefix") }).map(\.text) where name.hasPrefix(start) {
                 let own = String(name.dropFirst(start.count))
                 if own.hasPrefix(folder), own != folder, isFileName(String(own.dropLast())) { folders.insert(own) }
             }
-            guard page["IsTruncated"] == "true" else { return folders.sorted() }
-            let next = [page["NextKeyMarker"] ?? "", page["NextVersionIdMarker"] ?? ""]
+            guard page["IsTruncated"] == "true" else {
+                flush()
+                return folders.sorted()
+            }
+            let names: [(parameter: String, element: String)] =
+                hasPlainRoot
+                ? [("marker", "NextMarker"), ("generation-marker", "NextGenerationMarker")]
+                : [("key-marker", "NextKeyMarker"), ("version-id-marker", "NextVersionIdMarker")]
+            let next = names.map { page[$0.element] ?? "" }
             guard next != marker, !next[0].isEmpty else {
                 throw BackupError(.unavailable, "\(self.uri): LIST of versions: the store keeps returning the same page")
             }
             marker = next
+            request.query = query + zip(names.map(\.parameter), next).filter { !$0.1.isEmpty }
         }
     }
 

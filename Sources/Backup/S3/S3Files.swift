@@ -185,14 +185,14 @@ public final class S3Files: BackupFiles {
         return bytes
     }
 
-    func read(_ name: String, version: String, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
+    func read(_ name: String, version: ObjectVersion, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
         try self.read(name, at: offset, count: count, tag: nil, version: version).bytes
     }
 
     /// - Parameter tag: What the file must have; nil for any.
     /// - Returns: `isProven` says that the store has told this tag with each of the bytes.
     private func read(
-        _ name: String, at offset: Int64, count: Int, tag: String?, version: String? = nil
+        _ name: String, at offset: Int64, count: Int, tag: String?, version: ObjectVersion? = nil
     ) throws(BackupError) -> (bytes: [UInt8], isProven: Bool) {
         guard offset >= 0, count >= 0 else {
             throw BackupError(.refused, "\(self.uri)/\(name): no \(count) bytes can be read at \(offset)")
@@ -220,7 +220,8 @@ public final class S3Files: BackupFiles {
     }
 
     private func readPart(
-        _ name: String, at offset: Int64, count: Int, tag: String? = nil, version: String? = nil, isConditional: Bool = true,
+        _ name: String, at offset: Int64, count: Int, tag: String? = nil, version: ObjectVersion? = nil,
+        isConditional: Bool = true,
         tries: Int = 4
     ) throws(BackupError) -> Part {
         var request = S3Request(
@@ -228,7 +229,7 @@ public final class S3Files: BackupFiles {
         request.headers = [("range", "bytes=\(offset)-\(offset + Int64(count) - 1)")]
         request.brings = count
         if let version {
-            request.query = [("versionId", version)]
+            request.query = [(version.isGeneration ? "generation" : "versionId", version.id)]
             request.right = "s3:GetObjectVersion"
         }
         if let tag, isConditional { request.headers += ConditionSupport.standard.headers(.unchanged(tag)) }

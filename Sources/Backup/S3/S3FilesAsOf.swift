@@ -66,7 +66,7 @@ package final class S3FilesAsOf: BackupFiles {
         guard let version = try self.folder(FileName(name).folder).files[name] else {
             throw BackupError(.notFound, "\(self.uri)/\(name): there was no such file at that time")
         }
-        return try self.bucket.read(name, version: version.id, at: offset, count: count)
+        return try self.bucket.read(name, version: version, at: offset, count: count)
     }
 
     package func read(_ file: BackupFile, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {

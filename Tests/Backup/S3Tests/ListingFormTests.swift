@@ -50,4 +50,28 @@ struct ListingFormTests {
         let cold = try store.files().list("").filter { $0.coldStorageClass != nil }
         #expect(cold.map(\.name) == (isReadable ? [] : ["b", "c"]))
     }
+
+    @Test("Generations of Google Cloud Storage are read as versions, also across pages")
+    func generations() throws {
+        @Sendable func version(_ name: String, from start: Int64, to end: Int64) -> String {
+            "<Version>\(Self.fields(name, at: start))<Generation>\(start)</Generation>"
+                + "<DeletedTime>\(Timestamp(seconds: end))</DeletedTime></Version>"
+        }
+        let store = ScriptedStore { call in
+            if call.url.hasSuffix("chain.json?generation=8") { return (200, "x") }
+            let first =
+                version("chain.json", from: 5, to: 8) + "<IsTruncated>true</IsTruncated>"
+                + "<NextMarker>c/chain.json</NextMarker><NextGenerationMarker>5</NextGenerationMarker>"
+            let second = [
+                version("chain.json", from: 8, to: 50), version("s.manifest.json", from: 10, to: 50),
+                version("s.snapshot", from: 9, to: 50),
+            ].joined()
+            return (200, "<ListBucketResult>\(call.url.contains("generation-marker=5") ? second : first)</ListBucketResult>")
+        }
+        #expect(try store.files().earlierBackups(in: "")?.uri == "s3://bucket@1970-01-01T00:00:10Z/c")
+        let view = S3FilesAsOf(try store.files(), asOf: Timestamp(seconds: 10))
+        #expect(try view.list("").map(\.name) == ["chain.json", "s.manifest.json", "s.snapshot"])
+        #expect(try view.read("chain.json", at: 0, count: 10) == Array("x".utf8))
+        #expect(try S3FilesAsOf(try store.files(), asOf: Timestamp(seconds: 50)).list("").isEmpty)
+    }
 }
