@@ -144,6 +144,15 @@ public struct FileSnapshotStore: SnapshotStore {
         return try await self.threads.store.run { () throws(BackupError) in try history.earlierBackups(in: "") }
     }
 
+    func versionListingFailure(of snapshot: SnapshotManifest) async throws(BackupError) -> String? {
+        guard SnapshotLocation.isInBucket(self.directory.path), let history = self.directory.files as? any VersionHistory else {
+            return nil
+        }
+        return try await self.threads.store.run { () throws(BackupError) in
+            history.versionListingFailure(of: SnapshotDirectory.manifest(snapshot.name))
+        }
+    }
+
     public func remove(_ manifests: [SnapshotManifest]) async throws(BackupError) {
         let directory = self.directory
         for start in stride(from: 0, to: manifests.count, by: Self.removalsAtOnce) {

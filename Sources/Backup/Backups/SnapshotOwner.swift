@@ -83,6 +83,9 @@ extension SnapshotStore {
         if all.snapshots.isEmpty, owner.clusterID == nil, let store = self as? FileSnapshotStore {
             all.earlierBackups = try await store.earlierBackups()
         }
+        if let newest = all.snapshots.last, let store = self as? FileSnapshotStore {
+            all.versionListingFailure = try await store.versionListingFailure(of: newest)
+        }
         do throws(BackupError) {
             all.conflict = try await self.conflict(of: owner, among: all.snapshots, claiming: false)
         } catch {

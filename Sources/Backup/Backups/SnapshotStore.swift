@@ -77,6 +77,8 @@ public struct SnapshotListing: Sendable, Hashable {
     package var retentionFailure: String?
     /// Looked up only for a cluster that is yet to be created, in a store without snapshots.
     package var earlierBackups: EarlierBackups?
+    /// Why ``earlierBackups`` would not be found if the bucket were emptied.
+    package var versionListingFailure: String?
 
     public init(snapshots: [SnapshotManifest], damaged: [String: String]) {
         self.snapshots = snapshots

@@ -1,5 +1,6 @@
 package import Backups
 internal import Platform
+internal import Synchronization
 
 /// One version of an object, or a delete marker.
 struct ObjectVersion: Sendable {
@@ -128,6 +129,17 @@ extension S3Files: VersionHistory {
             guard error.code == .denied || error.code == .refused || error.code == .notFound else { throw error }
             return nil
         }
+    }
+
+    package func versionListingFailure(of name: String) -> String? {
+        let (last, now) = (self.versionProbe.withLock { $0 }, self.client.now)
+        if let last, (.zero ..< .seconds(3600)).contains(now - last.time) { return last.failure }
+        var failure: String?
+        do throws(BackupError) { _ = try self.versions(in: name) { _ in } } catch {
+            failure = error.code == .unavailable ? last?.failure : error.message
+        }
+        self.versionProbe.withLock { $0 = (now, failure) }
+        return failure
     }
 
     private func findEarlierBackups(in folder: String) throws(BackupError) -> EarlierBackups? {

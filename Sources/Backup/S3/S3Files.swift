@@ -1,6 +1,7 @@
 public import Backups
 internal import Glibc
 public import Platform
+internal import Synchronization
 
 /// The files of a bucket below a prefix, over S3's own API. Nothing is asked of the store before the first call.
 ///
@@ -9,6 +10,8 @@ public import Platform
 public final class S3Files: BackupFiles {
     let client: S3Client
     let conditions: ConditionalWriteProbe
+    /// The last result of ``versionListingFailure(of:)``.
+    let versionProbe = Mutex<(time: Timestamp, failure: String?)?>(nil)
 
     public var uri: String { self.client.place.uri }
 

@@ -74,4 +74,16 @@ struct ListingFormTests {
         #expect(try view.read("chain.json", at: 0, count: 10) == Array("x".utf8))
         #expect(try S3FilesAsOf(try store.files(), asOf: Timestamp(seconds: 50)).list("").isEmpty)
     }
+
+    @Test("A store that refuses or ignores the request for versions is found out while it still has backups")
+    func versionProbe() throws {
+        func failure(_ status: Int, _ body: String) throws -> String? {
+            try ScriptedStore { _ in (status, body) }.files().versionListingFailure(of: "a")
+        }
+        #expect(try failure(501, "<Error><Code>NotImplemented</Code></Error>") != nil)
+        #expect(try failure(200, "<ListBucketResult><Contents>\(Self.fields("a"))</Contents></ListBucketResult>") != nil)
+        #expect(try failure(403, "")?.contains("s3:ListBucketVersions") == true)
+        #expect(try failure(200, "<ListVersionsResult></ListVersionsResult>") == nil)
+        #expect(try failure(503, "") == nil)
+    }
 }

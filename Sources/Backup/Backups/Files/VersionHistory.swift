@@ -17,4 +17,7 @@ package protocol VersionHistory: Sendable {
     /// - Parameter folder: Where the snapshots were: empty, or a name that ends with `/`.
     /// - Returns: Nil if the newest snapshot is as it was written, and if versions are not kept or may not be listed.
     func earlierBackups(in folder: String) throws(BackupError) -> EarlierBackups?
+    /// Why versions cannot be listed; nil if they can, or that is not known. The answer may be an hour old. Blocks.
+    /// - Parameter name: Of a file that exists, and is never rewritten.
+    func versionListingFailure(of name: String) -> String?
 }

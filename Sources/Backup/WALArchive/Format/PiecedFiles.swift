@@ -287,4 +287,8 @@ extension PiecedFiles: VersionHistory {
     package func earlierBackups(in folder: String) throws(BackupError) -> EarlierBackups? {
         try (self.files as? any VersionHistory)?.earlierBackups(in: folder)
     }
+
+    package func versionListingFailure(of name: String) -> String? {
+        (self.files as? any VersionHistory)?.versionListingFailure(of: name)
+    }
 }

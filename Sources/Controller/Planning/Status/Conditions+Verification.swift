@@ -3,11 +3,17 @@ internal import ClusterState
 internal import Resources
 
 extension Conditions {
-    /// Present once the backup store has been found to lack conditional writes.
+    /// Present once the backup store has been found to lack conditional writes or version listings.
     func backupStoreLimited() -> Condition? {
-        self.builder.input.observed.snapshots?.limitation.map {
-            self.make("BackupStoreLimited", .true, "NoConditionalWrites", $0)
+        guard let listing = self.builder.input.observed.snapshots else { return nil }
+        // Only a managed cluster is ever created from its store.
+        let versions = (self.builder.spec.external == nil ? listing.versionListingFailure : nil).map {
+            "If the bucket is emptied, a new cluster starts empty, because earlier versions cannot be listed: \($0)."
         }
+        let messages = [listing.limitation, versions].compactMap(\.self)
+        guard !messages.isEmpty else { return nil }
+        let reason = listing.limitation == nil ? "NoVersionListing" : "NoConditionalWrites"
+        return self.make("BackupStoreLimited", .true, reason, messages.joined(separator: " "))
     }
 
     /// Present if the spec has copies. It names the first one that is not ready.
