@@ -259,7 +259,7 @@ package enum BackupAccount {
         if backup.archive == nil {
             report.notes.append(
                 "spec.backup.archive is missing: writes after a snapshot cannot be restored until the next snapshot")
-        } else if let problem = builder.archiveProblem, builder.coldStorageProblem == nil {
+        } else if let problem = builder.archiveProblem, builder.coldStorageProblem(in: builder.catalog) == nil {
             report.notes.append(problem.message)
         }
     }

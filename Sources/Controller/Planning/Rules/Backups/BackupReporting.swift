@@ -110,7 +110,7 @@ extension RuleContext {
 
     /// Why not every point in time can be restored, as a condition's reason and message.
     var archiveProblem: (reason: String, message: String)? {
-        if let problem = self.coldStorageProblem { return problem }
+        if let problem = self.coldStorageProblem(in: self.catalog) { return problem }
         guard let spec = self.spec.backup?.archive else { return nil }
         if let archive = self.input.observed.archive, archive.isSpoolFull { return ("SpoolFull", archive.failure ?? "") }
         if let gap = self.archiveDamage, self.input.observed.archive?.loss == nil {

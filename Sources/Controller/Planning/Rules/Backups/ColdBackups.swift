@@ -15,8 +15,8 @@ extension RuleContext {
     }
 
     /// A condition's reason and message, if a restore of the latest point needs a file that is in cold storage.
-    var coldStorageProblem: (reason: String, message: String)? {
-        guard let timeline = self.catalog[self.status.currentTimeline], let notice = self.catalog.coldStorageNotice else {
+    func coldStorageProblem(in catalog: BackupCatalog) -> (reason: String, message: String)? {
+        guard let timeline = catalog[self.status.currentTimeline], let notice = catalog.coldStorageNotice else {
             return nil
         }
         let lacksSnapshot = timeline.snapshots.isEmpty && !timeline.coldSnapshots.isEmpty

@@ -98,6 +98,7 @@ extension BackupRules {
         if let damage = copy.snapshots?.damaged.first(where: { $0.key == newest.map { "\($0).manifest.json" } })?.value {
             return (.false, "DamagedSnapshot", "Its newest snapshot cannot be restored: \(damage). \(remedy)")
         }
+        if let cold = self.coldStorageProblem(in: catalog) { return (.false, cold.reason, cold.message) }
         let cause = copy.sourceDamage.map { " In the first store, \($0)." } ?? ""
         guard let timeline = catalog[self.status.currentTimeline], let snapshot = timeline.snapshots.last else {
             return (cause.isEmpty ? .unknown : .false, "NoSnapshot", "It has no snapshot of the cluster's data yet.\(cause)")
