@@ -30,6 +30,8 @@ package struct StoreVerdict {
         }
         self.path = path
         self.failures =
-            path == nil ? ["nothing can be restored"] : refusals.map { "a restore of the latest point would be refused: \($0)" }
+            path == nil
+            ? ["nothing can be restored" + (catalog.coldStorageNotice.map { ": \($0)" } ?? "")]
+            : refusals.map { "a restore of the latest point would be refused: \($0)" }
     }
 }

@@ -35,7 +35,7 @@ extension BackupRules {
         guard observed.archives.isCurrent, damaged[0] == damaged[1], !observed.isBackupStoreHeld else { return nil }
         let why =
             requested.isEmpty
-            ? "The retention policy keeps \(catalog.usableSnapshots.count - old.count) other snapshots."
+            ? "The retention policy keeps \(catalog.intactSnapshots.count - old.count) other snapshots."
             : "The removal of \(requested.allSatisfy(predecessors.contains) ? "a predecessor's backups" : "a snapshot") was requested."
         return self.act(.removeSnapshots(old), why: why, yielding: true)
     }
