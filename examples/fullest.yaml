@@ -108,6 +108,7 @@ spec:
       monthly: 12                    # by months
       yearly: 3                      # by years, all in UTC
       window: 14d                    # what restores every point of the last 14 days; off by default
+      walOnlyInWindow: true          # older snapshots are kept without their WAL; off by default
     # Further stores that the backups are copied to.
     copies:
       - name: offsite

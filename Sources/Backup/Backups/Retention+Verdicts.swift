@@ -25,11 +25,13 @@ extension Retention {
         public var reasons: [Reason]
         /// Whether it and the WAL after it stay only until the grace period of a ``RetentionChange`` ends.
         package var isInGracePeriod = false
+        /// Whether it is older than the window to which the WAL is limited.
+        package var isBeforeWAL = false
 
         public var isKept: Bool { self.isInGracePeriod || !self.reasons.isEmpty }
 
         /// Whether the WAL after it is kept too.
-        package var keepsWAL: Bool { self.isInGracePeriod || self.reasons.contains { $0 != .pinned } }
+        package var keepsWAL: Bool { self.isInGracePeriod || !self.isBeforeWAL && self.reasons.contains { $0 != .pinned } }
     }
 
     /// The rules that keep the newest of each span of time, and of how many spans.
@@ -90,7 +92,11 @@ extension Retention {
             if ordered.count - 1 - index >= base { reasons.append(.window) }
             verdicts.append(Verdict(snapshot: snapshot, reasons: reasons))
         }
-        return verdicts.reversed()
+        verdicts.reverse()
+        if self.walOnlyInWindow, firstInWindow != nil {
+            for index in 0..<base { verdicts[index].isBeforeWAL = true }
+        }
+        return verdicts
     }
 
     /// Spans of time, each of which keeps one snapshot. They may be out of order where the clock was set.

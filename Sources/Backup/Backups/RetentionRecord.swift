@@ -131,6 +131,7 @@ extension Retention {
             daily: max(self.daily, other.daily), weekly: max(self.weekly, other.weekly),
             monthly: max(self.monthly, other.monthly), yearly: max(self.yearly, other.yearly))
         union.window = [self.window, other.window].compactMap(\.self).max()
+        union.walOnlyInWindow = self.walOnlyInWindow && other.walOnlyInWindow
         return union
     }
 
@@ -141,6 +142,7 @@ extension Retention {
         var object: Mapping = ["keepLast": .int(self.keepLast)]
         for rule in self.spans { object[rule.reason.rawValue] = .int(rule.limit) }
         if let window { object["windowNanoseconds"] = .int(window.nanoseconds) }
+        if self.walOnlyInWindow { object["walOnlyInWindow"] = .bool(true) }
         return .mapping(object)
     }
 }
@@ -153,6 +155,7 @@ extension FieldReader {
             keepLast: try reader.integer("keepLast"), hourly: try reader.integer("hourly"), daily: try reader.integer("daily"),
             weekly: try reader.integer("weekly"), monthly: try reader.integer("monthly"), yearly: try reader.integer("yearly"))
         if object["windowNanoseconds"] != nil { rules.window = .nanoseconds(try reader.integer("windowNanoseconds") as Int64) }
+        rules.walOnlyInWindow = object["walOnlyInWindow"]?.bool ?? false
         return rules
     }
 }

@@ -13,6 +13,8 @@ public struct Retention: Sendable, Hashable {
     public var yearly: Int
     /// Those that are needed to restore every point of this last period.
     package var window: Duration?
+    /// Whether snapshots from before the ``window`` are kept without the WAL after them.
+    package var walOnlyInWindow = false
 
     /// A negative count means zero.
     public init(

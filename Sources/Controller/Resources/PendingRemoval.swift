@@ -91,6 +91,6 @@ extension Retention {
             let value = document[name]?.int.map { "\($0)" } ?? document[name]?.string ?? "0"
             return value == "0" ? nil : "\(name): \(value)"
         }
-        return "{\(rules.joined(separator: ", "))}"
+        return "{\((rules + (self.walOnlyInWindow ? ["walOnlyInWindow: true"] : [])).joined(separator: ", "))}"
     }
 }

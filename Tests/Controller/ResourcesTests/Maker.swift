@@ -46,6 +46,7 @@ struct Maker {
         retention.monthly = self.pick([0, 12])
         retention.yearly = self.pick([0, 3])
         retention.window = self.maybe { _ in .seconds(14 * 86_400) }
+        retention.walOnlyInWindow = retention.window != nil && self.pick([true, false])
         return retention
     }
     private mutating func copy() -> BackupCopySpec {

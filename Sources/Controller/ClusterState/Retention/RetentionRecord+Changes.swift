@@ -67,7 +67,9 @@ extension SnapshotListing {
         case nil:
             // Earlier versions wrote no record. Snapshots that these rules would have removed show that others were in force.
             let verdicts = policy.rules.verdicts(on: self.snapshots, pinned: self.pinned)
-            if verdicts.contains(where: { !$0.isKept && !$0.snapshot.labels.isCheckpoint }) { causes = [.policyUnknown] }
+            if verdicts.contains(where: { $0.isBeforeWAL || !$0.isKept && !$0.snapshot.labels.isCheckpoint }) {
+                causes = [.policyUnknown]
+            }
         }
         // The next schedule is compared with the last one, also if there was none in between.
         policy.schedule = policy.schedule ?? earlier.policy.schedule

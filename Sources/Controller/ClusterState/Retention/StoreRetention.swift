@@ -52,7 +52,8 @@ package struct StoreRetention: Sendable {
         var verdicts = catalog.verdicts(of: self.record.policy.rules, pinned: self.pins)
         guard self.record.change != nil else { return verdicts }
         for (index, earlier) in catalog.verdicts(of: self.effectiveRules).enumerated() where !verdicts[index].keepsWAL {
-            verdicts[index].isInGracePeriod = earlier.isKept || self.isHeldByChange(earlier.snapshot)
+            verdicts[index].isInGracePeriod =
+                earlier.keepsWAL || earlier.isKept && !verdicts[index].isKept || self.isHeldByChange(earlier.snapshot)
         }
         return verdicts
     }
@@ -75,13 +76,13 @@ package struct StoreRetention: Sendable {
     }
 
     /// The snapshots whose WAL is kept, oldest first; nil while no WAL may be removed. The oldest ones are left out if only
-    /// their pins keep them: a pin from last year must not keep a year of WAL.
+    /// their pins keep them, or if the rules limit the WAL: a snapshot from last year need not keep a year of WAL.
     package func walBases(in catalog: BackupCatalog) -> [SnapshotManifest]? {
-        guard !self.listing.pinned.isEmpty else { return catalog.usableSnapshots }
+        guard !self.listing.pinned.isEmpty || self.record.policy.rules.walOnlyInWindow else { return catalog.usableSnapshots }
         let verdicts = self.verdicts(in: catalog)
-        let pinned = verdicts.prefix { !$0.keepsWAL && self.listing.pinned.contains($0.snapshot.name) }
-        return pinned.contains { self.inUse.contains($0.snapshot.name) }
-            ? nil : verdicts.dropFirst(pinned.count).map(\.snapshot)
+        let bare = verdicts.prefix { !$0.keepsWAL && ($0.isBeforeWAL || self.listing.pinned.contains($0.snapshot.name)) }
+        return bare.contains { self.inUse.contains($0.snapshot.name) }
+            ? nil : verdicts.dropFirst(bare.count).map(\.snapshot)
     }
 
     /// What only the grace period keeps; nil if that is nothing.

@@ -57,6 +57,6 @@ extension Retention {
         older.name = ""
         older.uri = ""
         older.number = .min
-        return self.verdicts(on: [older] + snapshots, pinned: []).contains { $0.isKept && $0.snapshot == older }
+        return self.verdicts(on: [older] + snapshots, pinned: []).contains { $0.keepsWAL && $0.snapshot == older }
     }
 }

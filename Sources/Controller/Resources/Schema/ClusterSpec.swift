@@ -342,6 +342,11 @@ extension Retention: Fielded {
         list.field(
             "window", &self.window, .days(.seconds(60)...longest),
             "Keep the snapshots and the WAL that restore every point of this last period, such as 14d.")
+        list.field(
+            "walOnlyInWindow", &self.walOnlyInWindow, .bool,
+            "Remove the WAL before the window. Older snapshots then restore only their own revision.",
+            isOmitted: !self.walOnlyInWindow)
+        list.rule("walOnlyInWindow", message: self.walOnlyInWindow && self.window == nil ? "needs a window, such as 14d" : nil)
     }
 }
 

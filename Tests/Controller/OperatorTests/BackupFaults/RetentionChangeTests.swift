@@ -32,6 +32,7 @@ struct RetentionChangeTests {
         var rules = Retention(keepLast: random.chance(0.3) ? 30 : .random(in: 1...4, using: &random))
         if random.chance(0.3) { rules.daily = .random(in: 1...3, using: &random) }
         if random.chance(0.3) { rules.window = .seconds(3600 * Int.random(in: 2...40, using: &random)) }
+        rules.walOnlyInWindow = rules.window != nil && random.chance(0.5)
         return rules
     }
 
@@ -212,6 +213,33 @@ struct RetentionChangeTests {
             #expect(listing.pins(of: input.cluster) == [listing.snapshots[0].name])
             input.cluster.status.backup.writer = BackupWriter(uid: "other", term: 1, host: "cp-2", isStandby: true)
             #expect(listing.pins(of: input.cluster) == [])
+        }
+    }
+
+    @Test("A limit of the WAL has a grace period, and then keeps the older snapshots without their WAL in every store")
+    func limitedWAL() async throws {
+        try await Self.withFourSnapshots { world in
+            for _ in 0..<4 { try await world.pass(hours: 1) }
+            let revisions = try world.storedSnapshots().map(\.contents.revision)
+            func restores(_ revision: Int64) -> [Bool] {
+                [
+                    (try? world.restore(.revision(revision))) != nil,
+                    (try? world.inCopy { try world.restore(.revision(revision)) }) != nil,
+                ]
+            }
+            world.stored.cluster.spec.backup?.retention.window = .seconds(1800)
+            world.stored.cluster.spec.backup?.retention.walOnlyInWindow = true
+            try await world.run(for: .seconds(90))
+            #expect(world.status.backup.pendingRemovals.map { $0.snapshotCount == 0 && $0.walBefore != nil } == [true, true])
+            #expect(restores(revisions[1] + 1) == [true, true])
+
+            world.approvePendingRemovals()
+            try await world.run(for: .seconds(150))
+            #expect(try Self.counts(world) == [8, 8] && world.status.backup.findings == [])
+            #expect(restores(revisions[1]) == [true, true] && restores(revisions[1] + 1) == [false, false])
+            #expect(restores(revisions[5] + 1) == [true, true])
+            try world.checkStatus()
+            try world.checkCopy()
         }
     }
 

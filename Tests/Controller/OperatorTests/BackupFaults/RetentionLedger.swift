@@ -37,7 +37,7 @@ struct RetentionLedger {
             if let lost = kept.first(where: { !present.contains($0) }) {
                 throw BrokenPromise("\(lost.uri) was removed, although \(rules.summary) was in force \(uptime - time) ago")
             }
-            required.formUnion(kept)
+            required.formUnion(rules.verdicts(on: all).filter(\.keepsWAL).map(\.snapshot))
         }
         self.snapshots = present
         for snapshot in present.suffix(2) where !self.replayable.contains(snapshot.name) {

@@ -73,6 +73,7 @@ struct FieldChange {
                 "backup.verification.level", "Checksum", hours,
                 given: "backup: {schedule: '0 * * * *', verification: {schedule: '0 * * * *'}}"),
             Self("backup.retention.window", "3d", years, given: scheduled),
+            Self("backup.retention.walOnlyInWindow", "true", .paths, given: "backup: {retention: {window: 3d}}"),
             Self("backup.copies", "[{name: b, store: {directory: {path: /b}}}]", .paths, given: scheduled, isWhole: true),
             Self("backup.heartbeat", "{urlSecret: {name: url}}", .readAtEachUse, given: scheduled, isWhole: true),
             Self("backup.sharedWith", "[staging]", .readAtEachUse, given: scheduled),
