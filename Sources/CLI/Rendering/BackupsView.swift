@@ -22,6 +22,7 @@ package enum BackupsView {
             lines.append("  \(PendingRemoval.remedy(cluster: cluster))")
         }
         if !report.copies.isEmpty { lines += ["", style.paint("Copies", .bold)] + self.copies(report.copies) }
+        if !report.recipients.isEmpty { lines += ["", style.paint("Recipients", .bold)] + self.recipients(report.recipients) }
         if !report.damaged.isEmpty {
             lines += ["", style.paint("Damaged, and not used for restores", .bold)]
             lines += report.damaged.map { "  \(style.paint($0.name, .red)): \($0.reason)" }
@@ -84,6 +85,16 @@ package enum BackupsView {
             ]
         }
         return table.lines(indent: 2) + copies.filter { !$0.message.isEmpty }.map { "  \($0.name): \($0.message)" }
+    }
+
+    private static func recipients(_ stores: [StoreRecipients]) -> [String] {
+        func cell(_ ids: [String]?) -> TextTable.Cell {
+            .init(ids.map { $0.isEmpty ? "-" : $0.joined(separator: ",") } ?? "unknown")
+        }
+        var table = TextTable(header: ["STORE", "SNAPSHOTS", "WAL"])
+        table.rows = stores.map { [.init($0.copy.map { "copy \($0)" } ?? "first store"), cell($0.snapshots), cell($0.wal)] }
+        let isComplete = stores.allSatisfy { $0.snapshots != nil && $0.wal != nil }
+        return table.lines(indent: 2) + (isComplete ? [] : ["  What could not be listed may need any earlier identity."])
     }
 
     private static func snapshots(_ report: BackupReport) -> TextTable {
@@ -173,13 +184,19 @@ package enum BackupsView {
 
     private static func commands(_ report: BackupReport, newest: String, of cluster: String) -> TextTable {
         var table = TextTable(header: ["", ""])
-        table.rows = [
-            ["the newest snapshot", .init(newest)],
-            ["another snapshot", .init("quorate restore \(cluster) --from SNAPSHOT")],
-        ]
-        if report.isExternal { table.rows = [["the latest point in the store", .init(newest)]] }
+        func add(_ target: String, _ command: String, missing: [String] = [], for subject: String = "this") {
+            table.rows.append([.init(target), .init(command)])
+            guard !missing.isEmpty else { return }
+            table.rows.append(["", .init("\(subject) needs another identity, for \(missing.joined(separator: ","))")])
+        }
+        add(
+            report.isExternal ? "the latest point in the store" : "the newest snapshot", newest,
+            missing: report.newestMissingIdentities)
+        if !report.isExternal { add("another snapshot", "quorate restore \(cluster) --from SNAPSHOT") }
         for stretch in report.stretches.reversed() {
-            table.rows.append([.init("a point in time from \(stretch.earliest) to \(stretch.latest)"), .init(stretch.command)])
+            add(
+                "a point in time from \(stretch.earliest) to \(stretch.latest)", stretch.command,
+                missing: stretch.missingIdentities, for: "some or all of this period")
         }
         return table
     }

@@ -242,3 +242,8 @@ extension S3Location {
         path.hasPrefix("~/") ? path : absolutePath(path, from: base)
     }
 }
+
+extension ClusterPaths {
+    /// The IDs of the recipients that new backups are encrypted for.
+    package var recipientIDs: Set<String> { Set(self.encoding.recipients.map(\.id)) }
+}

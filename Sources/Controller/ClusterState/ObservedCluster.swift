@@ -65,6 +65,8 @@ public struct ObservedCluster: Sendable, Hashable {
     package var heartbeatFailure: String?
     /// Whether the identities of `spec.backup.encryption` can be read, and match none of its recipients.
     package var hasIdentityMismatch = false
+    /// The recipient IDs of those identities; nil if there are none, or they cannot be read.
+    package var identityIDs: Set<String>?
     /// The cluster's certificate authorities, oldest first; nil when they are not known.
     public var authorities: [AuthorityStatus]? = []
     /// Why they are not.

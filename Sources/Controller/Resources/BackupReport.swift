@@ -26,6 +26,10 @@ public struct BackupReport: Sendable, Hashable {
     public var nextRun: Timestamp?
     /// The command that shows what a restore of the newest snapshot would do; nil where there is none to restore.
     public var newestCommand: String?
+    /// The recipients whose identity that command needs, and the spec is not known to have.
+    package var newestMissingIdentities: [String] = []
+    /// The first store, then each copy. Empty if nothing is encrypted.
+    package var recipients: [StoreRecipients] = []
     /// Whether the cluster is external, so that the commands restore into a file.
     package var isExternal = false
     /// Whether the store could not be listed, so that it is not known what it has.
@@ -40,6 +44,20 @@ public struct BackupReport: Sendable, Hashable {
 
     public init(time: Timestamp) {
         self.time = time
+    }
+}
+
+/// The IDs of the age recipients that the backups in one store are encrypted for.
+package struct StoreRecipients: Sendable, Hashable {
+    /// The name of the copy; nil for the first store.
+    package var copy: String?
+    /// Nil if the snapshots could not be listed.
+    package var snapshots: [String]?
+    /// Nil if the WAL archive could not be listed.
+    package var wal: [String]?
+
+    package init(copy: String?) {
+        self.copy = copy
     }
 }
 
@@ -118,6 +136,8 @@ public struct RestorableStretch: Sendable, Hashable {
     /// What shows a restore to its last moment. For another moment, put that after `--to-time`. Empty where there is no such
     /// command, as for clusters outside the default namespace.
     public var command: String
+    /// The recipients whose identity some of the period needs, and the spec is not known to have.
+    package var missingIdentities: [String] = []
 
     public init(earliest: Timestamp, latest: Timestamp, command: String) {
         self.earliest = earliest

@@ -53,4 +53,54 @@ struct BackupVerdictTests {
         #expect(BackupAccount.report(self.input).findings.map(\.severity) == [.warning])
         #expect(self.input.cluster.troubles.contains { $0.what == "Backups: RetentionPaused" })
     }
+
+    /// The first store has a snapshot for the key "new". Its copy also has an older one for "old".
+    private mutating func changeKeys() throws {
+        var newest = try #require(self.input.observed.snapshots?.snapshots.last)
+        newest.stored = StoredForm(sizeBytes: 1, sha256: "", recipientIDs: ["new", "spare"])
+        var older = newest
+        older.name = "older"
+        older.number -= 1
+        older.labels.takenAt = newest.labels.takenAt - .seconds(60)
+        older.stored?.recipientIDs = ["old"]
+        self.input.observed.snapshots?.snapshots = [newest]
+        self.input.cluster.spec.backup?.copies = ["offsite", "down"].map { name in
+            var copy = BackupCopySpec(name: name)
+            copy.store.s3 = S3StoreSpec(bucket: name)
+            return copy
+        }
+        self.input.observed.copies = [CopyObservation(name: "offsite")]
+        self.input.observed.copies[0].snapshots = SnapshotListing(snapshots: [older, newest], damaged: [:])
+    }
+
+    @Test("A missing identity is critical for the latest backup and for a pin, and otherwise a warning")
+    mutating func missingIdentity() throws {
+        try self.changeKeys()
+        #expect(self.findings == [], "identities may be kept offline")
+        self.input.observed.identityIDs = ["new", "old"]
+        #expect(self.findings == [] && BackupAccount.report(self.input).newestMissingIdentities == [])
+        self.input.observed.identityIDs = ["new"]
+        #expect(self.findings.map(\.severity) == [.warning] && self.findings.first?.copy == "offsite")
+        self.input.observed.copies[0].snapshots?.pinned = ["older"]
+        #expect(self.findings.map(\.severity) == [.critical])
+        self.input.observed.identityIDs = ["old"]
+        #expect(self.findings.map(\.severity) == [.critical, .critical])
+        #expect(BackupAccount.report(self.input).newestMissingIdentities == ["new", "spare"])
+    }
+
+    @Test("Each store's recipients are reported, and unknown ones differ from none")
+    mutating func recipients() throws {
+        try self.changeKeys()
+        let segments = zip([UInt64(0), 5], ["old", "new"]).map { after, key in
+            var segment = SegmentSummary(directory: "d", name: "\(after)", clusterID: "1", after: after, last: after + 5)
+            segment.recipientIDs = [key]
+            return segment
+        }
+        self.input.observed.copies[0].archives.segments = segments.mergingRuns(except: [])
+        var report = BackupReport(time: self.input.now)
+        report.recipients = BackupAccount.recipients(self.input, isArchiveListed: true)
+        let stores = try BackupReport(document: report.document, file: "").recipients
+        #expect(stores.map(\.snapshots) == [["new", "spare"], ["new", "old", "spare"], nil])
+        #expect(stores.map(\.wal) == [[], ["new", "old"], nil])
+    }
 }

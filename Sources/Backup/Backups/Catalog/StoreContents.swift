@@ -44,6 +44,8 @@ public struct SegmentSummary: Sendable, Hashable {
     public var isVerified = false
     /// The IDs of the recipients that it is encrypted for, if they were looked up.
     public var recipientIDs: [String] = []
+    /// The recipients of each piece, if it exists only in pieces. They differ after a change of keys.
+    package var pieceRecipientIDs: Set<[String]> = []
     /// Whether it is compressed or encrypted, and was left out when recipients were looked up.
     package var hasUnknownRecipients = false
     /// Whether the store has some of it in plaintext, although it has recipients.

@@ -13,7 +13,7 @@ public struct BackupDisk: Disk {
     package static let blockSize = ScratchBlocks.size
 
     private let disk: any Disk
-    private var stores: any BackupStores
+    package private(set) var stores: any BackupStores
     private let fetched: FetchedFiles
     private var listings: Listings?
     /// Whether files are opened as they were listed, without another look.

@@ -37,33 +37,28 @@ extension LiveExecutor {
 
     /// Refuses to remove snapshots while the spec's identity opens no new one: the old ones may be all that can be restored.
     func requireMatchingIdentity(_ places: ClusterPaths) async throws {
-        guard await self.hasIdentityMismatch(places) else { return }
+        guard !places.encoding.recipients.isEmpty, places.matchesNoRecipient(await self.identityIDs(places)) else { return }
         throw BackupError(
             .refused,
             "no identity in spec.backup.encryption matches a recipient, so new backups could not be decrypted, and old ones "
                 + "are kept: add a recipient's identity, or add the identity's public key to recipients")
     }
 
-    /// Whether the spec's identities match no recipient, as last checked. Admission cannot see a Secret, or a file that changes
-    /// later. Reading a Secret is a request to Kubernetes, so this waits only briefly.
-    func observeIdentityMismatch(_ places: ClusterPaths) async -> Bool {
-        guard let source = places.identity, !places.encoding.recipients.isEmpty else { return false }
+    /// The recipient IDs of the spec's identities, as last read. Admission cannot see a Secret, or a file that changes later.
+    /// Reading a Secret is a request to Kubernetes, so this waits only briefly.
+    func observeIdentityIDs(_ places: ClusterPaths) async -> Set<String>? {
+        guard let source = places.identity else { return nil }
         let key = IdentityChecks.Key(uid: places.cluster.uid, source: source, recipients: places.encoding.recipients)
         if self.identityChecks.begin(key, now: self.clock.uptime()) {
             await self.listings.wait(atMost: .milliseconds(250)) {
-                self.identityChecks.end(key, isMismatch: await self.hasIdentityMismatch(places))
+                self.identityChecks.end(key, identityIDs: await self.identityIDs(places))
             }
         }
-        return self.identityChecks.isMismatch(key)
+        return self.identityChecks.identityIDs(key)
     }
 
-    /// False if no identity can be read: it may be kept offline.
-    private func hasIdentityMismatch(_ places: ClusterPaths) async -> Bool {
-        let recipients = places.encoding.recipients
-        guard let source = places.identity, !recipients.isEmpty else { return false }
-        let identities = try? await blocking { [disk = self.disk, buckets = self.buckets] in try source.read(disk, buckets) }
-        guard let identities, !identities.isEmpty else { return false }
-        return !identities.contains { recipients.contains($0.recipient) }
+    private func identityIDs(_ places: ClusterPaths) async -> Set<String>? {
+        await places.identity?.recipientIDs(self.disk, self.buckets)
     }
 
     /// Nil for a plain file in a directory, which is read back once it is written.
@@ -74,7 +69,24 @@ extension LiveExecutor {
     }
 }
 
+extension ClusterPaths {
+    /// Whether identities are known, and would open no new backup.
+    func matchesNoRecipient(_ identityIDs: Set<String>?) -> Bool {
+        !self.encoding.recipients.isEmpty && identityIDs?.isDisjoint(with: self.recipientIDs) == true
+    }
+}
+
 extension IdentitySource {
+    /// Nil if no identity can be read: it may be kept offline.
+    func recipientIDs(_ disk: any Disk, _ stores: (any BackupStores)?) async -> Set<String>? {
+        let identities = try? await blocking { () -> [AgeIdentity] in
+            // A named pipe has no size, and opening it would wait for a writer.
+            if case .file(let path) = self, try disk.stat(path)?.size == 0 { return [] }
+            return try self.read(disk, stores)
+        }
+        return identities.flatMap { $0.isEmpty ? nil : Set($0.map(\.recipient.id)) }
+    }
+
     /// Blocks.
     fileprivate func read(_ disk: any Disk, _ stores: (any BackupStores)?) throws(CodecError) -> [AgeIdentity] {
         switch self {
@@ -88,7 +100,7 @@ extension IdentitySource {
     }
 }
 
-/// The last comparison of each cluster's identities with its recipients. It is repeated every minute, and after a change.
+/// The recipient IDs of each cluster's identities. They are read again every minute, and after a change.
 final class IdentityChecks: Sendable {
     struct Key: Hashable {
         var uid: String
@@ -101,31 +113,31 @@ final class IdentityChecks: Sendable {
         /// By the clock's uptime.
         var startedAt: Duration
         var isPending = true
-        var isMismatch: Bool
+        var identityIDs: Set<String>?
     }
 
     /// By the cluster's uid.
     private let entries = Mutex<[String: Entry]>([:])
 
-    /// Whether a check is due. If so, the caller reports its result to ``end(_:isMismatch:)``.
+    /// Whether a check is due. If so, the caller reports its result to ``end(_:identityIDs:)``.
     func begin(_ key: Key, now: Duration) -> Bool {
         self.entries.withLock { entries in
             let last = entries[key.uid].flatMap { $0.key == key ? $0 : nil }
             if let last, last.isPending || now - last.startedAt < .seconds(60) { return false }
-            entries[key.uid] = Entry(key: key, startedAt: now, isMismatch: last?.isMismatch ?? false)
+            entries[key.uid] = Entry(key: key, startedAt: now, identityIDs: last?.identityIDs)
             return true
         }
     }
 
-    func end(_ key: Key, isMismatch: Bool) {
+    func end(_ key: Key, identityIDs: Set<String>?) {
         self.entries.withLock { entries in
             guard entries[key.uid]?.key == key else { return }
             entries[key.uid]?.isPending = false
-            entries[key.uid]?.isMismatch = isMismatch
+            entries[key.uid]?.identityIDs = identityIDs
         }
     }
 
-    func isMismatch(_ key: Key) -> Bool { self.entries.withLock { $0[key.uid]?.isMismatch ?? false } }
+    func identityIDs(_ key: Key) -> Set<String>? { self.entries.withLock { $0[key.uid]?.identityIDs } }
 
     func forget(_ uid: String) { self.entries.withLock { $0[uid] = nil } }
 }

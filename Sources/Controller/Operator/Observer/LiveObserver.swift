@@ -225,7 +225,8 @@ extension LiveExecutor {
         }
         let place = paths.cluster
         observed.isBackupStoreHeld = self.archives.holds.isHeld(paths.backups.path)
-        observed.hasIdentityMismatch = await self.observeIdentityMismatch(paths)
+        observed.identityIDs = await self.observeIdentityIDs(paths)
+        observed.hasIdentityMismatch = paths.matchesNoRecipient(observed.identityIDs)
         observed.metrics = self.latestMetrics(of: observed.members, in: cluster)
         await self.keepRecord(of: cluster, observed)
         observed.copies = await self.copies.observe(cluster, paths, observed, executor: self)

@@ -12,12 +12,18 @@ extension ClusterPlans {
     /// - Parameter disk: Reads the WAL archives.
     public func backups(of cluster: EtcdCluster, disk: any Disk) async throws -> BackupReport {
         var input = try await self.withoutArchiveListing.input(for: cluster)
-        // A store that does not respond is not asked again for its archives.
-        guard let snapshots = input.observed.snapshots?.snapshots, !snapshots.isEmpty else {
-            return BackupAccount.report(input)
+        let snapshots = input.observed.snapshots?.snapshots ?? []
+        if !snapshots.isEmpty || cluster.spec.backup?.encryption != nil, let observer = self.observer as? LiveObserver {
+            input.observed.copies = await observer.observeCopies(of: input.cluster, findsRecipients: true)
         }
-        input.observed.copies = await (self.observer as? LiveObserver)?.observeCopies(of: input.cluster) ?? []
+        // A store that does not respond is not asked again for its archives.
+        guard !snapshots.isEmpty else {
+            var report = BackupAccount.report(input)
+            report.recipients = BackupAccount.recipients(input, isArchiveListed: false)
+            return report
+        }
         let places = ClusterPaths(input.cluster)
+        input.observed.identityIDs = await places.identity?.recipientIDs(disk, (disk.stored as? BackupDisk)?.stores)
         let source = places.backupSource(snapshots, current: cluster.status.currentTimeline)
         // Segments that do not match their manifests are read, which a listing does without identities.
         let disk = DecodingDisk(disk, keyring: Keyring(remedy: "it is not read"), scratch: places.cluster.dataDirectory)
@@ -38,6 +44,7 @@ extension ClusterPlans {
         }
         input.observed.archives.segments += earlier
         var report = BackupAccount.report(input)
+        report.recipients = BackupAccount.recipients(input, isArchiveListed: found.failures.isEmpty)
         let counted = earlier.isEmpty ? "only other copies of the WAL are counted" : "its last listing is used"
         report.notes += found.failures.map {
             "a WAL archive cannot be read, so \(counted): \($0.message)"
@@ -70,7 +77,7 @@ extension ClusterPlans {
         if isEncrypted || places.identity != nil, known.count < segments.count {
             notes.append(
                 "the recipients of \(segments.count - known.count) segments between the oldest and the newest were not read; "
-                    + "before you discard an identity, run quorate verify with the others")
+                    + "before you discard an identity, run quorate verify on each store with the others")
         }
         if places.identity == nil, isEncrypted {
             notes.append("to restore encrypted backups, first set spec.backup.encryption.identityFile or identitySecret")

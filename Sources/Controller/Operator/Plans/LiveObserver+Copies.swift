@@ -1,11 +1,13 @@
 internal import Backups
 internal import ClusterState
+internal import Platform
 internal import Resources
 internal import Runtimes
 
 extension LiveObserver {
     /// Lists a cluster's copies for a plan or a report, and changes nothing. One that cannot be listed is left out.
-    func observeCopies(of cluster: EtcdCluster) async -> [CopyObservation] {
+    /// - Parameter findsRecipients: Whether to list the WAL archives that may be encrypted.
+    func observeCopies(of cluster: EtcdCluster, findsRecipients: Bool = false) async -> [CopyObservation] {
         guard cluster.status.clusterID != nil else { return [] }
         var paths = ClusterPaths(cluster)
         var copies: [CopyObservation] = []
@@ -20,12 +22,22 @@ extension LiveObserver {
             guard let listing = result.snapshots, result.trouble == nil else { continue }
             var copy = CopyObservation(name: location.name)
             copy.snapshots = listing
-            // Listing a WAL archive takes many requests, and only a pending removal depends on it.
+            // Listing a WAL archive takes many requests, and only a pending removal and the recipients depend on it.
+            paths.backups = location.store
             if StoreRetention(cluster, cluster.status, listing, copy: location.name)?.record.change != nil,
                 cluster.spec.backup?.archive != nil, let archives = self.archiveListings?.withoutCache
             {
-                paths.backups = location.store
                 copy.archives = await archives.listing(of: paths, listing.snapshots, archive: nil, damaged: [], waits: true)
+            } else if findsRecipients,
+                cluster.spec.backup?.encryption != nil
+                    || !RequiredIdentities(snapshots: listing.snapshots).recipientIDs.isEmpty,
+                let archives = self.archiveListings?.withoutCache
+            {
+                // A slow copy must not make the report fail. The second call returns the listing, or that it is pending.
+                await within(.seconds(5), self.clock) { [paths] in
+                    _ = await archives.listing(of: paths, listing.snapshots, archive: nil, damaged: [], waits: true)
+                }
+                copy.archives = await archives.listing(of: paths, listing.snapshots, archive: nil, damaged: [])
             }
             copies.append(copy)
         }

@@ -1,5 +1,6 @@
 internal import Backups
 internal import ClusterState
+internal import Domain
 internal import Platform
 internal import Resources
 
@@ -18,6 +19,7 @@ struct BackupVerdict {
     var findings: [BackupFinding] {
         let single = [self.firstStore, self.rollback, self.encryptionKeys, self.verification, self.heartbeat]
         var all = single.compactMap(\.self) + self.copies + self.retention
+        all += self.stores.compactMap(self.missingIdentity)
         for index in all.indices where all[index].severity == .critical && all[index].condition == nil {
             all[index].condition = "BackupReady"
         }
@@ -172,6 +174,45 @@ struct BackupVerdict {
 
     private var heartbeat: BackupFinding? {
         self.observed.heartbeatFailure.map { BackupFinding(.critical, "RequestFailed", $0, condition: HeartbeatSpec.condition) }
+    }
+
+    // MARK: What each store keeps
+
+    private struct ListedStore {
+        /// Nil for the first store.
+        var copy: CopyObservation?
+        var listing: SnapshotListing
+    }
+
+    private var stores: [ListedStore] {
+        guard self.builder.spec.backup != nil, !self.status.isStandby else { return [] }
+        let copies = self.observed.copies.map { copy in copy.snapshots.map { ListedStore(copy: copy, listing: $0) } }
+        return ([self.observed.snapshots.map { ListedStore(listing: $0) }] + copies).compactMap(\.self)
+    }
+
+    /// Identities that cannot be read are no finding, because they may be kept offline.
+    private func missingIdentity(in store: ListedStore) -> BackupFinding? {
+        guard let identities = self.observed.identityIDs else { return nil }
+        let (snapshots, archives) = (store.listing.snapshots, store.copy?.archives ?? self.observed.archives)
+        guard !RequiredIdentities(snapshots: snapshots, segments: archives.segments).missing(from: identities).isEmpty else {
+            return nil
+        }
+        func finding(_ severity: BackupFinding.Severity, _ subject: String, _ required: RequiredIdentities) -> BackupFinding? {
+            let missing = required.missing(from: identities).joined(separator: ",")
+            let message = "No identity in spec.backup.encryption opens \(subject). Add the identity for \(missing)."
+            return missing.isEmpty ? nil : BackupFinding(severity, "IdentityMissing", message, copy: store.copy?.name)
+        }
+        let skipped = self.builder.distrusted(among: snapshots)
+        let catalog = store.copy?.catalog(self.status, skipped: skipped) ?? self.builder.storedPoints.catalog
+        let latest = catalog.paths(to: .latest, preferring: self.status.currentTimeline)
+        let pins = store.listing.pins(of: self.builder.cluster)
+        let pinned = snapshots.filter { pins.contains($0.name) }.compactMap {
+            finding(.critical, "the pinned snapshot \($0.name)", RequiredIdentities(snapshots: [$0]))
+        }
+        // A listing may still have segments that retention has removed. No path leads through those.
+        let segments = catalog.timelines.flatMap(\.pathsFromEachBase).flatMap(\.segments)
+        return finding(.critical, "the latest backup", RequiredIdentities(along: latest)) ?? pinned.first
+            ?? finding(.warning, "some older backups", RequiredIdentities(snapshots: snapshots, segments: segments))
     }
 
     // MARK: Retention

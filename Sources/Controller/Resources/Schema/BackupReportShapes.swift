@@ -24,6 +24,10 @@ extension BackupReport: Fielded, Documented {
         list.field("copies", &self.copies, .list(of: .object), "", isOmitted: self.copies.isEmpty)
         list.field("pendingRemovals", &self.pendingRemovals, .list(of: .object), "", isOmitted: self.pendingRemovals.isEmpty)
         list.field("newestCommand", &self.newestCommand, .text, "")
+        list.field(
+            "newestMissingIdentities", &self.newestMissingIdentities, .list(of: .text), "",
+            isOmitted: self.newestMissingIdentities.isEmpty)
+        list.field("recipients", &self.recipients, .list(of: .object), "", isOmitted: self.recipients.isEmpty)
         list.field("notes", &self.notes, .list(of: .text), "")
     }
 
@@ -54,6 +58,16 @@ extension BackupRow: Fielded {
     }
 }
 
+extension StoreRecipients: Fielded {
+    package static var blank: StoreRecipients { StoreRecipients(copy: nil) }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("copy", &self.copy, .text, "")
+        list.field("snapshots", &self.snapshots, .list(of: .text), "")
+        list.field("wal", &self.wal, .list(of: .text), "")
+    }
+}
+
 extension UnsentLog: Fielded {
     package static var blank: UnsentLog { UnsentLog(revisions: nil, seconds: 0) }
 
@@ -81,5 +95,7 @@ extension RestorableStretch: Fielded {
         list.field("earliest", &self.earliest, .timestamp, "", .required)
         list.field("latest", &self.latest, .timestamp, "", .required)
         list.field("command", &self.command, .text, "")
+        list.field(
+            "missingIdentities", &self.missingIdentities, .list(of: .text), "", isOmitted: self.missingIdentities.isEmpty)
     }
 }

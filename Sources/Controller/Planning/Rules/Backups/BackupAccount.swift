@@ -32,6 +32,7 @@ package enum BackupAccount {
         self.addDependentPoints(catalog, pinned: listing.pinned, to: &report)
         self.addTimes(builder.restorablePoints(input.observed, includesSpool: true), builder, to: &report)
         if !catalog.usableSnapshots.isEmpty { report.newestCommand = self.command(builder) }
+        self.addMissingIdentities(builder, to: &report)
         self.addNotes(builder, to: &report)
         return report
     }
