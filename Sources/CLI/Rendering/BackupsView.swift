@@ -84,6 +84,13 @@ package enum BackupsView {
                 .init(copy.store),
             ]
         }
+        if copies.contains(where: { $0.verification != nil }) {
+            table.header.append("VERIFIED")
+            for (index, copy) in copies.enumerated() {
+                let last = copy.verification?.proofs.last { $0.result.isGood && !$0.foundDamage }
+                table.rows[index].append(.init(last.map { "\($0.time)" } ?? "-"))
+            }
+        }
         return table.lines(indent: 2) + copies.filter { !$0.message.isEmpty }.map { "  \($0.name): \($0.message)" }
     }
 

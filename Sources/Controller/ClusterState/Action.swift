@@ -101,7 +101,8 @@ public indirect enum Action: Sendable, Hashable {
         case .removeSnapshots(let manifests): "RemoveSnapshot \(Self.names(of: manifests))"
         case .clearRemoved(let data): "ClearRemoved \(data.message)"
         case .discardStagedData: self.name
-        case .proveSnapshot(let manifest, _, _): "ProveSnapshot \(manifest.name)"
+        case .proveSnapshot(let manifest, _, let order):
+            "ProveSnapshot \(manifest.name)\(order.copy.map { " in the copy \($0)" } ?? "")"
         case .resolveTarget(let question): "ResolveTarget \(question.key)"
         case .restore(let member, let uri, _): "Restore \(member) from \(uri ?? RestoreOptions.leftovers)"
         case .makeAuthority(_, let signs): signs ? "MakeAuthority" : "MakeAuthority to replace the current CA"

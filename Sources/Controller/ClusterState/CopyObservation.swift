@@ -34,7 +34,8 @@ package struct CopyObservation: Sendable, Hashable {
             observed.archive?.completeUntil = reached.completeUntil
             observed.archive?.runStart = reached.runStart
         }
-        return BackupCatalog(observed, status, skipped: skipped)
+        let damaged = status.backup[verificationOf: self.name]?.results(for: []).damagedSnapshots ?? [:]
+        return BackupCatalog(observed, status, skipped: skipped.merging(damaged) { $1 })
     }
 }
 

@@ -31,6 +31,8 @@ package struct BackupCopyStatus: Sendable, Hashable {
     package var recoveryWindow: RecoveryWindow?
     /// The age of the oldest write that it is not known to have. Without a WAL archive, that of the oldest snapshot.
     package var lagSeconds: Int64?
+    /// Nil unless the spec has verification.
+    package var verification: VerificationStatus?
 
     package init(name: String, store: String) {
         self.name = name

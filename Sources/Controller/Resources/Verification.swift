@@ -25,6 +25,8 @@ public struct VerificationStatus: Sendable, Hashable {
         /// The snapshot's name.
         public var snapshot: String
         public var since: Timestamp
+        /// The name of the copy that has the snapshot; nil for the first store.
+        package var copy: String?
 
         public init(snapshot: String, since: Timestamp) {
             self.snapshot = snapshot
@@ -153,5 +155,16 @@ public struct DamagedSegment: Sendable, Hashable {
         self.path = path
         self.lastEntry = lastEntry
         self.message = message
+    }
+}
+
+extension BackupStatus {
+    /// The verifications of a copy by its name, or of the first store for nil.
+    package subscript(verificationOf copy: String?) -> VerificationStatus? {
+        get { copy == nil ? self.verification : self.copies.first { $0.name == copy }?.verification }
+        set {
+            if copy == nil { self.verification = newValue }
+            if let index = self.copies.firstIndex(where: { $0.name == copy }) { self.copies[index].verification = newValue }
+        }
     }
 }

@@ -65,6 +65,8 @@ struct Maker {
         copy.recoveryWindow = self.maybe { RecoveryWindow(earliest: $0.time(), latest: $0.time()) }
         copy.recoveryWindow?.byRevision = self.maybe { RevisionWindow(revision: $0.int(), time: $0.time()) }
         copy.lagSeconds = self.maybe { $0.int() }
+        copy.verification = self.maybe { $0.verification() }
+        copy.verification?.disabledAt = self.maybe { $0.time() }
         return copy
     }
     private mutating func heartbeat(isInPods: Bool) -> HeartbeatSpec {
@@ -393,6 +395,7 @@ struct Maker {
         status.nextScheduledTime = self.maybe { $0.time() }
         status.runs = self.int()
         status.underWay = self.maybe { VerificationStatus.Order(snapshot: $0.text(), since: $0.time()) }
+        status.underWay?.copy = self.maybe { $0.text() }
         status.proofs = self.list { make in
             var proof = SnapshotVerification(
                 snapshot: make.text(), number: make.int(), takenAt: make.time(), revision: make.int(),

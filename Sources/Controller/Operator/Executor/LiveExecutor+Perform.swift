@@ -87,8 +87,8 @@ extension LiveExecutor {
             try await self.runtime.clearRemoved(data.map(\.path), of: places.cluster)
         case .discardStagedData:
             try await self.discardStagedData(places)
-        case .proveSnapshot(let manifest, let level, _):
-            return .verified(try await self.verify(manifest, level, of: cluster, report))
+        case .proveSnapshot(let manifest, let level, let order):
+            return .verified(try await self.verify(manifest, level, inCopy: order.copy, of: cluster, report))
         case .resolveTarget(let question):
             return try await self.holdingBackups(of: places, and: question.from) {
                 .resolved(try await self.resolve(question, places, report))

@@ -11,10 +11,12 @@ internal import WALArchive
 
 extension LiveExecutor {
     /// Verifies a snapshot, and the part of the WAL archive that is replayed onto it, on a thread of the lowest priority.
+    /// - Parameter copy: The name of the copy to read; nil for the first store.
     func verify(
-        _ manifest: SnapshotManifest, _ level: VerificationSpec.Level, of cluster: EtcdCluster, _ report: @escaping Report
+        _ manifest: SnapshotManifest, _ level: VerificationSpec.Level, inCopy copy: String?, of cluster: EtcdCluster,
+        _ report: @escaping Report
     ) async throws -> SnapshotVerification {
-        let places = ClusterPaths(cluster)
+        let places = try ClusterPaths(cluster).reading(copy: copy)
         let path = try SnapshotLocation.parse(manifest.uri).path
         let disk = self.backupDisk(for: places, sharesDownloads: false, progress: Self.decoding(report))
         let (clock, directory) = (self.clock, places.cluster.dataDirectory)
@@ -48,7 +50,7 @@ extension LiveExecutor {
                 Self.checkArchive(after: manifest, in: listing, expecting: hash, level, places, disk, progress, &proof)
             }
             proof.time = clock.now()
-            self.record(proof, after: cluster.status.backup.verification, places)
+            self.record(proof, after: cluster.status.backup[verificationOf: copy], places)
             return proof
         }
     }
@@ -135,6 +137,19 @@ extension LiveExecutor {
         guard let response = try? await connection.hashKV(HashKVRequest(revision: revision)) else { return nil }
         // etcd says -1 where nothing is compacted.
         return MemberHash(revision: revision, compactRevision: max(0, response.compactRevision), hash: response.hash)
+    }
+}
+
+extension ClusterPaths {
+    /// The same paths with a copy in place of the first store.
+    fileprivate func reading(copy name: String?) throws(BackupError) -> ClusterPaths {
+        guard let name else { return self }
+        guard let copy = self.copies.first(where: { $0.name == name }) else {
+            throw BackupError(.notFound, "spec.backup.copies no longer has \(name)")
+        }
+        var paths = self
+        paths.backups = copy.store
+        return paths
     }
 }
 

@@ -41,7 +41,8 @@ extension DecisionBuilder {
             return self.restoration == nil && self.ownsStore
                 && self.input.requests.snapshots.contains { $0.metadata.name == name }
         case .proveSnapshot(_, _, let request):
-            return self.spec.backup?.verification != nil && self.status.backup.verification?.underWay == request
+            return self.spec.backup?.verification != nil
+                && self.status.backup[verificationOf: request.copy]?.underWay == request
         case .resolveTarget(let question) where question.asker.isEmpty:
             return self.status.clusterID == nil && (self.spec.bootstrap?.restore != nil || self.spec.bootstrap?.mode != nil)
         case .resolveTarget(let question): return self.openRestores.contains { $0.metadata.name == question.asker }

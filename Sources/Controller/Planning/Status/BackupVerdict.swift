@@ -19,6 +19,7 @@ struct BackupVerdict {
     var findings: [BackupFinding] {
         let single = [self.firstStore, self.rollback, self.encryptionKeys, self.verification, self.heartbeat]
         var all = single.compactMap(\.self) + self.copies + self.retention
+        all += self.status.backup.copies.compactMap(self.verificationFailure)
         all += self.stores.compactMap(self.missingIdentity)
         for index in all.indices where all[index].severity == .critical && all[index].condition == nil {
             all[index].condition = "BackupReady"
@@ -157,6 +158,24 @@ struct BackupVerdict {
             return BackupFinding(.unknown, "NotProven", "\(last.snapshot), at \(last.time): \(last.message)")
         }
         return nil
+    }
+
+    private func verificationFailure(of copy: BackupCopyStatus) -> BackupFinding? {
+        guard let known = copy.verification, let last = known.proofs.last else { return nil }
+        func finding(_ severity: BackupFinding.Severity, _ reason: String, _ message: String) -> BackupFinding {
+            BackupFinding(severity, reason, message, condition: severity.isFailure ? "BackupVerified" : nil, copy: copy.name)
+        }
+        if let notice = known.disabledNotice { return finding(.critical, "VerificationDisabled", notice) }
+        let unknown =
+            last.result == .unknown ? finding(.unknown, "NotProven", "\(last.snapshot), at \(last.time): \(last.message)") : nil
+        // A copy numbers its snapshots as they arrive, so only their times tell which is newer.
+        guard let damage = known.proofs.filter(\.foundDamage).max(by: { $0.takenAt < $1.takenAt }) else { return unknown }
+        let cause = damage.damagedSegments.first.map { "\($0.path): \($0.message)" } ?? "\(damage.snapshot): \(damage.message)"
+        let message = "\(cause). To see what is affected, run quorate verify \(copy.store)"
+        guard known.proofs.contains(where: { $0.result.isGood && $0.takenAt > damage.takenAt }) else {
+            return finding(.critical, damage.result == .damaged ? "SnapshotDamaged" : "ArchiveDamaged", message)
+        }
+        return unknown ?? finding(.warning, "OlderFilesDamaged", message)
     }
 
     private var copies: [BackupFinding] {

@@ -38,6 +38,7 @@ extension BackupCopyStatus: Fielded {
             "recoveryWindow", &self.recoveryWindow, .object,
             "The newest period in which every point in time can be restored from it.")
         list.field("lagSeconds", &self.lagSeconds, .integer, "The age of the oldest backed-up data that it may lack.")
+        list.field("verification", &self.verification, .object, "The schedule and the results of the copy's verifications.")
     }
 }
 

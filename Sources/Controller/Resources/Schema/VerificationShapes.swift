@@ -35,6 +35,7 @@ extension VerificationStatus.Order: Fielded {
     package mutating func fields(_ list: inout Fields) {
         list.field("snapshot", &self.snapshot, .text, "The name of the snapshot.", .required)
         list.field("since", &self.since, .timestamp, "When the verification was requested.", .required)
+        list.field("copy", &self.copy, .text, "The name of the backup copy that is verified. Absent for the first store.")
     }
 }
 

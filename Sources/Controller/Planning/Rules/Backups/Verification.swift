@@ -4,6 +4,8 @@ internal import Platform
 internal import Resources
 
 /// Snapshots are put to the proof by a schedule: most often the newest, and each older one in its turn.
+///
+/// The first store and each copy have their own results, and share one job. A `copy` of nil means the first store.
 extension BackupRules {
     /// Of so many proofs by the schedule one is of an older snapshot, where the newest is always a new one.
     private static let olderEach: Int64 = 4
@@ -12,30 +14,45 @@ extension BackupRules {
     /// Where one snapshot after the other is damaged, no more than this are taken for it.
     private static let snapshotPause: Duration = .seconds(3600)
 
+    private var verifiedStores: [String?] { [nil] + self.status.backup.copies.map(\.name) }
+
+    /// Nil until the store has been listed.
+    private func contents(ofCopy copy: String?) -> (snapshots: [SnapshotManifest], archives: ArchiveListing)? {
+        let observed = self.input.observed
+        guard let copy else { return observed.snapshots.map { ($0.snapshots, observed.archives) } }
+        guard let found = observed.copies.first(where: { $0.name == copy }), found.snapshots?.conflict == nil else {
+            return nil
+        }
+        return found.snapshots.map { ($0.snapshots, found.archives) }
+    }
+
     // MARK: What came of it
 
     /// Takes down what came of the proof that was under way.
     mutating func followVerification() {
+        for copy in self.verifiedStores { self.followVerification(ofCopy: copy) }
+    }
+
+    private mutating func followVerification(ofCopy copy: String?) {
         guard self.spec.backup?.verification != nil else {
             // Forgetting damage lets retention remove the intact snapshots before it, so that has a grace period too.
-            guard var known = self.status.backup.verification else { return }
+            guard var known = self.status.backup[verificationOf: copy] else { return }
             let since = min(known.disabledAt ?? self.now, self.now)
             known.disabledAt = since
             known.underWay = nil
             known.nextScheduledTime = nil
             let isKept = known.proofs.contains(where: \.foundDamage) && self.now - since < PendingRemoval.gracePeriod
-            if isKept, self.status.backup.verification?.disabledAt == nil, let notice = known.disabledNotice {
+            if isKept, self.status.backup[verificationOf: copy]?.disabledAt == nil, let notice = known.disabledNotice {
                 self.event("VerificationDisabled", notice, .warning)
             }
-            self.state.backup.verification = isKept ? known : nil
+            self.state.backup[verificationOf: copy] = isKept ? known : nil
             return
         }
-        var known = self.status.backup.verification ?? VerificationStatus()
+        var known = self.status.backup[verificationOf: copy] ?? VerificationStatus()
         known.disabledAt = nil
-        if let snapshots = self.input.observed.snapshots?.snapshots {
+        if let (snapshots, archives) = self.contents(ofCopy: copy) {
             let (names, damage) = (Set(snapshots.map(\.name)), known.damage)
             // Damage in the WAL archive outlasts the snapshot whose verification found it, until retention removes the segment.
-            let archives = self.input.observed.archives
             func isListed(_ found: DamagedSegment) -> Bool {
                 !archives.isCurrent || archives.segments.contains { $0.path == found.path }
             }
@@ -46,7 +63,7 @@ extension BackupRules {
         if let done = self.memory.verificationResult, done.request == known.underWay {
             let proof = done.result
             known.underWay = nil
-            self.tell(proof, known)
+            self.tell(proof, known, inCopy: copy)
             known.proofs.removeAll { $0.snapshot == proof.snapshot }
             known.proofs.append(proof)
             // The catalog needs what was found damaged for as long as the snapshot is there.
@@ -56,16 +73,17 @@ extension BackupRules {
                 known.proofs.remove(at: index)
             }
         }
-        let isNew = known.proofs != self.status.backup.verification?.proofs ?? []
-        self.state.backup.verification = known
-        if isNew { self.state.catalog = BackupCatalog(self.input.observed, self.status) }
+        let isNew = known.proofs != self.status.backup[verificationOf: copy]?.proofs ?? []
+        self.state.backup[verificationOf: copy] = known
+        if isNew, copy == nil { self.state.catalog = BackupCatalog(self.input.observed, self.status) }
     }
 
     /// Tells of a proof, and asks for a new snapshot where one is damaged.
-    private mutating func tell(_ proof: SnapshotVerification, _ known: VerificationStatus) {
-        if proof.result.isGood { self.event("SnapshotProven", "\(proof.snapshot): \(proof.words).") }
-        if proof.result == .unknown { self.event("SnapshotNotProven", "\(proof.snapshot): \(proof.message)", .warning) }
-        if proof.result == .damaged { self.event("SnapshotDamaged", "\(proof.snapshot): \(proof.message)", .warning) }
+    private mutating func tell(_ proof: SnapshotVerification, _ known: VerificationStatus, inCopy copy: String?) {
+        let subject = proof.snapshot + (copy.map { " in the copy \($0)" } ?? "")
+        if proof.result.isGood { self.event("SnapshotProven", "\(subject): \(proof.words).") }
+        if proof.result == .unknown { self.event("SnapshotNotProven", "\(subject): \(proof.message)", .warning) }
+        if proof.result == .damaged { self.event("SnapshotDamaged", "\(subject): \(proof.message)", .warning) }
         for segment in proof.damagedSegments { self.event("ArchiveDamaged", "\(segment.path): \(segment.message)", .warning) }
         guard proof.foundDamage else { return }
         let isRepeated = known.proofs.contains { $0.foundDamage && proof.time - $0.time < Self.snapshotPause }
@@ -82,32 +100,55 @@ extension BackupRules {
 
     /// Starts the verification that is due.
     mutating func verifySnapshots() -> RuleResult? {
-        guard let spec = self.spec.backup?.verification,
-            let snapshots = self.input.observed.snapshots?.snapshots.filter({ $0.coldStorageClass == nil }),
-            !self.input.isPlan,
+        guard let spec = self.spec.backup?.verification, !self.input.isPlan,
             // A snapshot that retention is removing is still listed, and must not be chosen.
             self.jobs[.retention] == nil
         else { return nil }
-        // A result is forgotten with its snapshot, and a checkpoint may be removed within minutes.
-        let lasting = snapshots.filter { !$0.labels.isCheckpoint }
-        self.requestVerification(spec, lasting.isEmpty ? snapshots : lasting)
-        guard let order = self.status.backup.verification?.underWay, self.jobs[.verification] == nil else { return nil }
-        guard let snapshot = snapshots.first(where: { $0.name == order.snapshot }) else {
-            // Somebody has removed it.
-            self.state.backup.verification?.underWay = nil
-            return nil
-        }
+        let due = self.verifiedStores.compactMap { self.dueVerification(spec, inCopy: $0) }
+        // The oldest request is first, so that a slow store does not starve the others.
+        guard let next = due.min(by: { $0.order.since < $1.order.since }) else { return nil }
         return self.act(
-            .proveSnapshot(snapshot, spec.level, order: order),
+            .proveSnapshot(next.snapshot, spec.level, order: next.order),
             why: "A snapshot is due to be verified.",
             yielding: true)
     }
 
-    private mutating func requestVerification(_ spec: VerificationSpec, _ snapshots: [SnapshotManifest]) {
-        guard var known = self.status.backup.verification, known.underWay == nil, let newest = snapshots.last else { return }
-        defer { self.state.backup.verification = known }
-        if let damage = known.damage, newest.isNewer(than: damage), !known.hasTried(newest, since: damage) {
-            known.underWay = VerificationStatus.Order(snapshot: newest.name, since: self.now)
+    private mutating func dueVerification(
+        _ spec: VerificationSpec, inCopy copy: String?
+    ) -> (snapshot: SnapshotManifest, order: VerificationStatus.Order)? {
+        // The files that a copy still lacks would look like damage. That it is not ready is a finding already.
+        guard !self.status.backup.copies.contains(where: { $0.name == copy && $0.ready != .true }),
+            let snapshots = self.contents(ofCopy: copy)?.snapshots
+        else { return nil }
+        // A result is forgotten with its snapshot, and a checkpoint may be removed within minutes.
+        let lasting = snapshots.filter { !$0.labels.isCheckpoint }
+        self.requestVerification(spec, lasting.isEmpty ? snapshots : lasting, inCopy: copy)
+        guard let order = self.status.backup[verificationOf: copy]?.underWay, self.jobs[.verification] == nil else {
+            return nil
+        }
+        guard let snapshot = snapshots.first(where: { $0.name == order.snapshot }) else {
+            // Somebody has removed it.
+            self.state.backup[verificationOf: copy]?.underWay = nil
+            return nil
+        }
+        return (snapshot, order)
+    }
+
+    private func order(_ snapshot: SnapshotManifest, inCopy copy: String?) -> VerificationStatus.Order {
+        var order = VerificationStatus.Order(snapshot: snapshot.name, since: self.now)
+        order.copy = copy
+        return order
+    }
+
+    private mutating func requestVerification(_ spec: VerificationSpec, _ snapshots: [SnapshotManifest], inCopy copy: String?) {
+        guard var known = self.status.backup[verificationOf: copy], known.underWay == nil, let newest = snapshots.last else {
+            return
+        }
+        defer { self.state.backup[verificationOf: copy] = known }
+        // Damage to a copy's WAL is a failure until a newer snapshot is verified, so that does not wait for the schedule either.
+        let recent = known.proofs.last.flatMap { copy != nil && $0.foundDamage ? $0 : nil }
+        if let damage = known.damage ?? recent, newest.isNewer(than: damage), !known.hasTried(newest, since: damage) {
+            known.underWay = self.order(newest, inCopy: copy)
             return
         }
         guard let cron = try? Cron(spec.schedule),
@@ -122,7 +163,7 @@ extension BackupRules {
         guard anchor > self.now || known.nextScheduledTime.map({ $0 <= self.now }) ?? false else { return }
         let isOldersTurn = known.runs % Self.olderEach == Self.olderEach - 1
         let chosen = Self.choice(among: snapshots, newest, known, isOldersTurn: isOldersTurn)
-        known.underWay = VerificationStatus.Order(snapshot: chosen.name, since: self.now)
+        known.underWay = self.order(chosen, inCopy: copy)
         known.runs &+= 1
         known.lastScheduledTime = self.now
         known.nextScheduledTime = cron.next(after: self.now, in: rules)
