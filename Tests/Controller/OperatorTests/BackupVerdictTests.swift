@@ -51,6 +51,7 @@ struct BackupVerdictTests {
         self.input.cluster.metadata.annotations[PinRequest.pinAnnotation] = "misspelled"
         self.input.cluster.status = decide(self.input).status
         #expect(BackupAccount.report(self.input).findings.map(\.severity) == [.warning])
+        #expect(!BackupAccount.report(self.input).notes.contains { $0.contains("misspelled") })
         #expect(self.input.cluster.troubles.contains { $0.what == "Backups: RetentionPaused" })
     }
 
@@ -102,5 +103,14 @@ struct BackupVerdictTests {
         let stores = try BackupReport(document: report.document, file: "").recipients
         #expect(stores.map(\.snapshots) == [["new", "spare"], ["new", "old", "spare"], nil])
         #expect(stores.map(\.wal) == [[], ["new", "old"], nil])
+    }
+
+    @Test("A damaged pinned snapshot is a failure, however old it is")
+    mutating func damagedPin() {
+        self.input.observed.snapshots?.damaged["audit.manifest.json"] = "it is truncated"
+        self.input.memory.snapshotAtDamage["audit.manifest.json"] = "an earlier one"
+        #expect(self.findings.map(\.severity) == [.warning])
+        self.input.cluster.metadata.annotations[PinRequest.pinAnnotation] = "audit"
+        #expect(self.findings.first?.reason == "PinnedSnapshotUnusable" && self.findings.first?.severity == .critical)
     }
 }

@@ -20,7 +20,7 @@ struct BackupVerdict {
         let single = [self.firstStore, self.rollback, self.encryptionKeys, self.verification, self.heartbeat]
         var all = single.compactMap(\.self) + self.copies + self.retention
         all += self.status.backup.copies.compactMap(self.verificationFailure)
-        all += self.stores.compactMap(self.missingIdentity)
+        all += self.stores.compactMap(self.missingIdentity) + self.stores.compactMap(self.unusablePin)
         for index in all.indices where all[index].severity == .critical && all[index].condition == nil {
             all[index].condition = "BackupReady"
         }
@@ -207,6 +207,20 @@ struct BackupVerdict {
         guard self.builder.spec.backup != nil, !self.status.isStandby else { return [] }
         let copies = self.observed.copies.map { copy in copy.snapshots.map { ListedStore(copy: copy, listing: $0) } }
         return ([self.observed.snapshots.map { ListedStore(listing: $0) }] + copies).compactMap(\.self)
+    }
+
+    private func unusablePin(in store: ListedStore) -> BackupFinding? {
+        let verification = self.status.backup[verificationOf: store.copy?.name]
+        for name in store.listing.pins(of: self.builder.cluster).sorted() {
+            let cause =
+                store.listing.snapshots.contains { $0.name == name }
+                ? verification?[name].flatMap { $0.result == .damaged ? $0.message : nil }
+                : store.listing.damaged[name + SnapshotDirectory.manifestSuffix]
+            guard let cause else { continue }
+            let message = "The pinned snapshot \(name) cannot be restored: \(cause). Repair it, or unpin it."
+            return BackupFinding(.critical, "PinnedSnapshotUnusable", message, copy: store.copy?.name)
+        }
+        return nil
     }
 
     /// Identities that cannot be read are no finding, because they may be kept offline.

@@ -157,17 +157,13 @@ package enum BackupAccount {
         }
     }
 
-    /// While retention waits for a verification or a person, no removal has a date.
+    /// While retention waits for a verification or a person, no removal has a date. A finding names an unresolved pin.
     private static func addPause(_ builder: DecisionBuilder, to report: inout BackupReport) {
         if let notice = builder.status.backup.verification?.disabledNotice {
             report.notes.append(notice)
         } else if let damage = builder.status.backup.verification?.damage {
             report.notes.append("\(damage.snapshot) is damaged: no snapshot is removed until a newer one has been verified")
-        } else if let pin = builder.unresolvedPins.first {
-            report.notes.append(
-                "the pin \(pin) names no snapshot: none expires until you correct or remove it in the annotation "
-                    + PinRequest.pinAnnotation)
-        } else {
+        } else if builder.unresolvedPins.isEmpty {
             return
         }
         for place in report.snapshots.indices {
