@@ -9,7 +9,7 @@ package struct CopyObservation: Sendable, Hashable {
     package var snapshots: SnapshotListing?
     /// Not current while files were lost, or copied out of order, since it was made.
     package var archives = ArchiveListing()
-    /// The first store's WAL archive at the last time that the copy is known to have had all of it.
+    /// The spool's WAL archive at the last time that the copy is known to have had all of it.
     package var archive: ArchiveObservation?
     /// Why copying fails, and since when.
     package var failure: BackupStoreProblem?

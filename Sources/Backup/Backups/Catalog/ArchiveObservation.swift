@@ -83,11 +83,34 @@ public struct SpooledLog: Sendable, Hashable {
     public var position: LogPosition
     /// Until then nothing that was committed is missing.
     public var completeUntil: Timestamp?
+    /// Nil while the spool may not be uploaded, or ends elsewhere than at ``position``.
+    package var end: SpoolEnd?
+    /// See ``ArchiveObservation/runStart``.
+    package var runStart: TimeMark?
 
     public init(clusterID: String, position: LogPosition, completeUntil: Timestamp?) {
         self.clusterID = clusterID
         self.position = position
         self.completeUntil = completeUntil
+    }
+}
+
+/// How far the files of a spool are durable, and so may be uploaded.
+package struct SpoolEnd: Sendable, Hashable {
+    /// The spool's directory, and the names of the archive and the segment that are being written there.
+    package var root: String
+    package var archive: String
+    package var segment: String
+    /// The durable bytes of that segment, and of its time marks.
+    package var logBytes: Int64
+    package var timesBytes: Int64
+
+    package init(root: String, archive: String, segment: String, logBytes: Int64, timesBytes: Int64) {
+        self.root = root
+        self.archive = archive
+        self.segment = segment
+        self.logBytes = logBytes
+        self.timesBytes = timesBytes
     }
 }
 

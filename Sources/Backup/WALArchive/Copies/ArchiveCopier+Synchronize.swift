@@ -1,9 +1,10 @@
-internal import Backups
+package import Backups
 internal import Platform
 internal import WriteAheadLog
 
 /// One listing of an archive.
 private struct ListedArchive {
+    let location: ArchiveLocation
     let folder: String
     /// By what follows the folder in their names.
     private(set) var files: [String: BackupFile] = [:]
@@ -13,6 +14,7 @@ private struct ListedArchive {
     private(set) var start: SegmentName?
 
     init(_ location: ArchiveLocation, in store: any BackupFiles) throws(BackupError) {
+        self.location = location
         self.folder = SentArchive.folder(of: location)
         for file in try PiecedFiles(store).list(self.folder, after: "", firstPageOnly: false).files {
             let name = String(file.name.dropFirst(self.folder.count))
@@ -40,14 +42,14 @@ extension ArchiveCopier {
         "", ArchiveDirectory.storedSuffix, ArchiveDirectory.timesSuffix, ArchiveDirectory.manifestSuffix,
     ]
 
-    /// Compares all archives of the requested timelines, copies what the copy lacks, and finds where to continue.
-    mutating func synchronize(_ request: Request) throws(BackupError) {
+    /// Compares all archives of the requested timelines, and copies what the copy lacks.
+    package func run(_ request: Request) throws(BackupError) {
+        defer { if self.hasChanged { self.writer.onChange() } }
         let (theirs, own) = (try Self.archives(in: self.source), try Self.archives(in: self.copy))
         let all = theirs.kept.union(own.kept).subtracting(own.retired).sorted {
             ($0.clusterID, $0.base) < ($1.clusterID, $1.base)
         }
-        var tails: [PiecePosition] = []
-        self.sourceDamage = nil
+        let live = all.last { request.hasSpool && $0.clusterID == request.timeline }
         for location in all {
             let isCurrent = location.clusterID == request.timeline
             guard let oldest = request.oldestEntries[location.clusterID] ?? (isCurrent ? 0 : nil) else { continue }
@@ -55,12 +57,9 @@ extension ArchiveCopier {
                 $0.clusterID == location.clusterID && location.base < $0.base && $0.base < oldest
             }
             guard !isSuperseded || own.kept.contains(location) else { continue }
-            let end = try self.synchronize(location, from: oldest)
-            if isCurrent, let end { tails.append(end) }
+            try self.synchronize(location, from: oldest, isLive: location == live)
         }
-        let tail = tails.max { ($0.lastEntry, $0.location.base) < ($1.lastEntry, $1.location.base) }
-        if tail?.path != self.tail?.path { self.mayFollowGap = true }
-        self.tail = tail
+        self.writer.endWaiting()
     }
 
     private static func archives(
@@ -73,48 +72,116 @@ extension ArchiveCopier {
         return (Set(names.compactMap { ArchiveLocation($0.leaf) }).subtracting(retired), retired)
     }
 
-    /// - Returns: Where the archive ends in the copy; nil if neither store has a segment of it.
-    private mutating func synchronize(_ location: ArchiveLocation, from entry: UInt64) throws(BackupError) -> PiecePosition? {
-        let (theirs, own) = (try ListedArchive(location, in: self.source), try ListedArchive(location, in: self.copy))
-        let resized = self.readBack.replace(own.folder, with: Array(own.files.values))
+    /// - Parameter isLive: Whether it is the archive that is being written.
+    private func synchronize(_ location: ArchiveLocation, from entry: UInt64, isLive: Bool) throws(BackupError) {
+        let theirs = try ListedArchive(location, in: self.source)
+        let (listed, resized) = try self.listCopy(location)
+        var own = listed
+        let isFollowing = self.writer.isFollowing(location)
+        if !isFollowing, let fork = try self.fork(of: own, from: theirs) {
+            guard try self.abandon(own, from: fork) else { return }
+            own = try self.listCopy(location).archive
+        }
         let all = theirs.segments.union(own.segments).filter { name in own.start.map { name >= $0 } ?? true }.sorted()
         // An archive begins with a closed segment, whose manifest says what came before it.
         let first = all.last { $0.entryBefore < entry && (own.isWhole($0) || theirs.isWhole($0)) } ?? all.first
-        guard let first else { return nil }
-        try recordStart(first, own)
-        var end: PiecePosition?
+        guard let first else { return }
+        try self.recordStart(first, own)
+        let lastClosed = all.last { own.isWhole($0) || theirs.isWhole($0) }
         for segment in all where segment >= first {
-            let position = PiecePosition(segment, of: location)
-            let isWhole = try self.synchronize(closed: segment, own, theirs, resized: resized)
-            if !isWhole {
-                end = try self.synchronize(pieces: position, own, theirs, resized: resized)
-            } else if segment == all.last {
-                let text = try self.copy.read(position.path + ArchiveDirectory.manifestSuffix, at: 0, count: 1 << 20)
-                end = (try? ArchivedSegment(decoding: text, of: position.path)).map {
-                    PiecePosition($0.successor, of: location)
-                }
+            let isTail = isLive && lastClosed.map { segment > $0 } ?? true
+            if isTail, isFollowing { break }
+            if try !self.synchronize(closed: segment, own, theirs, resized: resized) {
+                try self.synchronize(pieces: segment, own, theirs, isTail: isTail)
+            } else if own.size(of: segment, KeyList.suffix) == nil, theirs.size(of: segment, KeyList.suffix) != nil {
+                try self.copyUnchecked("\(own.folder)\(segment)\(KeyList.suffix)", of: location)
             }
         }
         try self.removeSpentPieces(own)
-        return end
+    }
+
+    private func listCopy(_ location: ArchiveLocation) throws(BackupError) -> (archive: ListedArchive, resized: Set<String>) {
+        try self.writer.exclusively(in: location) { () throws(BackupError) in
+            let own = try ListedArchive(location, in: self.copy)
+            return (own, self.writer.readBack.replace(own.folder, with: Array(own.files.values)))
+        }
+    }
+
+    /// Nil if it is missing or damaged.
+    private static func manifest(of path: String, in store: any BackupFiles) throws(BackupError) -> ArchivedSegment? {
+        let text = try store.readIfPresent(path + ArchiveDirectory.manifestSuffix, limit: 1 << 20)
+        return text.flatMap { try? ArchivedSegment(decoding: $0, of: path) }.flatMap {
+            $0.name == FileName(path).leaf ? $0 : nil
+        }
+    }
+
+    /// The first closed segment of the copy that another spool has continued differently in the source.
+    ///
+    /// For example, the source goes down during segment 4, and the copy gets segments 4 to 6. Then the spool is lost. The next
+    /// one continues the source's segment 4 with the same entries, but with other time marks, and closes it elsewhere.
+    private func fork(of own: ListedArchive, from theirs: ListedArchive) throws(BackupError) -> SegmentName? {
+        var fork: SegmentName?
+        for segment in own.segments.intersection(theirs.segments).sorted(by: >) where own.isClosed(segment) {
+            let path = "\(own.folder)\(segment)"
+            guard let manifest = try Self.manifest(of: path, in: self.copy) else { continue }
+            if let other = try Self.manifest(of: path, in: self.source) {
+                if other == manifest { break }
+                fork = segment
+            } else if let times = try CheckedSegment(path, in: self.copy).times,
+                try CheckedPieces(path, in: self.source).diverges(from: times)
+            {
+                fork = segment
+            }
+        }
+        return fork
+    }
+
+    /// Moves the copy's segments from a fork on aside, if the source has all their entries intact.
+    /// - Returns: Whether it has.
+    private func abandon(_ own: ListedArchive, from fork: SegmentName) throws(BackupError) -> Bool {
+        let segments = own.segments.filter { $0 >= fork }.sorted(by: >)
+        let last = "\(own.folder)\(segments[0])"
+        var needed = max(segments[0].entryBefore, try CheckedPieces(last, in: self.copy).lastEntry)
+        needed = max(needed, try Self.manifest(of: last, in: self.copy)?.last.index ?? 0)
+        var next = fork
+        while next.entryBefore < needed {
+            let found = try CheckedSegment("\(own.folder)\(next)", in: self.source)
+            guard found.isWhole, let manifest = found.manifest else {
+                guard try CheckedPieces("\(own.folder)\(next)", in: self.source).lastEntry >= needed else { return false }
+                break
+            }
+            next = manifest.successor
+        }
+        // From the end, and each manifest last, so that the fork is found again after an interruption.
+        try self.writer.exclusively(in: own.location) { () throws(BackupError) in
+            for segment in segments {
+                try self.remove(own.pieces(of: segment).reversed())
+                for suffix in [KeyList.suffix, ArchiveDirectory.jumpSuffix] + Self.closedSuffixes {
+                    let name = "\(own.folder)\(segment)\(suffix)"
+                    guard let bytes = try self.copy.readIfPresent(name, limit: CheckedSegment.maxFileSize) else { continue }
+                    try self.moveAside(name, bytes)
+                }
+            }
+        }
+        return true
     }
 
     /// Lets the copy's archive begin with the first segment that is needed, if it lacks any before that. Otherwise they would
     /// count as lost, and retention removes nothing from an archive that has lost segments.
-    private mutating func recordStart(_ first: SegmentName, _ own: ListedArchive) throws(BackupError) {
+    private func recordStart(_ first: SegmentName, _ own: ListedArchive) throws(BackupError) {
         let isStartDamaged = own.start == nil && own.files[ArchiveDirectory.startName] != nil
         let earlier = UInt64(own.segments.count { $0 < first && own.isWhole($0) })
         guard isStartDamaged || (own.start?.sequence ?? 0) &+ earlier < first.sequence else { return }
-        let name = "\(own.folder)\(first)\(ArchiveDirectory.manifestSuffix)"
-        guard let text = try (own.isWhole(first) ? self.copy : self.source).readIfPresent(name, limit: 1 << 20),
-            let manifest = try? ArchivedSegment(decoding: text, of: name), manifest.name == "\(first)"
-        else { return }
-        try self.put(own.folder + ArchiveDirectory.startName, manifest.start)
-        self.changes += 1
+        let store = own.isWhole(first) ? self.copy : self.source
+        guard let manifest = try Self.manifest(of: "\(own.folder)\(first)", in: store) else { return }
+        try self.writer.exclusively(in: own.location) { () throws(BackupError) in
+            try self.put(own.folder + ArchiveDirectory.startName, manifest.start)
+        }
+        self.writer.onChange()
     }
 
     /// - Returns: Whether the copy has the whole segment.
-    private mutating func synchronize(
+    private func synchronize(
         closed segment: SegmentName, _ own: ListedArchive, _ theirs: ListedArchive, resized: Set<String>
     ) throws(BackupError) -> Bool {
         let path = "\(own.folder)\(segment)"
@@ -122,81 +189,67 @@ extension ArchiveCopier {
             resized.contains(path + suffix)
                 || theirs.size(of: segment, suffix).map { $0 != own.size(of: segment, suffix) } ?? false
         }
-        guard differs, own.isClosed(segment) || theirs.isClosed(segment) else {
-            // A key list may be written after its segment.
-            if own.isWhole(segment), own.size(of: segment, KeyList.suffix) == nil,
-                theirs.size(of: segment, KeyList.suffix) != nil
-            {
-                try self.copyUnchecked(path + KeyList.suffix)
-            }
-            return own.isWhole(segment)
-        }
+        guard differs, own.isClosed(segment) || theirs.isClosed(segment) else { return own.isWhole(segment) }
         let found = try CheckedSegment(path, in: self.source)
-        let existing = if own.isClosed(segment) { try CheckedSegment(path, in: self.copy) } else { CheckedSegment() }
-        self.mayFollowGap = true
-        let isWhole = try self.merge(found, into: existing, at: path)
-        // Marks that were cut off at the end of a line look intact.
-        let times = path + ArchiveDirectory.timesSuffix
-        if resized.contains(times), let bytes = existing.times, found.times == nil { try self.moveAside(times, bytes) }
-        return isWhole
+        if found.isWhole, own.size(of: segment, ArchiveDirectory.jumpSuffix) == nil {
+            try self.copyUnchecked(path + ArchiveDirectory.jumpSuffix, of: own.location)
+        }
+        return try self.writer.exclusively(in: own.location) { () throws(BackupError) in
+            let existing = try CheckedSegment(path, in: self.copy)
+            let isWhole = try self.merge(found, into: existing, at: path)
+            // Marks that were cut off at the end of a line look intact.
+            let times = path + ArchiveDirectory.timesSuffix
+            if resized.contains(times), let bytes = existing.times, found.times == nil { try self.moveAside(times, bytes) }
+            return isWhole
+        }
     }
 
-    /// Makes the copy's pieces of a segment those of the source, unless it has more. The source's can change, because its
-    /// writer uploads lost pieces again, and cuts them in other places.
-    private mutating func synchronize(
-        pieces start: PiecePosition, _ own: ListedArchive, _ theirs: ListedArchive, resized: Set<String>
-    ) throws(BackupError) -> PiecePosition {
-        guard let segment = SegmentName(start.segment) else { return start }
-        let present = own.pieces(of: segment)
-        if present.isEmpty, theirs.pieces(of: segment).isEmpty {
+    /// Gives the copy the source's pieces of a segment that neither has whole, if they reach further. Each store's pieces are
+    /// cut in other places, so they usually replace the copy's.
+    /// - Parameter isTail: Whether the spool may still continue the copy's pieces.
+    private func synchronize(
+        pieces segment: SegmentName, _ own: ListedArchive, _ theirs: ListedArchive, isTail: Bool
+    ) throws(BackupError) {
+        let path = "\(own.folder)\(segment)"
+        guard !theirs.pieces(of: segment).isEmpty else {
             // Earlier versions appended to a whole file, which has no manifest if they never closed it.
-            guard !theirs.isClosed(segment), own.size(of: segment) == nil, theirs.size(of: segment) != nil else { return start }
-            self.mayFollowGap = true
-            for suffix in [ArchiveDirectory.timesSuffix, ""] { try self.copyUnchecked(start.path + suffix) }
-            return start
+            guard !isTail, own.pieces(of: segment).isEmpty, !theirs.isClosed(segment), own.size(of: segment) == nil,
+                theirs.size(of: segment) != nil
+            else { return }
+            for suffix in [ArchiveDirectory.timesSuffix, ""] { try self.copyUnchecked(path + suffix, of: own.location) }
+            return
         }
-        if let tail, tail.path == start.path, present.count == tail.count, resized.isDisjoint(with: present),
-            theirs.pieces(of: segment).count == tail.count
-        {
-            return tail
-        }
-        let kept = try start.chain(in: self.copy)
-        let offered = if present.isEmpty { [start] } else { try start.chain(in: self.source) }
-        let common = zip(kept, offered).prefix { $0 == $1 }.count
-        let (ownEnd, theirEnd) = (kept[kept.count - 1], offered[offered.count - 1])
-        guard common == kept.count || common < offered.count && theirEnd.lastEntry >= ownEnd.lastEntry else { return ownEnd }
-        var position = kept[common - 1]
-        // From the end, so that the rest is a chain at every moment. Pieces after a lost one may only need that one back.
-        let stale = common == kept.count ? [] : present.filter { $0 >= position.nextPiece }
-        // The source has lost pieces before, so their replacements are read before the copy gives up its own.
-        var replacements: [(bytes: [UInt8], position: PiecePosition)] = []
-        while !stale.isEmpty, (replacements.last?.position ?? position).lastEntry < ownEnd.lastEntry {
-            guard let next = try (replacements.last?.position ?? position).next(in: self.source), self.mayContinue() else {
-                return ownEnd
+        let offered = try CheckedPieces(path, in: self.source)
+        try self.writer.exclusively(in: own.location) { () throws(BackupError) in
+            let kept = try CheckedPieces(path, in: self.copy)
+            let common = zip(kept.pieces, offered.pieces).prefix { $0 == $1 }.count
+            let replaces =
+                offered.diverges(from: kept.times)
+                ? offered.lastEntry >= kept.lastEntry : !isTail && offered.times.count > kept.times.count
+            guard common < offered.pieces.count, common == kept.pieces.count || replaces else { return }
+            let present = try self.copy.list("\(path)\(ArchivePiece.folderSuffix)/").map(\.name)
+            // From the end, so that the rest is a chain at every moment.
+            try self.remove(present.filter { $0 >= ArchivePiece.name(path, UInt64(common)) }.sorted(by: >))
+            for number in common..<offered.pieces.count {
+                try self.put(ArchivePiece.name(path, UInt64(number)), offered.pieces[number])
             }
-            replacements.append(next)
         }
-        try self.copy.remove(stale.reversed())
-        for name in stale { self.readBack.forget(name) }
-        if present.count >= common || self.tail?.path != start.path { self.mayFollowGap = true }
-        for next in replacements {
-            try self.put(position.nextPiece, next.bytes)
-            position = next.position
-        }
-        return try self.copyPieces(from: position)
     }
 
     /// Removes the pieces of whole segments. They stay for ten minutes, for a restore that listed the open segment.
-    private mutating func removeSpentPieces(_ own: ListedArchive) throws(BackupError) {
+    private func removeSpentPieces(_ own: ListedArchive) throws(BackupError) {
         guard let newest = own.files.values.map(\.modified).max() else { return }
-        let spent = own.files.filter { name, _ in
-            let segment = String(name.prefix(CopyReadBack.segmentNameLength))
-            guard name.hasPrefix("\(segment)\(ArchivePiece.folderSuffix)/"), own.files[segment] != nil,
-                let manifest = own.files[segment + ArchiveDirectory.manifestSuffix]
-            else { return false }
-            return newest - manifest.modified >= .seconds(600) && self.readBack.expects(own.folder + segment)
-        }.map(\.value.name)
-        for name in spent { self.readBack.forget(name) }
+        let spent = try self.writer.exclusively(in: own.location) { () -> [String] in
+            let names = own.files.filter { name, _ in
+                let segment = String(name.prefix(CopyReadBack.segmentNameLength))
+                guard name.hasPrefix("\(segment)\(ArchivePiece.folderSuffix)/"), own.files[segment] != nil,
+                    let manifest = own.files[segment + ArchiveDirectory.manifestSuffix]
+                else { return false }
+                return newest - manifest.modified >= .seconds(600) && self.writer.readBack.expects(own.folder + segment)
+            }.map(\.value.name)
+            for name in names { self.writer.readBack.forget(name) }
+            return names
+        }
         // Pieces only take space, so a copy that may not delete is still written.
         try? self.copy.removeInAnyOrder(spent.sorted())
     }

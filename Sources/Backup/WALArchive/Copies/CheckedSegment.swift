@@ -58,45 +58,32 @@ struct CheckedSegment {
     }
 }
 
-/// How far the pieces of a segment follow each other.
-struct PiecePosition: Hashable {
-    let location: ArchiveLocation
-    let segment: String
-    private(set) var count: UInt64 = 0
-    private var head = ""
-    /// The last entry that has a time mark.
-    private(set) var lastEntry: UInt64
+/// The intact pieces of a segment in one store that follow each other, from the first on.
+struct CheckedPieces {
+    /// As they are stored.
+    private(set) var pieces: [[UInt8]] = []
+    private(set) var times: [UInt8] = []
 
-    init(_ segment: SegmentName, of location: ArchiveLocation) {
-        self.location = location
-        self.segment = "\(segment)"
-        self.lastEntry = segment.entryBefore
+    /// The last entry that has a time mark; 0 if none has.
+    var lastEntry: UInt64 { TimeMarkText.lastIndex(in: self.times) ?? 0 }
+
+    /// Blocks. A piece that only announces the segment's whole file is left out.
+    /// - Parameter path: The segment's name in the store, with its folder.
+    init(_ path: String, in files: any BackupFiles) throws(BackupError) {
+        while true {
+            let name = ArchivePiece.name(path, UInt64(self.pieces.count))
+            let previous = self.pieces.last.map(ArchiveDirectory.link) ?? ""
+            guard let bytes = try files.readIfPresent(name, limit: Int(PieceChain.maximumPiece)),
+                let piece = try? ArchivePiece(decoding: bytes, of: name), piece.segment == FileName(path).leaf,
+                piece.number == self.pieces.count, piece.previous == previous, !piece.omitsRest
+            else { return }
+            self.pieces.append(bytes)
+            self.times += piece.times
+        }
     }
 
-    /// The segment's name in the store, with its folder.
-    var path: String { SentArchive.folder(of: self.location) + self.segment }
-    var nextPiece: String { ArchivePiece.name(self.path, self.count) }
-
-    /// Reads the next piece from a store. Blocks.
-    /// - Returns: Nil if it is missing, damaged or of another chain, or only announces the segment's whole file.
-    func next(in files: any BackupFiles) throws(BackupError) -> (bytes: [UInt8], position: PiecePosition)? {
-        guard let bytes = try files.readIfPresent(self.nextPiece, limit: Int(PieceChain.maximumPiece)),
-            let piece = try? ArchivePiece(decoding: bytes, of: self.nextPiece), piece.segment == self.segment,
-            piece.number == self.count, piece.previous == self.head, !piece.omitsRest
-        else { return nil }
-        var position = self
-        position.count += 1
-        position.head = ArchiveDirectory.link(to: bytes)
-        position.lastEntry = TimeMarkText.lastIndex(in: piece.times) ?? self.lastEntry
-        return (bytes, position)
-    }
-
-    /// This position, and the one after each further piece that a store has. Blocks.
-    func chain(in files: any BackupFiles) throws(BackupError) -> [PiecePosition] {
-        var chain = [self]
-        while let next = try chain[chain.count - 1].next(in: files) { chain.append(next.position) }
-        return chain
-    }
+    /// Whether these time marks of the same segment come from another spool.
+    func diverges(from times: [UInt8]) -> Bool { zip(self.times, times).contains { $0 != $1 } }
 }
 
 extension SegmentName {

@@ -34,11 +34,12 @@ struct CopyReadBack {
     /// Makes one pass.
     /// - Parameter entry: The last entry of the newest snapshot.
     /// - Returns: Whether a file is gone or has another size, other than by retention.
-    mutating func findsLoss(in files: any BackupFiles, tail: PiecePosition?, after entry: UInt64) throws(BackupError) -> Bool {
+    mutating func findsLoss(in files: any BackupFiles, live: ArchiveLocation?, after entry: UInt64) throws(BackupError) -> Bool
+    {
         let isAtStart = self.cursors.all.isEmpty
         var (changed, end) = try self.comparePage(of: SnapshotDirectory.archiveName, after: self.cursors.all, in: files)
         self.cursors.all = end
-        if !isAtStart || !end.isEmpty, let folder = tail.map({ SentArchive.folder(of: $0.location) }) {
+        if !isAtStart || !end.isEmpty, let folder = live.map(SentArchive.folder) {
             if !self.cursors.chain.hasPrefix(folder) {
                 let segments = self.expected.keys.lazy.filter { $0.hasPrefix(folder) }.compactMap(Self.segment)
                 let first = segments.filter { $0.name.entryBefore < entry }.map(\.name).max()
@@ -57,7 +58,7 @@ struct CopyReadBack {
                 start.flatMap { start in Self.segment(of: name).map { $0.name < start } } == true
             }
             // Retention removes other archives whole, which no listing here tells from a loss. Each is reported once.
-            let isLive = tail.map { SentArchive.folder(of: $0.location) } == folder
+            let isLive = live.map(SentArchive.folder) == folder
             let isGone = if isLive || start != nil { false } else { try files.entries(folder).isEmpty }
             for name in isGone ? self.expected.keys.filter({ $0.hasPrefix(folder) }) : pruned { self.forget(name) }
             isLost = isLost || pruned.count < names.count

@@ -80,6 +80,14 @@ actor LogArchiveFollower {
     var observation: ArchiveObservation? {
         guard var seen = self.remote.observation(of: self.local, maxLag: self.source.maxLag, now: self.now) else { return nil }
         seen.bytesSinceSnapshot = self.newestSnapshotEntry.map(self.growth.bytes)
+        if let end = self.durableEnd, let local, end.position == local.position,
+            String(end.location.clusterID, radix: 16) == local.clusterID
+        {
+            seen.spool?.runStart = local.runStart
+            seen.spool?.end = SpoolEnd(
+                root: self.source.root, archive: end.location.name, segment: end.segment, logBytes: end.logBytes,
+                timesBytes: end.timesBytes)
+        }
         seen.timelineEnd = self.timelineEnd
         seen.sources = self.reader.sources
         self.spoolPause.add(to: &seen, uploadFailure: self.remote.lastFailure)

@@ -46,6 +46,8 @@ final class SentArchive {
     var sentAgain: [String] = []
     /// The files that were uploaded, and the pieces that were read, since an ``ArchiveReadBack`` last took them.
     var uploaded: [BackupFile] = []
+    /// Called between reading a piece from the spool and uploading it. It throws to prevent the upload.
+    var beforePiece: () throws -> Void = {}
 
     init(
         _ location: ArchiveLocation, spool: SpooledArchive, files: PiecedFiles, settings: ArchiveMirror.Settings,
@@ -279,6 +281,7 @@ final class SentArchive {
     private func put(_ piece: ArchivePiece) throws {
         let name = ArchivePiece.name(piece.segment, piece.number)
         let bytes = piece.encoded()
+        try self.beforePiece()
         do throws(BackupError) {
             self.uploaded.append(try self.files.put(self.folder + name, bytes, if: .absent))
             return self.take(piece, bytes)

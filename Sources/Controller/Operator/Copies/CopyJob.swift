@@ -14,7 +14,11 @@ struct CopyJob: Sendable {
     /// The first store's snapshots that may be copied, oldest first.
     let snapshots: [SnapshotManifest]
     let archive: ArchiveObservation?
-    /// Whether the cluster owns its first store. Otherwise the copy is only listed.
+    /// What the spool has of the current timeline, and where that ends. Nil unless this controller archives it.
+    let spool: (archive: ArchiveObservation, end: SpoolEnd)?
+    /// The least time between two uploads from the spool.
+    let uploadInterval: Duration
+    /// Whether the first store responds, and the cluster owns it. Otherwise the copy only gets the WAL from the spool.
     let mayCopy: Bool
     /// Whether the copy's retention may remove anything. It pauses whenever that of the first store does.
     let mayRemove: Bool
@@ -30,7 +34,20 @@ struct CopyJob: Sendable {
             damaged[$0.name] == nil && $0.coldStorageClass == nil
         }
         self.archive = observed.archive.flatMap { $0.clusterID == status.currentTimeline ? $0 : nil }
-        self.mayCopy = listing != nil && listing?.conflict == nil && status.currentTimeline != nil
+        self.spool = observed.archive.flatMap { first in
+            guard let spool = first.spool, spool.clusterID == status.currentTimeline, let end = spool.end else { return nil }
+            var archive = ArchiveObservation(
+                base: first.base, position: spool.position, clusterID: spool.clusterID, openedAt: first.openedAt)
+            archive.completeUntil = spool.completeUntil
+            archive.runStart = spool.runStart
+            return (archive, end)
+        }
+        // A bucket charges for each piece, and a directory does not.
+        let backup = cluster.spec.backup
+        let interval = min((backup?.archive?.maxLag ?? .zero) * 3 / 5, (backup?.copies[place].maxLag ?? .zero) / 3)
+        self.uploadInterval = location.store.isInBucket ? max(interval, .milliseconds(500)) : .milliseconds(500)
+        self.mayCopy =
+            listing != nil && observed.storeTrouble == nil && listing?.conflict == nil && status.currentTimeline != nil
         self.mayRemove =
             self.mayCopy && RetentionPause(cluster, status, observed) == nil && !observed.hasIdentityMismatch
             && status.rollbackID == nil && paths.snapshotOwner.claimsStore
@@ -109,15 +126,14 @@ struct CopyJob: Sendable {
         return KeptSnapshots(all, cluster, retention: retention)
     }
 
-    /// - Returns: Nil if there is no WAL to copy.
+    /// - Returns: Nil if there is no WAL to copy from the first store.
     func walRequest(_ listing: SnapshotListing, missing: [SnapshotManifest]) -> ArchiveCopier.Request? {
         guard self.cluster.spec.backup?.archive != nil, self.mayCopy, listing.conflict == nil,
             let timeline = self.cluster.status.currentTimeline.flatMap({ UInt64($0, radix: 16) })
         else { return nil }
         let all = (listing.snapshots + missing).compactMap { UInt64($0.labels.clusterID, radix: 16) }.map { ($0, UInt64(0)) }
         return ArchiveCopier.Request(
-            timeline: timeline, lastEntry: nil,
-            oldestEntries: self.kept(in: listing, missing: missing)?.oldest ?? Dictionary(all) { $1 },
-            newestEntry: listing.snapshots.last?.lastEntry ?? 0)
+            timeline: timeline,
+            oldestEntries: self.kept(in: listing, missing: missing)?.oldest ?? Dictionary(all) { $1 })
     }
 }

@@ -7,10 +7,10 @@ internal import Runtimes
 internal import Synchronization
 internal import WALArchive
 
-/// Keeps one copy of a cluster's backups up to date. Snapshots and the WAL are copied independently, so that a large snapshot
-/// does not make the copy lag.
+/// Keeps one copy of a cluster's backups up to date, in three independent activities: sending the WAL from the spool, catching
+/// up on WAL from the first store, and copying snapshots. So neither a large snapshot nor the first store makes the copy lag.
 final class CopyWorker: Sendable {
-    /// The schedule and the last result of one of the two activities.
+    /// The schedule and the last result of one of the activities.
     private struct Lane<Input: Equatable & Sendable>: Sendable {
         var isRunning = false
         var input: Input?
@@ -27,12 +27,14 @@ final class CopyWorker: Sendable {
             return true
         }
 
-        mutating func end(_ error: BackupError?, isDone: Bool, _ clock: any WallClock) {
+        mutating func end(
+            _ error: BackupError?, isDone: Bool, _ clock: any WallClock, period: Duration = RemoteListings.lifetime
+        ) {
             self.isRunning = false
             self.failures = error == nil ? 0 : self.failures + 1
             self.problem = error.map { [since = self.problem?.since] in BackupStoreProblem($0, since: since ?? clock.now()) }
             let backoff = Backoff(base: .seconds(2), cap: .seconds(30)).longestDelay(after: self.failures)
-            self.dueAt = clock.uptime() + (error != nil ? backoff : isDone ? RemoteListings.lifetime : .seconds(2))
+            self.dueAt = clock.uptime() + (error != nil ? backoff : isDone ? period : .seconds(2))
         }
     }
 
@@ -45,16 +47,41 @@ final class CopyWorker: Sendable {
         var runStart: TimeMark?
     }
 
+    private struct SpoolInput: Equatable {
+        var position: LogPosition?
+        var runStart: TimeMark?
+
+        init(_ archive: ArchiveObservation?) {
+            self.position = archive?.position
+            self.runStart = archive?.runStart
+        }
+    }
+
+    private struct CatchUpInput: Equatable {
+        var timelines: Set<UInt64>
+        /// Changes when the first store has a new archive, and so the end of the one before.
+        var openedAt: Timestamp?
+        var requests: Int
+        var hasSpool: Bool
+    }
+
     private struct State {
         var job: CopyJob?
         var updatedAt = Duration.zero
+        var lacksSpoolSince: Duration?
         var isStopped = false
         var snapshotLane = Lane<SnapshotInput>()
-        var walLane = Lane<LogPosition?>()
+        var walLane = Lane<SpoolInput>()
+        var catchUpLane = Lane<CatchUpInput>()
+        /// Rises when the copy needs WAL that the spool does not have.
+        var catchUpRequests = 0
+        /// The uptimes before which nothing is uploaded from the spool, and a copy that is behind requests no catch-up.
+        var nextUpload = Duration.zero
+        var nextCatchUp = Duration.zero
         var observation: CopyObservation
         /// Set once the copy is listed and owned.
         var request: ArchiveCopier.Request?
-        var copier: (writer: StoreWriter, copier: ArchiveCopier)?
+        var writer: (owner: StoreWriter, writer: CopyWriter)?
         /// Rises when the listing of the copy's archives is out of date, and what it was for the last one.
         var changes = 0
         var listedChanges = 0
@@ -97,7 +124,7 @@ final class CopyWorker: Sendable {
         self.state.withLock { state in
             var observation = state.observation
             observation.archives.isCurrent = observation.archives.isCurrent && state.changes == state.listedChanges
-            observation.failure = state.walLane.problem ?? state.snapshotLane.problem
+            observation.failure = state.walLane.problem ?? state.catchUpLane.problem ?? state.snapshotLane.problem
             observation.sourceDamage =
                 state.job?.snapshots.last.flatMap { state.damaged[$0.name]?.message } ?? observation.sourceDamage
             return observation
@@ -109,11 +136,13 @@ final class CopyWorker: Sendable {
         self.state.withLock { state in
             state.job = job
             state.updatedAt = uptime
-            // Nothing was written since, so the copy is as complete as the first store.
-            if let reached = state.observation.archive, reached.clusterID == job.archive?.clusterID,
-                reached.position == job.archive?.position
+            state.lacksSpoolSince = job.spool == nil ? state.lacksSpoolSince ?? uptime : nil
+            // Nothing was written since, so the copy is as complete as the spool.
+            if let reached = state.observation.archive, let spooled = job.spool?.archive,
+                reached.clusterID == spooled.clusterID,
+                SpoolInput(reached) == SpoolInput(spooled)
             {
-                state.observation.archive = job.archive
+                state.observation.archive = spooled
             }
         }
     }
@@ -133,51 +162,113 @@ final class CopyWorker: Sendable {
 
     // MARK: The WAL
 
-    /// Copies new WAL, if that is due and not running.
-    func copyWAL() async {
+    /// Sends until the copy has what the last turn observed. An idle cluster may not have another turn soon.
+    func keepSendingWAL() async {
+        while let pause = await self.sendWAL() {
+            guard (try? await self.clock.sleep(for: pause)) != nil else { return }
+        }
+    }
+
+    /// Sends new WAL from the spool, if that is due and not running.
+    /// - Returns: The time until the next upload may start; nil unless it has reached the end of the spool.
+    @discardableResult
+    func sendWAL() async -> Duration? {
+        guard self.mayContinue else { return nil }
         let uptime = self.clock.uptime()
-        let started = self.state.withLock { state -> (CopyJob, ArchiveCopier.Request, ArchiveCopier?)? in
-            guard let job = state.job, job.mayCopy, var request = state.request,
-                String(request.timeline, radix: 16) == job.cluster.status.currentTimeline
+        let started = self.state.withLock { state -> (CopyJob, UInt64)? in
+            // A copy is claimed only while the first store confirms the owner. One with our snapshots was claimed earlier.
+            guard let job = state.job, job.cluster.spec.backup?.archive != nil, let listing = state.observation.snapshots,
+                listing.conflict == nil, state.request != nil || !listing.snapshots.isEmpty
             else {
                 if !state.walLane.isRunning { state.walLane = Lane() }
                 return nil
             }
-            guard state.walLane.begin(job.archive?.position, at: uptime) else { return nil }
-            request.lastEntry = job.archive?.position.index
-            return (job, request, state.copier.take().flatMap { $0.writer == job.owner.writer ? $0.copier : nil })
-        }
-        guard let (job, request, known) = started else { return }
-        do {
-            let isReached = try await blocking { try self.run(known, request, job, uptime: uptime) }
-            self.state.withLock { state in
-                if isReached { state.observation.archive = job.archive }
-                state.walLane.end(nil, isDone: isReached || job.archive == nil, self.clock)
+            guard uptime >= state.nextUpload, state.walLane.begin(SpoolInput(job.spool?.archive), at: uptime) else {
+                return nil
             }
+            return (job, listing.snapshots.last?.lastEntry ?? 0)
+        }
+        guard let (job, newestEntry) = started else { return nil }
+        do {
+            let outcome = try await blocking {
+                try self.writer(job).send(
+                    through: job.spool?.end, encoding: job.paths.encoding, newestEntry: newestEntry, now: self.clock.now(),
+                    uptime: uptime)
+            }
+            self.state.withLock { state in
+                let isBehind = job.spool != nil && !outcome.isReached
+                if outcome.isReached {
+                    state.observation.archive = job.spool?.archive
+                    state.nextUpload = uptime + job.uploadInterval
+                }
+                if outcome.hasFoundLoss || isBehind && !state.catchUpLane.isRunning && uptime >= state.nextCatchUp {
+                    state.catchUpRequests += 1
+                }
+                state.walLane.end(nil, isDone: !isBehind, self.clock)
+            }
+            return outcome.isReached ? job.uploadInterval : nil
         } catch {
             self.state.withLock { $0.walLane.end(BackupError(wrapping: error), isDone: false, self.clock) }
+            return nil
         }
     }
 
-    /// Blocks.
-    private func run(
-        _ known: ArchiveCopier?, _ request: ArchiveCopier.Request, _ job: CopyJob, uptime: Duration
-    ) throws -> Bool {
-        var copier =
-            try known
-            ?? ArchiveCopier(source: self.openFiles(self.source), copy: self.fencedFiles(job)) { [weak self] in
-                self?.mayContinue ?? false
+    /// Copies the WAL that the copy lacks from the first store, if that is due and not running.
+    /// - Returns: Whether it has run to its end.
+    func catchUp() async -> Bool {
+        let uptime = self.clock.uptime()
+        let started = self.state.withLock { state -> (CopyJob, ArchiveCopier.Request)? in
+            guard let job = state.job, job.mayCopy, var request = state.request,
+                String(request.timeline, radix: 16) == job.cluster.status.currentTimeline
+            else {
+                state.catchUpLane.problem = nil
+                return nil
             }
-        let before = copier.changes
-        defer {
-            self.state.withLock { state in
-                state.copier = (job.owner.writer, copier)
-                state.observation.sourceDamage = copier.sourceDamage
-                if copier.changes != before { state.changes += 1 }
-            }
+            // A controller that has just started opens its spool within a few turns.
+            request.hasSpool = uptime - (state.lacksSpoolSince ?? uptime) < .seconds(20)
+            let input = CatchUpInput(
+                timelines: Set(request.oldestEntries.keys).union([request.timeline]),
+                openedAt: job.archive?.openedAt ?? state.catchUpLane.input?.openedAt, requests: state.catchUpRequests,
+                hasSpool: request.hasSpool)
+            return state.catchUpLane.begin(input, at: uptime) ? (job, request) : nil
         }
-        return try copier.run(request, uptime: uptime)
+        guard let (job, request) = started else { return false }
+        do {
+            let (damage, hasChanged) = try await blocking {
+                let copier = ArchiveCopier(from: try self.openFiles(self.source), to: try self.writer(job))
+                try copier.run(request)
+                return (copier.sourceDamage, copier.hasChanged)
+            }
+            self.state.withLock { state in
+                state.observation.sourceDamage = damage
+                state.nextCatchUp = self.clock.uptime() + (hasChanged ? .zero : .seconds(30))
+                state.catchUpLane.end(nil, isDone: true, self.clock, period: Self.retryInterval)
+                state.walLane.input = nil
+            }
+            return true
+        } catch {
+            self.state.withLock { $0.catchUpLane.end(BackupError(wrapping: error), isDone: false, self.clock) }
+            return false
+        }
     }
+
+    /// The writer that both WAL activities share. Blocks.
+    private func writer(_ job: CopyJob) throws(BackupError) -> CopyWriter {
+        let owner = job.owner.writer
+        if let known = self.state.withLock({ $0.writer }), known.owner == owner { return known.writer }
+        let readsAtOnce = (try self.openFiles(self.location.store) as? PiecedFiles)?.readsAtOnce ?? 1
+        let writer = CopyWriter(
+            try self.fencedFiles(job), readsAtOnce: readsAtOnce, disk: self.disk,
+            mayContinue: { [weak self] in self?.mayContinue ?? false },
+            onChange: { [weak self] in self?.noteChange() })
+        return self.state.withLock { state in
+            if let known = state.writer, known.owner == owner { return known.writer }
+            state.writer = (owner, writer)
+            return writer
+        }
+    }
+
+    private func noteChange() { self.state.withLock { $0.changes += 1 } }
 
     // MARK: Snapshots and retention
 

@@ -35,12 +35,14 @@ final class CopyWorkers: Sendable {
             worker.update(CopyJob(cluster, paths, observed, copy: place))
             guard !self.isAwaited else {
                 await worker.copySnapshots()
-                await worker.copyWAL()
+                await worker.sendWAL()
+                if await worker.catchUp() { await worker.sendWAL() }
                 await worker.copySnapshots()
                 continue
             }
             Task { await worker.copySnapshots() }
-            Task { await worker.copyWAL() }
+            Task { await worker.keepSendingWAL() }
+            Task { if await worker.catchUp() { await worker.keepSendingWAL() } }
         }
         return current.map(\.observation)
     }

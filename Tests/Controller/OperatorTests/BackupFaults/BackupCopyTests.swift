@@ -1,4 +1,5 @@
 import Backups
+import Codecs
 import Domain
 import FakeBackupStore
 import Platform
@@ -123,6 +124,41 @@ struct BackupCopyTests {
         #expect(try world.checkStatus() && world.checkCopy())
     }
 
+    // A managed cluster with a plain directory, and an external one with an encrypted bucket.
+    @Test(
+        "After ten minutes without the first store and the loss of the host, the copy lacks at most 30 s", arguments: [12, 11])
+    func firstStoreOutage(seed: Int) async throws {
+        let world = try BackupFaultWorld(seed: UInt64(seed))
+        defer { world.killController() }
+        world.addCopy()
+        world.startController()
+        try await world.run(for: .seconds(90))
+        let before = try world.copy.list("").map(\.name)
+        world.bucketError = .unavailable
+        world.setMounted(false)
+        try await world.run(for: .seconds(300))
+        if !world.configuration.isExternal {
+            world.killController()
+            world.startController()
+        }
+        try await world.run(for: .seconds(300))
+        #expect(try world.checkCopy() && world.backupReady?.status != .true, "\(world.trace)")
+        #expect(try Set(world.copy.list("").map(\.name)).isSuperset(of: before))
+
+        world.killController()
+        try world.removeSpool()
+        let restored = try world.inCopy { try world.restore(.latest) }
+        #expect(restored >= world.ledger.revision(atUptime: world.clock.uptime() - .seconds(30)))
+
+        // The next spool continues the first store, which is ten minutes behind the copy.
+        world.bucketError = nil
+        world.setMounted(true)
+        world.startController()
+        try await world.run(for: .seconds(120))
+        #expect(try world.checkCopy(), "\(world.trace)")
+        try world.checkNoDamageWasCopied()
+    }
+
     @Test("A copy that has vanished is reported, and filled again only under another name")
     func vanishedCopy() async throws {
         let world = try BackupFaultWorld(seed: 6)
@@ -173,23 +209,24 @@ struct BackupCopyTests {
                 return ["", ".manifest.json", ".times"].map { "\(PagedFiles.olderFolder)\(digits)-\(digits).wal\($0)" }
             }.map { BackupFile(name: $0, size: 1, modified: Timestamp(seconds: 0), tag: "") }
             let requests = RequestCounter()
-            var copier = ArchiveCopier(source: PagedFiles(source, older, requests), copy: PagedFiles(copy, older, requests)) {
-                true
+            let writer = CopyWriter(
+                PagedFiles(copy, older, requests), disk: world.host.local, mayContinue: { true }, onChange: {})
+            try ArchiveCopier(from: PagedFiles(source, older, requests), to: writer)
+                .run(ArchiveCopier.Request(timeline: timeline, oldestEntries: [1: 0]))
+            func send(at uptime: Duration) throws -> Bool {
+                let end = world.controller?.lastInput?.observed.archive?.spool?.end
+                return try writer.send(through: end, encoding: .plain, newestEntry: 0, now: world.clock.now(), uptime: uptime)
+                    .isReached
             }
-            var request = ArchiveCopier.Request(timeline: timeline, lastEntry: nil, oldestEntries: [1: 0], newestEntry: 0)
             for pass in 0...11 {
-                for file in try world.bucket.list("archive/") {
-                    try source.put(file.name, try world.bucket.read(file, at: 0, count: Int(file.size)), if: .always)
-                }
-                request.lastEntry = world.controller?.lastInput?.observed.archive?.position.index
-                let isReached = try copier.run(request, uptime: .seconds(5 * pass))
+                let isReached = try send(at: .seconds(5 * pass))
                 #expect(isReached)
                 if pass == 0 { requests.count.store(0, ordering: .relaxed) }
                 if pass == 5 { try await world.idle(for: .seconds(600)) }
                 try await world.run(for: .seconds(20))
             }
             costs.append(requests.count.exchange(0, ordering: .relaxed))
-            _ = try copier.run(request, uptime: .seconds(60))
+            _ = try send(at: .seconds(60))
             let readBack = requests.count.load(ordering: .relaxed)
             #expect(readBack <= 4 + 6, "a read-back adds at most four requests to a pass")
         }

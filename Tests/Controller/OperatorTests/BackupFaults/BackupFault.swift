@@ -179,7 +179,7 @@ extension BackupFaultWorld {
         self.setMounted(true)
     }
 
-    private func setMounted(_ isMounted: Bool) {
+    func setMounted(_ isMounted: Bool) {
         self.host.isMounted = isMounted
         self.controller?.disk.setMounted(isMounted)
     }
@@ -221,7 +221,7 @@ extension BackupFaultWorld {
         }
     }
 
-    private func removeSpool() throws {
+    func removeSpool() throws {
         self.note("the spool is removed")
         try self.host.local.deleteTree(ClusterPaths(self.stored.cluster).spool)
     }

@@ -64,8 +64,8 @@ extension BackupRules {
             return missing.last.map { self.now - $0.labels.takenAt } ?? .zero
         }
         let reached = copy.archive.flatMap { $0.clusterID == self.status.currentTimeline ? $0 : nil }
-        if let reached, reached.position == self.input.observed.archive?.position {
-            return self.status.backup.archiveLag.map { .seconds($0.seconds) }
+        if let reached, reached.position == self.input.observed.archive?.position, let lag = self.status.backup.archiveLag {
+            return .seconds(lag.seconds)
         }
         return (reached?.completeUntil ?? recorded).map { self.now - $0 }
     }
