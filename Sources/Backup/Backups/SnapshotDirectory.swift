@@ -71,6 +71,7 @@ package struct SnapshotDirectory: Sendable {
             }
             listing.unreadable = self.unreadable
             listing.pinned = self.pinned.intersection(self.whole)
+            listing.brokenPins = self.pinned.subtracting(self.whole)
             listing.retentionRecords = self.retentionRecords.isEmpty ? nil : self.retentionRecords
             return listing
         }

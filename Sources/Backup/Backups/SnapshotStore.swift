@@ -71,6 +71,8 @@ public struct SnapshotListing: Sendable, Hashable {
     public var limitation: String?
     /// The names of the snapshots that the store has a pin for.
     package var pinned: Set<String> = []
+    /// The names of the pins whose snapshot is damaged or missing.
+    package var brokenPins: Set<String> = []
     /// By the uid of their cluster. Nil if there are none, and none is expected.
     package var retentionRecords: [String: RetentionRecord.Stored]?
     /// Why the cluster's retention record could not be updated.

@@ -194,6 +194,7 @@ public struct ArchiveInventory {
             func has(_ suffix: String) -> Bool { names[segment.directory]?.contains(segment.name + suffix) == true }
             if !has(ArchiveDirectory.manifestSuffix), segment.recipientIDs.isEmpty {
                 let parts = self.recipientIDs(ofPieces: segment)
+                segment.pieceRecipientIDs = Set(parts)
                 segment.recipientIDs = Set(parts.joined()).sorted()
                 segment.hasPlaintextPieces = parts.contains(where: \.isEmpty)
             } else if !segment.recipientIDs.isEmpty, has(ArchiveDirectory.piecesSuffix) {

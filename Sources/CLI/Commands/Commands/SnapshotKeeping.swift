@@ -22,7 +22,10 @@ struct SnapshotKeeping {
             return self.context.print("\(copied) is only in a copy; its pin is requested, and retention keeps it")
         }
         // A copy may have a pinned snapshot that the first store has lost.
-        let isRequested = !isPinned && PinRequest(in: object.metadata).pinned.contains(PinRequest.snapshotName(name))
+        let isRequested =
+            !isPinned
+            && (PinRequest(in: object.metadata).pinned.contains(PinRequest.snapshotName(name))
+                || object.status.backup.findings.contains { $0.reason == "PinnedSnapshotUnusable" })
         let name = isRequested ? PinRequest.snapshotName(name) : try self.row(copied ?? name, in: report).name
         if !isPinned, object.status.backup.completedUnpins.contains(name), report.snapshot(named: name)?.isPinned == true {
             // An unpin is carried out once, so the controller must first see the earlier one withdrawn.

@@ -32,7 +32,7 @@ package struct StoreRetention: Sendable {
         current.status = status
         self.pins = listing.pins(of: current)
         self.request = BackupRemovalRequest(in: cluster.metadata)
-        let verified = copy == nil ? status.backup.verification?.underWay?.snapshot : nil
+        let verified = status.backup[verificationOf: copy]?.underWay?.snapshot
         self.inUse = Set(status.backup.restoreSnapshots + [verified].compactMap(\.self))
     }
 

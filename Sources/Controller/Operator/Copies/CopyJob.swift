@@ -51,6 +51,7 @@ struct CopyJob: Sendable {
         self.mayRemove =
             self.mayCopy && RetentionPause(cluster, status, observed) == nil && !observed.hasIdentityMismatch
             && status.rollbackID == nil && paths.snapshotOwner.claimsStore
+            && status.backup[verificationOf: location.name]?.damage == nil
 
         var owner = paths.snapshotOwner
         owner.claimsStore = owner.claimsStore && self.mayCopy

@@ -211,11 +211,15 @@ struct BackupVerdict {
 
     private func unusablePin(in store: ListedStore) -> BackupFinding? {
         let verification = self.status.backup[verificationOf: store.copy?.name]
-        for name in store.listing.pins(of: self.builder.cluster).sorted() {
+        let broken = store.listing.brokenPins.subtracting(PinRequest(in: self.builder.cluster.metadata).unpinned)
+        for name in store.listing.pins(of: self.builder.cluster).union(broken).sorted() {
+            let snapshot = store.listing.snapshots.first { $0.name == name }
             let cause =
-                store.listing.snapshots.contains { $0.name == name }
+                snapshot != nil
                 ? verification?[name].flatMap { $0.result == .damaged ? $0.message : nil }
+                    ?? snapshot?.coldStorageClass.map { "it is in the storage class \($0)" }
                 : store.listing.damaged[name + SnapshotDirectory.manifestSuffix]
+                    ?? (broken.contains(name) ? "its manifest is missing" : nil)
             guard let cause else { continue }
             let message = "The pinned snapshot \(name) cannot be restored: \(cause). Repair it, or unpin it."
             return BackupFinding(.critical, "PinnedSnapshotUnusable", message, copy: store.copy?.name)

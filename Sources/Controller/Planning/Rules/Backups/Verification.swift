@@ -118,7 +118,7 @@ extension BackupRules {
     ) -> (snapshot: SnapshotManifest, order: VerificationStatus.Order)? {
         // The files that a copy still lacks would look like damage. That it is not ready is a finding already.
         guard !self.status.backup.copies.contains(where: { $0.name == copy && $0.ready != .true }),
-            let snapshots = self.contents(ofCopy: copy)?.snapshots
+            let snapshots = self.contents(ofCopy: copy)?.snapshots.filter({ $0.coldStorageClass == nil })
         else { return nil }
         // A result is forgotten with its snapshot, and a checkpoint may be removed within minutes.
         let lasting = snapshots.filter { !$0.labels.isCheckpoint }
