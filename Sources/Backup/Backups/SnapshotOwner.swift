@@ -119,6 +119,10 @@ extension SnapshotStore {
             else { continue }
             listing.pinned.formSymmetricDifference([name])
         }
+        for name in listing.brokenPins.sorted() where mayMark && owner.pinChanges[name] == false {
+            let store = self.fenced(for: owner.writer) as? FileSnapshotStore
+            if (try? await store?.setPinned(false, name)) != nil { listing.brokenPins.remove(name) }
+        }
         return listing
     }
 

@@ -211,7 +211,7 @@ struct BackupVerdict {
 
     private func unusablePin(in store: ListedStore) -> BackupFinding? {
         let verification = self.status.backup[verificationOf: store.copy?.name]
-        let broken = store.listing.brokenPins.subtracting(PinRequest(in: self.builder.cluster.metadata).unpinned)
+        let broken = store.listing.brokenPins
         for name in store.listing.pins(of: self.builder.cluster).union(broken).sorted() {
             let snapshot = store.listing.snapshots.first { $0.name == name }
             let cause =

@@ -70,7 +70,8 @@ extension BackupRules {
         let (observed, completed) = (self.input.observed, self.status.backup.completedUnpins)
         let listings = [observed.storeTrouble == nil ? observed.snapshots : nil] + observed.copies.map(\.snapshots)
         self.state.backup.completedUnpins = PinRequest(in: self.cluster.metadata).unpinned.filter { name in
-            completed.contains(name) || listings.allSatisfy { $0?.pinned.contains(name) == false }
+            completed.contains(name)
+                || listings.allSatisfy { $0?.pinned.contains(name) == false && $0?.brokenPins.contains(name) == false }
         }
     }
 
