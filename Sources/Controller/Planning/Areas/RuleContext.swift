@@ -36,7 +36,7 @@ private struct RuleOutput {
 /// itself. Any rule may choose an action, report what is blocked, and record events. The storage is private to this file, so
 /// the calls at its end are the only way from one area into another.
 package struct RuleContext<State> {
-    let input: DecisionInput
+    let input: RuleInput
     let view: ClusterView
     private var all: PlanningState
     private var output: RuleOutput
@@ -170,7 +170,7 @@ extension DecisionBuilder {
     package init(_ given: DecisionInput) {
         let input = given.withAdopted.withoutReplacedArchiveFailure
         let view = ClusterView(input)
-        self.init(input: input, view: view, all: PlanningState(input, view), output: RuleOutput(jobs: input.jobs))
+        self.init(input: RuleInput(input), view: view, all: PlanningState(input, view), output: RuleOutput(jobs: input.jobs))
         var history = self.memory.history
         history.forgetSnapshot(ifListedIn: input.observed.snapshots)
         history.update { self.circumstances(of: $0) }

@@ -51,7 +51,7 @@ extension RuleContext {
 
     /// Why backups would be lost with the operator's pod; nil if they would not.
     var ephemeralStore: String? {
-        guard case .directory(let path) = ClusterPaths(self.cluster).backups,
+        guard case .directory(let path) = self.input.paths.backups,
             self.input.observed.volumes?.controllerMounts?.isDurable(path) == false
         else { return nil }
         return "\(path) is not on a persistent volume of the operator, and is lost with its pod"

@@ -94,7 +94,7 @@ package enum BackupAccount {
         }
         // One that is taken by hand counts as any other.
         let next = self.next(after: verdicts.map(\.snapshot), of: builder.status.currentTimeline, at: runs?.next ?? builder.now)
-        var later = builder.input
+        var later = builder.input.original
         later.observed.snapshots?.snapshots.append(next)
         // The grace period may end before that.
         let isChangeOver = runs.flatMap { runs in retention.record.change?.deadline.map { $0 <= runs.next } } ?? false

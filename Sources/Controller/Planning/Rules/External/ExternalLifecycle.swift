@@ -132,7 +132,7 @@ extension RuleContext {
         let needsTimeline = !self.heldTimelines.isEmpty || self.hasUnrecordedAcceptance
         let flags = EtcdRestore.targetFlags(of: source).map { " \($0)" }.joined()
         let target = flags.isEmpty && needsTimeline && source.from == nil ? " --timeline TIMELINE" : flags
-        let (paths, from) = (ClusterPaths(self.cluster), source.from ?? self.storePath)
+        let (paths, from) = (self.input.paths, source.from ?? self.storePath)
         var options = [("--from", from)]
         let store = ([paths.backups] + paths.copies.map(\.store)).first { "\(from)/".hasPrefix("\($0.path)/") }
         if case .s3(let bucket)? = store {

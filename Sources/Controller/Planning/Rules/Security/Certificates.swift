@@ -215,7 +215,7 @@ extension RuleContext {
     /// - Parameter trust: The authorities whose file the member has.
     private func finalSecurity(trust: String) -> MemberSecurity? {
         guard let tls = self.spec.tls else { return nil }
-        let places = ClusterPaths(self.cluster)
+        let places = self.input.paths
         var security = MemberSecurity(
             clients: tls.allowClearText ? .either : .tls, servesPeers: true,
             clientFiles: tls.client.map { places.files($0) } ?? .issued(trust: trust),

@@ -116,7 +116,7 @@ extension RuleContext {
     /// Whether the spec names an earlier release than some member runs.
     var goesBack: Bool { self.view.members.contains { ($0.level ?? self.spec.engine.level) > self.spec.engine.level } }
 
-    var wantedEngine: EngineChoice { ClusterPaths(self.cluster).cluster.engine }
+    var wantedEngine: EngineChoice { self.input.paths.cluster.engine }
 
     /// The engine that a member is started with: the spec's. Without a quorum it is the one that it ran last, since another is
     /// tried on one member at a time, while the others serve. To an earlier release no member goes by being started: it would
