@@ -96,6 +96,7 @@ package struct SnapshotDirectory: Sendable {
     static func manifest(_ name: String) -> String { "\(name)\(self.manifestSuffix)" }
     static func mark(_ name: String) -> String { ".\(name)\(self.manifestSuffix).tmp" }
     static func pin(_ name: String) -> String { ".\(name)\(self.pinSuffix)" }
+    package static func pinnedName(_ file: String) -> String? { self.name(in: file, ".", self.pinSuffix) }
     static func owner(_ name: String) -> String { ".\(name)\(self.ownerSuffix)" }
 
     func path(_ file: String) -> String { "\(self.path)/\(file)" }
@@ -148,7 +149,7 @@ package struct SnapshotDirectory: Sendable {
             if entry.name.hasPrefix(".") {
                 if let name = Self.name(in: entry.name, ".", "\(Self.manifestSuffix).tmp") { catalog.marks[name] = entry }
                 if let name = Self.name(in: entry.name, ".", Self.ownerSuffix) { catalog.owned.insert(name) }
-                if let name = Self.name(in: entry.name, ".", Self.pinSuffix) { catalog.pinned.insert(name) }
+                if let name = Self.pinnedName(entry.name) { catalog.pinned.insert(name) }
                 if let uid = Self.name(in: entry.name, RetentionRecord.prefix, RetentionRecord.suffix) {
                     let isSame = !entry.tag.isEmpty && before.files[entry.name] == entry
                     catalog.retentionRecords[uid] =

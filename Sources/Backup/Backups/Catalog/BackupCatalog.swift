@@ -14,6 +14,8 @@ public struct BackupCatalog: Sendable, Hashable {
     package let intactSnapshots: [SnapshotManifest]
     /// The timelines as they are once everything is restored from cold storage; empty if nothing is there.
     private let restoredTimelines: [Timeline]
+    /// See ``VerificationResults/damagedSnapshots``.
+    let damageReasons: [String: String]
 
     public init(_ contents: StoreContents, _ results: VerificationResults = VerificationResults()) {
         let verified = Dictionary(results.damagedSegments.map { ($0.path, $0) }) { $1 }
@@ -22,6 +24,7 @@ public struct BackupCatalog: Sendable, Hashable {
             contents.snapshots.contains { $0.coldStorageClass != nil } || segments.contains { $0.coldStorageClass != nil }
         self.timelines = Self.timelines(contents.snapshots, hasCold ? segments.withoutColdEntries : segments, results)
         self.restoredTimelines = hasCold ? Self.timelines(contents.snapshots.map(\.ignoringColdStorage), segments, results) : []
+        self.damageReasons = results.damagedSnapshots
         self.intactSnapshots = contents.snapshots.filter { results.damagedSnapshots[$0.name] == nil }
         self.usableSnapshots = self.intactSnapshots.filter { $0.coldStorageClass == nil }
     }

@@ -25,6 +25,9 @@ package struct Divergence: Sendable, Hashable {
         self.foundAt = foundAt
     }
 
+    /// The last time to which an affected archive may be restored.
+    var trustedUntil: Timestamp { self.agreedAt ?? Timestamp(nanoseconds: .min) }
+
     package func affects(_ labels: SnapshotLabels) -> Bool {
         labels.member == self.member && labels.clusterID == self.timelineID
             && labels.takenAt >= self.agreedAt ?? labels.takenAt && labels.takenAt <= self.foundAt

@@ -40,6 +40,22 @@ extension SnapshotManifest {
         }
     }
 
+    /// Describes each snapshot whose file has another size than its manifest records, by name. Reads no file, but blocks.
+    package static func wrongSizes(of snapshots: [SnapshotManifest], in store: String, disk: any Disk) -> [String: String] {
+        let listed = (disk.stored as? BackupDisk)?.files(in: store)?.files ?? []
+        let sizes = Dictionary(listed.map { (FileName($0.name).leaf, $0.size) }) { $1 }
+        var reasons: [String: String] = [:]
+        for snapshot in snapshots where snapshot.hasManifest {
+            let file = SnapshotDirectory.snapshot(snapshot.name)
+            // A file that was decoded by hand has the size of the database.
+            guard let size = sizes[file] ?? (try? disk.stored.stat("\(store)/\(file)"))?.size,
+                size != snapshot.storedBytes, size != snapshot.sizeBytes
+            else { continue }
+            reasons[snapshot.name] = "it has \(size) bytes, not the \(snapshot.storedBytes) of its manifest"
+        }
+        return reasons
+    }
+
     /// The snapshot files that the names in a store's directory stand for, also those of which only the manifest is left.
     public static func files(among names: [String]) -> [String] {
         let files =

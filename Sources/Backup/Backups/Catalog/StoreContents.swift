@@ -70,6 +70,8 @@ public struct StoreContents: Sendable, Hashable {
     public var snapshots: [SnapshotManifest]
     /// In any order. A segment appears once for each place that has a copy.
     public var segments: [SegmentSummary]
+    /// The names that the store has a pin for, whether or not their snapshots exist.
+    package var pinned: Set<String> = []
 
     public init(snapshots: [SnapshotManifest], segments: [SegmentSummary] = []) {
         self.snapshots = snapshots

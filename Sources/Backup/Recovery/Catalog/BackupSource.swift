@@ -22,6 +22,8 @@ public struct BackupSource: Sendable, Hashable {
     public var skipsDamagedSnapshots = false
     /// See ``ArchiveInventory/skipsUnreadableFiles``.
     var skipsUnreadableFiles = false
+    /// See ``StoreContents/pinned``.
+    var pinned: Set<String> = []
     /// What a reader of the report must know about the store: a sentence each.
     var notes: [String] = []
     /// The first error that made a file unusable, which says more than "nothing to restore from".
@@ -37,6 +39,7 @@ public struct BackupSource: Sendable, Hashable {
         let path = RecoverySource.withoutTrailingSlash(path)
         guard let names = try Self.names(inStore: path, disk) else { return nil }
         self.init(snapshots: [], archiveRoots: names.contains("archive") ? ["\(path)/archive"] : [])
+        self.pinned = Set(names.compactMap(SnapshotDirectory.pinnedName))
         var unlabelled: [String] = []
         let (files, present) = (SnapshotManifest.files(among: names), Set(names))
         let manifests = try RecoveryError.inStore { () throws(BackupError) in
@@ -56,6 +59,13 @@ public struct BackupSource: Sendable, Hashable {
         self.snapshots = self.snapshots.oldestFirst
         if files.isEmpty { unlabelled = names.filter(Self.isForeignSnapshot).map { "\(path)/\($0)" } }
         if !unlabelled.isEmpty { try self.add(unlabelled: unlabelled, disk) }
+    }
+
+    /// The same for callers that read no snapshot, and so can find damage only by the sizes of the files.
+    package init?(listing path: String, disk: any Disk) throws(RecoveryError) {
+        try self.init(store: path, disk: disk)
+        let damaged = SnapshotManifest.wrongSizes(of: self.snapshots, in: RecoverySource.withoutTrailingSlash(path), disk: disk)
+        self.results.damagedSnapshots.merge(damaged) { found, _ in found }
     }
 
     /// Whether a path is a backup store, and not a member's data or a directory of segments. Blocks.
@@ -95,6 +105,7 @@ public struct BackupSource: Sendable, Hashable {
     /// Leaves out the backups of all clusters with other names.
     public mutating func select(cluster name: String) {
         guard self.clusterNames != [name] else { return }
+        self.pinned.subtract(self.snapshots.filter { $0.labels.cluster != name }.map(\.name))
         self.snapshots.removeAll { $0.labels.cluster != name }
         self.clusterIDs = Set(self.snapshots.map(\.labels.clusterID))
     }

@@ -31,6 +31,7 @@ public struct CatalogReader {
         self.results = source.results
         self.firstError = source.firstError
         self.contents = StoreContents(snapshots: source.snapshots)
+        self.contents.pinned = source.pinned
         // A spool is listed before its store. In the other order, a segment that is uploaded and pruned in between is in
         // neither listing.
         for root in source.archiveRoots.reversed() {

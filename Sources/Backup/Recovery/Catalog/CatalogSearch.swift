@@ -3,7 +3,7 @@ internal import Domain
 internal import Platform
 internal import WALArchive
 
-/// Offers a reader the paths of a catalog, best first.
+/// Offers a reader the paths of a ``RestorePlanner``, best first.
 ///
 /// The files of a path are checked as they are read. Damage goes into the catalog, which then offers another path, such
 /// as an older snapshot and more of the archive. A path that ends short of its target is taken only if the input allows that.
@@ -13,7 +13,7 @@ final class CatalogSearch {
     let files: [String]
     private let source: BackupSource
     private let input: HistoryInput
-    private let distrusted: DistrustedBackups
+    private let divergences: [Divergence]
     private var reader: CatalogReader
     /// The paths that the last walk is done with, and why each was of no use if it failed.
     private var visited: [(path: RecoveryPath, error: RecoveryError?)] = []
@@ -68,14 +68,15 @@ final class CatalogSearch {
                     + "one of their snapshots, or add --cluster NAME to restore-files or rehearse")
         }
         source.skipsUnreadableFiles = input.allowsDamagedLog
-        self.distrusted = DistrustedBackups(source.snapshots)
+        self.divergences = source.snapshots.divergences
         if !input.allowsDamagedLog {
-            source.results.damagedSnapshots.merge(self.distrusted.skippedSnapshots) { found, _ in found }
+            source.results.damagedSnapshots.merge(self.divergences.distrusted(among: source.snapshots)) { found, _ in found }
         }
         (self.files, self.source, self.input) = (others, source, input)
         self.reader = CatalogReader(source, disk: disk, progress: progress)
         self.disk = self.reader.inventory.disk
-        if let timeline = input.timeline { try TimelineChoice(self.reader.catalog).require(timeline) }
+        guard let timeline = input.timeline else { return }
+        do { try TimelineChoice(self.reader.catalog).require(timeline) } catch { throw RecoveryError(error) }
     }
 
     private static func clusterID(of paths: [String], _ disk: any Disk) throws(RecoveryError) -> String? {
@@ -141,13 +142,15 @@ final class CatalogSearch {
         _ work: (ChosenBackups, RestoreTarget) throws(RecoveryError) -> Value
     ) throws(RecoveryError) -> Value {
         var preferred = timeline
-        if timeline == nil, self.input.timeline == nil, self.source.currentClusterID == nil {
-            preferred = try TimelineChoice(self.reader.catalog).preferred(for: asked)
+        if timeline == nil {
+            do { preferred = try self.planner(self.reader.catalog).preferredTimeline(for: asked) } catch {
+                throw RecoveryError(error)
+            }
         }
         let value = try self.walk(to: target, skipsShortPaths: true, isListed: isListed) {
-            self.paths(in: $0, to: target, preferring: preferred)
+            self.planner($0).paths(to: target, preferring: preferred)
         } _: { path throws(RecoveryError) -> Value? in
-            if !self.input.allowsDamagedLog { try self.distrusted.requireTrustedArchive(along: path, to: target) }
+            if let refusal = self.planner(self.reader.catalog).distrust(of: path, to: target) { throw RecoveryError(refusal) }
             return try work(self.choose(path, to: target, askedFor: asked), target)
         }
         if let value { return value }
@@ -156,7 +159,7 @@ final class CatalogSearch {
         guard case .revision = target, error.code != .needsIdentity, let gap = path.gap, gap.cause != .damagedSnapshot else {
             throw error
         }
-        guard self.input.allowsDamagedLog else { throw RecoveryError(gap) }
+        guard self.input.allowsDamagedLog else { throw RecoveryError(gap.refusal) }
         guard asked == target else { throw error }
         return try work(self.choose(path, to: .latest, askedFor: asked), .latest)
     }
@@ -182,7 +185,7 @@ final class CatalogSearch {
         let refusesDamage = period == nil && !self.input.toleratesHiddenDeletions && !self.input.allowsDamagedLog
         var notes: [String] = []
         let isStopped = try self.walk(to: target, skipsShortPaths: false, isListed: isListed) { catalog in
-            let paths = self.paths(in: catalog, to: target, preferring: timelines.last).filter { path in
+            let paths = self.planner(catalog).paths(to: target, preferring: timelines.last).filter { path in
                 (timelines.isEmpty || timelines.contains(path.clusterID)) && period?.end.map(path.starts(by:)) != false
             }
             let first =
@@ -191,9 +194,9 @@ final class CatalogSearch {
         } _: { path throws(RecoveryError) -> Bool? in
             // Members' files may bridge the gap. Otherwise the lost entries may hold a later deletion than any that is found.
             let gap = self.files.isEmpty ? path.gap : nil
-            if let gap, [.damagedArchive, .coldArchive].contains(gap.cause), refusesDamage { throw RecoveryError(gap) }
+            if let gap, [.damagedArchive, .coldArchive].contains(gap.cause), refusesDamage { throw RecoveryError(gap.refusal) }
             let isWanted = try shouldContinue(self.choose(path, to: target, askedFor: target))
-            notes += self.distrusted.warnings(along: path, to: target).filter { !notes.contains($0) }
+            notes += self.divergences.warnings(along: path, to: target).filter { !notes.contains($0) }
             if let gap, !path.segments.isEmpty || gap.cause != .notArchived {
                 notes.append(gap.message + (newestFirst ? "; the key may have been deleted again after that" : ""))
             }
@@ -267,34 +270,14 @@ final class CatalogSearch {
         return RecoveryError(error).withRemedyForUnreadable
     }
 
-    /// The catalog's paths, within the chosen timeline, and those that only the other sources complete.
-    private func paths(in catalog: BackupCatalog, to target: RestoreTarget, preferring timeline: String?) -> [RecoveryPath] {
-        let (chosen, current) = (self.input.timeline, self.source.currentClusterID)
-        var paths = catalog.paths(to: target, preferring: chosen ?? timeline ?? current)
-        paths.removeAll { chosen ?? $0.clusterID != $0.clusterID }
-        if target == .latest, !self.source.replaysArchive {
-            let newest = catalog[chosen ?? current]?.snapshots.last ?? (chosen == nil ? catalog.usableSnapshots.last : nil)
-            paths = catalog.timelines.filter { $0.clusterID == newest?.labels.clusterID }.map { timeline in
-                var path = timeline.path(from: timeline.snapshots.last)
-                (path.segments, path.isSnapshotAlone) = ([], true)
-                if path.gap?.cause.isOfSnapshot != true { path.gap = nil }
-                return path
-            }
-        }
-        guard !self.files.isEmpty, chosen == nil || chosen == current else { return paths }
-        // The other sources may bridge a gap of the archive, or need no snapshot at all.
-        let own = paths.filter { current == nil || $0.clusterID == current }
-        let ranges = catalog[current]?.ranges ?? []
-        let bridged = own.filter { $0.gap != nil }.map { path in
-            var longer = path
-            longer.segments += ranges.filter { $0.after > path.lastEntry }.flatMap(\.segments)
-            return longer
-        }
-        var alone = RecoveryPath(clusterID: current ?? "")
-        alone.segments = ranges.last?.segments ?? []
-        let rest = [alone, RecoveryPath(clusterID: current ?? "")]
-        // An earlier timeline is an answer only to a target that lies in it.
-        return own.isEmpty && !paths.isEmpty && target != .latest ? paths + rest : bridged + own + rest
+    private func planner(_ catalog: BackupCatalog) -> RestorePlanner {
+        var planner = RestorePlanner(catalog, current: self.source.currentClusterID, divergences: self.divergences)
+        planner.timeline = self.input.timeline
+        planner.replaysArchive = self.source.replaysArchive
+        planner.hasOtherSources = !self.files.isEmpty
+        planner.allowsDamagedLog = self.input.allowsDamagedLog
+        planner.skipsDamagedSnapshots = self.source.skipsDamagedSnapshots
+        return planner
     }
 
     private func choose(_ path: RecoveryPath, to target: RestoreTarget, askedFor asked: RestoreTarget) -> ChosenBackups {
@@ -303,7 +286,7 @@ final class CatalogSearch {
         if self.source.currentClusterID ?? path.clusterID == path.clusterID { chosen.files = self.files }
         chosen.lastKnownEntry = catalog[path.clusterID]?.lastKnownEntry ?? 0
         chosen.highestRevision = catalog.timelines.map(\.highestRevision).max() ?? 0
-        chosen.gapRefusal = path.gap.flatMap { self.refusal(of: $0, in: catalog[path.clusterID], to: target) }
+        chosen.gapRefusal = self.planner(catalog).gapRefusal(of: path, to: target).map { RecoveryError($0) }
         chosen.missingIdentity = self.visited.compactMap(\.error).first { $0.code == .needsIdentity }
         if target == .latest, !self.source.replaysArchive, let note = self.unreplayed(after: path) { chosen.losses = [note] }
         if let notice = TimelineChoice(catalog).notice(restoring: path.clusterID) {
@@ -313,23 +296,8 @@ final class CatalogSearch {
                 chosen.notes.append(notice.text)
             }
         }
-        chosen.losses += self.distrusted.warnings(along: path, to: target)
+        chosen.losses += self.divergences.warnings(along: path, to: target)
         return chosen
-    }
-
-    /// Why a restore must not end at a gap; nil if it may.
-    private func refusal(of gap: Timeline.Gap, in timeline: Timeline?, to target: RestoreTarget) -> RecoveryError? {
-        if self.input.allowsDamagedLog || self.source.skipsDamagedSnapshots && gap.cause == .damagedSnapshot { return nil }
-        guard gap.cause == .notArchived, let timeline else { return RecoveryError(gap) }
-        // Reports give the end of a timeline in whole seconds, rounded up, and that time must be restorable.
-        if case .time(let time) = target,
-            timeline.windows.contains(where: { time > $0.upperBound && time <= $0.upperBound.roundedUp })
-        {
-            return nil
-        }
-        guard timeline.unit.continuesInNextTimeline, !timeline.gaps.contains(gap) else { return RecoveryError(gap) }
-        let remedy = "To restore the end of the earlier timeline, add --timeline \(timeline.clusterID) (in a spec: timeline)"
-        return RecoveryError(.unreachable, "", "\(gap.message). \(remedy)")
     }
 
     /// Says what the archive holds beyond a snapshot that is restored alone.
@@ -381,27 +349,7 @@ final class CatalogSearch {
     private func nothing(reaches target: RestoreTarget) -> RecoveryError {
         if let error = self.reader.firstError { return error }
         if let unreadable = self.reader.unreadableRoots.first { return RecoveryError(unreadable) }
-        let chosen = self.input.timeline
-        let timelines = self.reader.catalog.timelines.filter { chosen ?? $0.clusterID == $0.clusterID }
-        let snapshots = self.reader.catalog.usableSnapshots.filter { chosen ?? $0.labels.clusterID == $0.labels.clusterID }
-        if let notice = self.reader.catalog.coldStorageNotice {
-            return RecoveryError(.unreachable, "", "no readable backup can restore \(target); \(notice)")
-        }
-        guard let oldest = snapshots.first else {
-            let damaged = self.reader.results.damagedSnapshots.min { $0.key < $1.key }.map { "; \($0.key): \($0.value)" } ?? ""
-            return RecoveryError(.notFound, "", "there is no usable snapshot to restore from\(damaged)")
-        }
-        if case .revision(let revision) = target {
-            let lowest = snapshots.map { max($0.contents.compactRevision, 1) }.min() ?? 1
-            return RecoveryError(
-                .unreachable, "", "revision \(revision) was compacted: the oldest restorable revision is \(lowest)")
-        }
-        let windows = timelines.flatMap(\.windows).map { "\($0.lowerBound.rfc3339) to \($0.upperBound)" }
-        let offered =
-            windows.isEmpty
-            ? "the oldest snapshot is from \(oldest.labels.takenAt)"
-            : "the recovery window is \(windows.joined(separator: ", and "))"
-        return RecoveryError(.unreachable, "", "no backup can restore \(target); \(offered)")
+        return RecoveryError(self.planner(self.reader.catalog).nothing(reaches: target))
     }
 }
 
@@ -450,12 +398,12 @@ extension RecoveryError {
                 + "one of its snapshot files with the member's data")
     }
 
-    /// Refuses a restore that would end at a gap.
-    init(_ gap: Timeline.Gap) {
-        let remedy = gap.cause.isColdStorage ? ". \(ColdStorage.remedy)" : ""
-        self.init(
-            gap.cause.isColdStorage ? .refused : .damaged, "",
-            "\(gap.message)\(remedy). To restore everything before that, and lose what follows, add --allow-damaged-log "
-                + "(in a spec: allowDamagedLog: true)")
+    init(_ refusal: RestoreRefusal) {
+        switch refusal.reason {
+        case .notFound: self.init(.notFound, "", refusal.message)
+        case .unreachable: self.init(.unreachable, "", refusal.message)
+        case .damaged: self.init(.damaged, "", refusal.message)
+        case .rolledBack, .distrusted, .coldStorage: self.init(.refused, "", refusal.message)
+        }
     }
 }

@@ -50,8 +50,3 @@ public enum TimeChoice {
         return Timestamp(nanoseconds: whole * 1_000_000)
     }
 }
-
-extension Timestamp {
-    /// The next whole second, unless it is one. Times are shown in whole seconds, and an upper bound must stay one.
-    var roundedUp: Timestamp { Timestamp(seconds: (self - .nanoseconds(1)).seconds + 1) }
-}

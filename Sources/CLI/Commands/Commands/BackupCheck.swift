@@ -110,7 +110,7 @@ struct BackupCheck {
     /// Blocks.
     mutating func add(store path: String, _ access: BackupAccess) {
         do {
-            guard let source = try BackupSource(store: path, disk: access.disk),
+            guard let source = try BackupSource(listing: path, disk: access.disk),
                 source.snapshots.contains(where: \.hasManifest) || source.archiveRoots.isEmpty && !source.snapshots.isEmpty
             else {
                 let advice = access.alternatives(to: path).map { ". \($0)" }.joined()

@@ -1,30 +1,29 @@
-internal import Backups
 internal import Domain
 internal import Platform
 
 /// Decides which timeline of a store a restore reads, and names the others.
-struct TimelineChoice {
+package struct TimelineChoice {
     private let catalog: BackupCatalog
     /// Nil unless the store has backups from before a rollback.
     private let rollback: Rollback?
 
     private static let flag = "--timeline ID (in a spec: timeline)"
 
-    init(_ catalog: BackupCatalog) {
+    package init(_ catalog: BackupCatalog) {
         self.catalog = catalog
         self.rollback = catalog.lastRollback().flatMap { $0.earlierTimelines.isEmpty ? nil : $0 }
     }
 
     /// Refuses a timeline that the store does not have.
-    func require(_ id: String) throws(RecoveryError) {
+    package func require(_ id: String) throws(RestoreRefusal) {
         guard self.catalog[id] == nil else { return }
         let known = self.catalog.timelines.isEmpty ? "none" : self.describe(self.catalog.timelines.map(\.clusterID))
-        throw RecoveryError(.notFound, "", "the backups have no timeline \(id). They have: \(known)")
+        throw RestoreRefusal(.notFound, "the backups have no timeline \(id). They have: \(known)")
     }
 
     /// The timeline to try first for a request that names none; nil for the newest.
     /// - Throws: If the target means different data before and after a rollback that the user has not accepted.
-    func preferred(for target: RestoreTarget) throws(RecoveryError) -> String? {
+    func preferred(for target: RestoreTarget) throws(RestoreRefusal) -> String? {
         guard let rollback else { return nil }
         switch target {
         case .time, .beforeDelete: return nil
@@ -50,7 +49,7 @@ struct TimelineChoice {
 
     /// What a report must say of the timelines that a restore leaves out; nil if there was no rollback.
     /// - Returns: A sentence, and whether it may be a loss that the user does not know of.
-    func notice(restoring id: String) -> (text: String, isLoss: Bool)? {
+    package func notice(restoring id: String) -> (text: String, isLoss: Bool)? {
         guard let rollback, self.catalog[id] != nil else { return nil }
         let others = self.describe(self.ends(rollback).filter { $0 != id })
         let text = "the cluster was rolled back, and this is timeline \(id). \(Self.flag) chooses another: \(others)"
@@ -63,9 +62,9 @@ struct TimelineChoice {
         return rollback.abandonedTimelines + (later.map { [$0.clusterID] } ?? [])
     }
 
-    private func refusal(_ cause: String, among ids: [String]) -> RecoveryError {
-        RecoveryError(
-            .refused, "",
+    private func refusal(_ cause: String, among ids: [String]) -> RestoreRefusal {
+        RestoreRefusal(
+            .rolledBack,
             "the cluster was rolled back, so \(cause). Restore to a time, or choose a timeline with \(Self.flag): "
                 + self.describe(ids))
     }

@@ -1,0 +1,195 @@
+package import Domain
+package import Platform
+
+/// Why a target is not restored from a catalog.
+package struct RestoreRefusal: Error, Hashable {
+    package enum Reason: Sendable { case notFound, unreachable, damaged, coldStorage, rolledBack, distrusted }
+
+    package let reason: Reason
+    /// The cause and the remedy, without a final full stop.
+    package let message: String
+
+    init(_ reason: Reason, _ message: String) {
+        self.reason = reason
+        self.message = message
+    }
+}
+
+/// Decides which files a restore reads, or why it is refused. It is pure, and every recovery window comes from it.
+package struct RestorePlanner {
+    /// Must have the snapshots that `divergences` distrusts as damaged, unless damage is allowed.
+    package let catalog: BackupCatalog
+    /// The timeline that the cluster writes to; nil if only the store is known.
+    package let current: String?
+    private let divergences: [Divergence]
+    /// The timeline that the user has chosen.
+    package var timeline: String?
+    /// Whether the restore also has members' data of the current timeline.
+    package var hasOtherSources = false
+    /// Whether the latest point includes the WAL archive.
+    package var replaysArchive = true
+    package var allowsDamagedLog = false
+    package var skipsDamagedSnapshots = false
+
+    package init(_ catalog: BackupCatalog, current: String?, divergences: [Divergence]) {
+        self.catalog = catalog
+        self.current = current
+        self.divergences = divergences
+    }
+
+    /// The files for a target. A restore takes the same steps, and reads files between them, which can change the catalog.
+    package func plan(to target: RestoreTarget) throws(RestoreRefusal) -> RecoveryPath {
+        let paths = self.paths(to: target, preferring: try self.preferredTimeline(for: target))
+        guard let path = paths.first else { throw self.nothing(reaches: target) }
+        if let refusal = self.distrust(of: path, to: target) { throw refusal }
+        // Only a replay shows whether a revision lies before the gap.
+        if case .revision = target { return path }
+        if let refusal = self.gapRefusal(of: path, to: target) { throw refusal }
+        return path
+    }
+
+    /// The timeline to try first, where neither the user nor a running cluster determines it.
+    package func preferredTimeline(for target: RestoreTarget) throws(RestoreRefusal) -> String? {
+        self.timeline == nil && self.current == nil ? try TimelineChoice(self.catalog).preferred(for: target) : nil
+    }
+
+    /// The catalog's paths, within the chosen timeline, and those that only the other sources complete.
+    package func paths(to target: RestoreTarget, preferring timeline: String?) -> [RecoveryPath] {
+        let (chosen, current) = (self.timeline, self.current)
+        var paths = self.catalog.paths(to: target, preferring: chosen ?? timeline ?? current)
+        paths.removeAll { chosen ?? $0.clusterID != $0.clusterID }
+        if target == .latest, !self.replaysArchive {
+            let newest =
+                self.catalog[chosen ?? current]?.snapshots.last ?? (chosen == nil ? self.catalog.usableSnapshots.last : nil)
+            paths = self.catalog.timelines.filter { $0.clusterID == newest?.labels.clusterID }.map { timeline in
+                var path = timeline.path(from: timeline.snapshots.last)
+                (path.segments, path.isSnapshotAlone) = ([], true)
+                if path.gap?.cause.isOfSnapshot != true { path.gap = nil }
+                return path
+            }
+        }
+        guard self.hasOtherSources, chosen == nil || chosen == current else { return paths }
+        // The other sources may bridge a gap of the archive, or need no snapshot at all.
+        let own = paths.filter { current == nil || $0.clusterID == current }
+        let ranges = self.catalog[current]?.ranges ?? []
+        let bridged = own.filter { $0.gap != nil }.map { path in
+            var longer = path
+            longer.segments += ranges.filter { $0.after > path.lastEntry }.flatMap(\.segments)
+            return longer
+        }
+        var alone = RecoveryPath(clusterID: current ?? "")
+        alone.segments = ranges.last?.segments ?? []
+        let rest = [alone, RecoveryPath(clusterID: current ?? "")]
+        // An earlier timeline is an answer only to a target that lies in it.
+        return own.isEmpty && !paths.isEmpty && target != .latest ? paths + rest : bridged + own + rest
+    }
+
+    /// Refuses a target that only distrusted revisions reach.
+    package func distrust(of path: RecoveryPath, to target: RestoreTarget) -> RestoreRefusal? {
+        guard !self.allowsDamagedLog, let divergence = self.divergences.divergence(along: path, to: target) else { return nil }
+        return RestoreRefusal(
+            .distrusted,
+            "the archive of that point may lack writes, or have wrong ones: it \(divergence.explanation). Restore a point "
+                + "outside that period or, \([Divergence].remedy)")
+    }
+
+    /// Why a restore must not end at a path's gap; nil if it may.
+    package func gapRefusal(of path: RecoveryPath, to target: RestoreTarget) -> RestoreRefusal? {
+        guard let gap = path.gap, !self.allowsDamagedLog else { return nil }
+        if self.skipsDamagedSnapshots && gap.cause == .damagedSnapshot { return nil }
+        guard gap.cause == .notArchived, let timeline = self.catalog[path.clusterID] else { return gap.refusal }
+        // Reports give the end of a timeline in whole seconds, rounded up, and that time must be restorable.
+        if case .time(let time) = target,
+            timeline.windows.contains(where: { time > $0.upperBound && time <= $0.upperBound.roundedUp })
+        {
+            return nil
+        }
+        guard timeline.unit.continuesInNextTimeline, !timeline.gaps.contains(gap) else { return gap.refusal }
+        let remedy = "To restore the end of the earlier timeline, add --timeline \(timeline.clusterID) (in a spec: timeline)"
+        return RestoreRefusal(.unreachable, "\(gap.message). \(remedy)")
+    }
+
+    /// Why the catalog has no path to a target.
+    package func nothing(reaches target: RestoreTarget) -> RestoreRefusal {
+        let chosen = self.timeline
+        let timelines = self.catalog.timelines.filter { chosen ?? $0.clusterID == $0.clusterID }
+        let snapshots = self.catalog.usableSnapshots.filter { chosen ?? $0.labels.clusterID == $0.labels.clusterID }
+        if let notice = self.catalog.coldStorageNotice {
+            return RestoreRefusal(.unreachable, "no readable backup can restore \(target); \(notice)")
+        }
+        guard let oldest = snapshots.first else {
+            let damaged = self.catalog.damageReasons.min { $0.key < $1.key }.map { "; \($0.key): \($0.value)" } ?? ""
+            return RestoreRefusal(.notFound, "there is no usable snapshot to restore from\(damaged)")
+        }
+        if case .revision(let revision) = target {
+            let lowest = snapshots.map { max($0.contents.compactRevision, 1) }.min() ?? 1
+            return RestoreRefusal(
+                .unreachable, "revision \(revision) was compacted: the oldest restorable revision is \(lowest)")
+        }
+        let windows = timelines.flatMap(\.windows).map { "\($0.lowerBound.rfc3339) to \($0.upperBound)" }
+        let offered =
+            windows.isEmpty
+            ? "the oldest snapshot is from \(oldest.labels.takenAt)"
+            : "the recovery window is \(windows.joined(separator: ", and "))"
+        return RestoreRefusal(.unreachable, "no backup can restore \(target); \(offered)")
+    }
+
+    // MARK: Recovery windows
+
+    /// Every time in it can be restored.
+    package struct Period: Hashable {
+        package var clusterID: String
+        package var times: ClosedRange<Timestamp>
+        /// The oldest snapshot from which the WAL leads to it without a gap; nil if that has none.
+        package var base: SnapshotManifest?
+        /// Identifies that part of the WAL by the entry before its first.
+        package var rangeStart: UInt64
+    }
+
+    /// The times that can be restored from a range, oldest first.
+    package func periods(
+        of range: Timeline.WALRange, _ timeline: Timeline, until: Timestamp = Timestamp(nanoseconds: .max)
+    ) -> [Period] {
+        let end = self.divergences.affectingArchive(of: timeline.clusterID).map(\.trustedUntil).reduce(until, min)
+        return range.windows.flatMap { self.periods(in: $0, of: range, timeline, until: end) }
+    }
+
+    /// The parts of a window that the planning function reaches. Its result changes only at a few times, so it is asked once
+    /// for each part between them.
+    private func periods(
+        in window: ClosedRange<Timestamp>, of range: Timeline.WALRange, _ timeline: Timeline, until: Timestamp
+    ) -> [Period] {
+        let end = min(until, window.upperBound)
+        guard window.lowerBound <= end else { return [] }
+        let foreign = timeline.snapshots.filter { !(range.after...range.last).contains($0.lastEntry) }
+        let changes = self.catalog.timelines.compactMap(\.startTime) + foreign.map(timeline.time)
+        let starts = Set(changes.filter { window.lowerBound < $0 && $0 <= end } + [window.lowerBound]).sorted()
+        var periods: [Period] = []
+        for (start, last) in zip(starts, starts.dropFirst().map { $0 - .nanoseconds(1) } + [end]) {
+            guard let path = try? self.plan(to: .time(start)), path.gap == nil,
+                path.clusterID == timeline.clusterID, (range.after...range.last).contains(path.snapshot?.lastEntry ?? 0)
+            else { continue }
+            var first = start
+            if periods.last?.times.upperBound == start - .nanoseconds(1) { first = periods.removeLast().times.lowerBound }
+            periods.append(
+                Period(clusterID: path.clusterID, times: first...last, base: range.snapshots.first, rangeStart: range.after))
+        }
+        return periods
+    }
+}
+
+extension Timeline.Gap {
+    /// Refuses a restore that would end here.
+    package var refusal: RestoreRefusal {
+        let remedy = self.cause.isColdStorage ? ". \(ColdStorage.remedy)" : ""
+        return RestoreRefusal(
+            self.cause.isColdStorage ? .coldStorage : .damaged,
+            "\(self.message)\(remedy). To restore everything before that, and lose what follows, add --allow-damaged-log "
+                + "(in a spec: allowDamagedLog: true)")
+    }
+}
+
+extension Timestamp {
+    /// The next whole second, unless it is one. Times are shown in whole seconds, and an upper bound must stay one.
+    package var roundedUp: Timestamp { Timestamp(seconds: (self - .nanoseconds(1)).seconds + 1) }
+}
