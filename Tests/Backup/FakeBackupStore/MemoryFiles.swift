@@ -72,6 +72,11 @@ package final class MemoryFiles: BackupFiles {
         }
     }
 
+    /// Lists a file as being in S3 Glacier, and refuses to read it.
+    package func moveToColdStorage(_ name: String) {
+        self.state.withLock { $0.files[name]?.info.coldStorageClass = "GLACIER" }
+    }
+
     // MARK: BackupFiles
 
     package func list(_ prefix: String) throws(BackupError) -> [BackupFile] {
@@ -88,6 +93,7 @@ package final class MemoryFiles: BackupFiles {
     package func read(_ name: String, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
         try self.call(.read, name) { state throws(BackupError) in
             guard let bytes = state.files[name]?.bytes else { throw self.missing(name) }
+            guard state.files[name]?.info.coldStorageClass == nil else { throw BackupError(.refused, "\(name): is archived") }
             guard offset >= 0, offset < bytes.count, count > 0 else { return [] }
             return Array(bytes[Int(offset)...].prefix(count))
         }

@@ -22,18 +22,20 @@ struct StoreCopy {
     let disk: any Disk
     private let local = SimulatedDisk(seed: 2)
 
-    /// - Parameter unreadable: A file that cannot be read, as in cold storage. Only a bucket has such files.
+    /// - Parameter unreadable: A file that cannot be read, although no listing shows that. Only a bucket has such files.
     init(
-        _ contents: [String: [UInt8]], unreadable: String? = nil, asBucket: Bool, identities: [AgeIdentity] = [],
+        _ contents: [String: [UInt8]], unreadable: String? = nil, cold: [String] = [], asBucket: Bool,
+        identities: [AgeIdentity] = [],
         _ random: inout SeededRandom
     ) throws {
         let bucket = MemoryFiles(uri: "s3://copy")
-        let isBucket = asBucket || unreadable != nil
+        let isBucket = asBucket || unreadable != nil || !cold.isEmpty
         let files: any BackupFiles = isBucket ? bucket : DirectoryFiles(path: "/copy", disk: self.local)
         for name in contents.keys.sorted().shuffled(using: &random) {
             bucket.advance(by: .seconds(1))
             try files.put(name, contents[name] ?? [], if: .always)
         }
+        for name in cold { bucket.moveToColdStorage(name) }
         bucket.fail { operation, name in operation == .read && name == unreadable ? .refusal(.refused) : nil }
         self.path = isBucket ? "s3://copy" : "/copy"
         let stores = BackupDisk(self.local, stores: OnlyStore(only: PiecedFiles(bucket)), scratch: "/scratch", keeps: nil)

@@ -12,7 +12,7 @@ import WALArchive
 
 /// Buckets as earlier versions left them: see `Tests/Project/EndToEndTests/Stored`.
 @Suite struct StoredBucketTests {
-    private func load(_ name: String, in directory: TemporaryDirectory) throws -> MemoryBucket {
+    func load(_ name: String, in directory: TemporaryDirectory) throws -> MemoryBucket {
         let sample =
             "\(#filePath.split(separator: "/", omittingEmptySubsequences: false).dropLast(3).joined(separator: "/"))"
             + "/Project/EndToEndTests/Stored/\(name).bucket.tgz"
@@ -317,7 +317,7 @@ import WALArchive
     }
 }
 
-private struct MemoryBucket: BackupStores {
+struct MemoryBucket: BackupStores {
     let memory = MemoryFiles(uri: "s3://backups")
 
     func files(of place: BackupLocation) throws(BackupError) -> any BackupFiles { PiecedFiles(self.memory) }
