@@ -256,6 +256,15 @@ groups:
       summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: An older snapshot is damaged. The newest one is intact."
       description: "Check the backup store's disk. The alert resolves when that snapshot is removed. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#backupverified"
+  - alert: EtcdBackupFinding
+    expr: "max by (namespace, cluster, reason) (quorate_backup_findings{severity!='info',condition!~'BackupCopiesReady|BackupReady|BackupRemovalPending|BackupVerified|DrillFailed|RollbackDetected'}) > 0"
+    for: 15m
+    labels:
+      severity: warning
+    annotations:
+      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The backups have a problem: {{ $labels.reason }}."
+      description: "Fix the cause that status.backup.findings names. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      runbook_url: "docs/guides/troubleshooting.md#findings"
 - name: quorate-members
   rules:
   - alert: EtcdQuorumLost

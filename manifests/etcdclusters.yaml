@@ -1426,6 +1426,10 @@ spec:
                         type: string
                         pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
                         description: Keep the snapshots and the WAL that restore every point of this last period, such as 14d.
+                      walOnlyInWindow:
+                        type: boolean
+                        description: Remove the WAL before the window. Older snapshots then restore only their own revision.
+                        default: false
                     description: Which snapshots are kept. The last intact one is always kept.
                   compression:
                     type: string
@@ -1604,6 +1608,10 @@ spec:
                               type: string
                               pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
                               description: Keep the snapshots and the WAL that restore every point of this last period, such as 14d.
+                            walOnlyInWindow:
+                              type: boolean
+                              description: Remove the WAL before the window. Older snapshots then restore only their own revision.
+                              default: false
                           description: "Which snapshots it keeps. The default is the first store's rules."
                         maxLag:
                           type: string
@@ -2239,6 +2247,9 @@ spec:
                             type: string
                             format: date-time
                             description: When the verification was requested.
+                          copy:
+                            type: string
+                            description: The name of the backup copy that is verified. Absent for the first store.
                         description: The verification in progress.
                       proofs:
                         type: array
@@ -2390,6 +2401,32 @@ spec:
                         type: boolean
                         description: Whether that is another controller.
                     description: For an external cluster, which of its controllers writes the backups.
+                  findings:
+                    type: array
+                    items:
+                      type: object
+                      required:
+                      - severity
+                      properties:
+                        severity:
+                          type: string
+                          description: "The severity of the finding: Critical, Unknown, Warning or Info."
+                        reason:
+                          type: string
+                          description: The kind of finding, in CamelCase.
+                        message:
+                          type: string
+                          description: A description of the finding for people.
+                        condition:
+                          type: string
+                          description: The type of the condition that also reports the finding.
+                        copy:
+                          type: string
+                          description: The name of the backup copy that the finding concerns.
+                        preventsRestore:
+                          type: boolean
+                          description: Whether the backups that the status names cannot be found in the first store now.
+                    description: The problems of the backups, the most severe first.
                   copies:
                     type: array
                     items:
@@ -2450,6 +2487,112 @@ spec:
                           type: integer
                           format: int64
                           description: The age of the oldest backed-up data that it may lack.
+                        verification:
+                          type: object
+                          properties:
+                            lastScheduledTime:
+                              type: string
+                              format: date-time
+                              description: When the last scheduled verification started.
+                            nextScheduledTime:
+                              type: string
+                              format: date-time
+                              description: When the next verification is due.
+                            runs:
+                              type: integer
+                              format: int64
+                              description: The number of scheduled verifications that have started.
+                            disabledAt:
+                              type: string
+                              format: date-time
+                              description: When verification was removed from the spec.
+                            underWay:
+                              type: object
+                              required:
+                              - snapshot
+                              - since
+                              properties:
+                                snapshot:
+                                  type: string
+                                  description: The name of the snapshot.
+                                since:
+                                  type: string
+                                  format: date-time
+                                  description: When the verification was requested.
+                                copy:
+                                  type: string
+                                  description: The name of the backup copy that is verified. Absent for the first store.
+                              description: The verification in progress.
+                            proofs:
+                              type: array
+                              items:
+                                type: object
+                                required:
+                                - snapshot
+                                - takenAt
+                                - time
+                                properties:
+                                  snapshot:
+                                    type: string
+                                    description: The name of the snapshot.
+                                  number:
+                                    type: integer
+                                    format: int64
+                                    description: "The snapshot's position among the others."
+                                  takenAt:
+                                    type: string
+                                    format: date-time
+                                    description: When the snapshot was taken.
+                                  revision:
+                                    type: integer
+                                    format: int64
+                                    description: The revision that it holds.
+                                  result:
+                                    type: string
+                                    description: "Checked, Restored, Compared with the member's keys, Damaged, or Unknown."
+                                  time:
+                                    type: string
+                                    format: date-time
+                                    description: When the verification finished.
+                                  restoreMilliseconds:
+                                    type: integer
+                                    format: int64
+                                    description: How long the restore took.
+                                  message:
+                                    type: string
+                                    description: What is wrong, or why the result is unknown.
+                                  replayedRevision:
+                                    type: integer
+                                    format: int64
+                                    description: The revision that replaying the WAL archive reached.
+                                  damagedSegments:
+                                    type: array
+                                    items:
+                                      type: object
+                                      required:
+                                      - path
+                                      properties:
+                                        path:
+                                          type: string
+                                          description: The path or URI of the segment.
+                                        lastEntry:
+                                          type: integer
+                                          format: int64
+                                          description: The index of the last entry that can be read.
+                                        lastTime:
+                                          type: string
+                                          format: date-time
+                                          description: The last time that can be restored from the segment.
+                                        lostThrough:
+                                          type: integer
+                                          format: int64
+                                          description: The last entry known to be lost. Absent if only timestamps are lost.
+                                        message:
+                                          type: string
+                                          description: What is wrong with the segment.
+                                    description: Damage in the WAL archive after the snapshot.
+                              description: The last verification of each snapshot, the most recent last.
+                          description: "The schedule and the results of the copy's verifications."
                     description: Each copy of the backups.
                   pendingRemovals:
                     type: array
