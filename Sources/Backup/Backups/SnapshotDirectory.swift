@@ -7,7 +7,7 @@ internal import YAML
 /// removed on purpose. `.NAME.manifest.json.tmp` says that a snapshot is being written: it is there before the snapshot has its
 /// name, and goes once the manifest has its own. `.NAME.owner` says which cluster owns a snapshot, and overrides its manifest,
 /// which cannot change: the next manifest holds its hash. `.NAME.pin` keeps a snapshot from being removed. A
-/// bucket may also have a ``SnapshotIndex``. Files with other names, such as `lost+found`, are ignored.
+/// bucket may also have a ``SnapshotIndex``. Files with other names, such as `lost+found`, are no damage.
 package struct SnapshotDirectory: Sendable {
     package static let snapshotSuffix = ".snapshot"
     package static let manifestSuffix = ".manifest.json"
@@ -45,6 +45,7 @@ package struct SnapshotDirectory: Sendable {
         var whole: [String] = []
         var damaged: [String: String] = [:]
         var unreadable: Set<String> = []
+        var foreign: Set<String> = []
         /// The storage classes of the snapshots in cold storage, by name.
         var cold: [String: String] = [:]
         /// Hashes of the manifests that were removed on purpose, by name.
@@ -70,6 +71,7 @@ package struct SnapshotDirectory: Sendable {
                 listing.snapshots[place].coldStorageClass = self.cold[listing.snapshots[place].name]
             }
             listing.unreadable = self.unreadable
+            listing.foreign = self.foreign
             listing.pinned = self.pinned.intersection(self.whole)
             listing.brokenPins = self.pinned.subtracting(self.whole)
             listing.retentionRecords = self.retentionRecords.isEmpty ? nil : self.retentionRecords
@@ -163,6 +165,8 @@ package struct SnapshotDirectory: Sendable {
                 try self.addManifest(name, link, files, to: &catalog)
             } else if let name = Self.name(in: entry.name, "", Self.snapshotSuffix) {
                 if !catalog.manifests.contains(name) { catalog.orphans[name] = entry }
+            } else {
+                catalog.foreign.insert(entry.name.hasSuffix("/") ? String(entry.name.dropLast()) : entry.name)
             }
         }
         // A snapshot that is being written or removed is neither listed nor damaged.

@@ -63,6 +63,8 @@ public struct SnapshotListing: Sendable, Hashable {
     public var damaged: [String: String]
     /// The manifests in ``damaged`` that could not be read, and so may be intact.
     package var unreadable: Set<String> = []
+    /// The names of the files and folders that are not part of a backup store, except hidden ones.
+    package var foreign: Set<String> = []
     /// Whole ones that are not of the cluster that was asked for, oldest first.
     public var others: [SnapshotManifest] = []
     /// Why the cluster that was asked for may not write to the store; nil if it may.

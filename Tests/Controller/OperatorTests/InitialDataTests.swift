@@ -189,6 +189,16 @@ struct InitialDataTests {
         #expect(decide(input).action?.name == "ResolveTarget")
     }
 
+    @Test("Mode Auto does not start empty over files that may be backups", arguments: ["snapshot.db", "lost+found"])
+    func foreignFiles(name: String) {
+        var bootstrap = BootstrapSpec()
+        bootstrap.mode = .auto
+        let play = Play(replicas: 1) { ($0.backup, $0.bootstrap) = (BackupSpec(), bootstrap) }
+        var input = play.input
+        input.observed.snapshots?.foreign = [name]
+        #expect(decide(input).status.blocked.contains { $0.reason.contains(name) } == (name != "lost+found"))
+    }
+
     @Test("The history keeps the newest 100 requests, and merging it again changes nothing")
     func bounded() {
         let (older, newer) = ((0..<80).map(String.init), (60..<140).map(String.init))

@@ -84,6 +84,11 @@ extension RuleContext {
                 until: "it is repaired or moved away; or you choose the data with quorate restore \(self.name) --from "
                     + self.storePath)
         }
+        if listing.snapshots.isEmpty, listing.others.isEmpty, let name = listing.foreign.subtracting(["lost+found"]).min() {
+            return .undecided(
+                why: "the backup store has no snapshot by Quorate, but it has \(name), which may be a backup",
+                until: "it is moved away; or spec.backup.store is corrected; or spec.bootstrap.restore.from names the data")
+        }
         let snapshots = self.predecessorSnapshots
         guard !snapshots.isEmpty else { return .local }
         // Of a lost cluster, hosts are expected to be missing.
