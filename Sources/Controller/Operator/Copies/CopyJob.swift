@@ -64,6 +64,9 @@ struct CopyJob: Sendable {
         self.owner = owner
     }
 
+    /// The results of verifying this copy.
+    var verification: VerificationStatus? { self.cluster.status.backup[verificationOf: self.location.name] }
+
     /// The paths under which the copy's archives are listed, apart from the first store's.
     var listingPaths: ClusterPaths {
         var paths = self.paths
@@ -118,12 +121,9 @@ struct CopyJob: Sendable {
         guard self.mayRemove, let retention = self.retention(listing) else { return nil }
         var all = listing
         all.snapshots += missing
-        // Damage was found in the first store's file. This one may be intact, so its WAL stays for as long as usual.
+        // A snapshot that is damaged in the first store may be intact here, so its WAL stays for as long as usual.
         var cluster = self.cluster
-        let own = SnapshotLineage(cluster, cluster.status, all).own
-        let kept = Set(
-            retention.verdicts(in: BackupCatalog(StoreContents(snapshots: own))).filter(\.isKept).map(\.snapshot.name))
-        cluster.status.backup.verification?.proofs.removeAll { $0.result == .damaged && kept.contains($0.snapshot) }
+        cluster.status.backup.verification = self.verification
         return KeptSnapshots(all, cluster, retention: retention)
     }
 
