@@ -34,8 +34,12 @@ package struct CopyObservation: Sendable, Hashable {
             observed.archive?.completeUntil = reached.completeUntil
             observed.archive?.runStart = reached.runStart
         }
-        let damaged = status.backup[verificationOf: self.name]?.results(for: []).damagedSnapshots ?? [:]
-        return BackupCatalog(observed, status, skipped: skipped.merging(damaged) { $1 })
+        // Segments are matched by their paths, so the first store's results apply only to snapshots.
+        var verification = status.backup.verification ?? VerificationStatus()
+        verification.proofs += status.backup[verificationOf: self.name]?.proofs ?? []
+        var status = status
+        status.backup.verification = verification
+        return BackupCatalog(observed, status, skipped: skipped)
     }
 }
 

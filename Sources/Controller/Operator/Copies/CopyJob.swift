@@ -66,6 +66,7 @@ struct CopyJob: Sendable {
 
     /// The results of verifying this copy.
     var verification: VerificationStatus? { self.cluster.status.backup[verificationOf: self.location.name] }
+    var damagedSegments: Set<String> { self.verification?.damagedSegmentPaths ?? [] }
 
     /// The paths under which the copy's archives are listed, apart from the first store's.
     var listingPaths: ClusterPaths {

@@ -44,6 +44,7 @@ final class CopyWorker: Sendable {
         var restoreSnapshots: [String]
         var permissions: [Bool]
         var changes: Int
+        var damagedSegments: Set<String>
         var runStart: TimeMark?
     }
 
@@ -281,7 +282,7 @@ final class CopyWorker: Sendable {
                 snapshots: job.snapshots.map(\.name), owner: job.owner,
                 restoreSnapshots: job.cluster.status.backup.restoreSnapshots,
                 permissions: [job.mayCopy, job.mayRemove, job.archive == nil], changes: state.changes,
-                runStart: state.observation.archive?.runStart)
+                damagedSegments: job.damagedSegments, runStart: state.observation.archive?.runStart)
             return state.snapshotLane.begin(input, at: uptime)
         }
         guard isStarted else { return }
@@ -327,7 +328,7 @@ final class CopyWorker: Sendable {
         if let failure = copy.archives.failure { throw BackupError(.unavailable, failure) }
         // Copying may have taken minutes, in which the policy, the pins or the restores have changed.
         guard !self.holds.isHeld(self.location.store.path), let job = self.state.withLock({ $0.job }),
-            job.owner.retentionPolicy == listedJob.owner.retentionPolicy
+            job.owner.retentionPolicy == listedJob.owner.retentionPolicy, job.damagedSegments == listedJob.damagedSegments
         else { return false }
         let expired = job.expired(in: copy)
         if !expired.isEmpty { try await self.openStore(self.location.store).claimed(by: job.owner).remove(expired) }
@@ -365,7 +366,7 @@ final class CopyWorker: Sendable {
             key.completeUntil = reached?.completeUntil
             key.storeChanges = changes
             archives = await self.listings.listing(
-                of: job.listingPaths, listing.snapshots, archive: key, damaged: [], waits: true)
+                of: job.listingPaths, listing.snapshots, archive: key, damaged: job.damagedSegments, waits: true)
         }
         self.state.withLock { state in
             state.observation.snapshots = listing
