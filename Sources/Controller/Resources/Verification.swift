@@ -48,10 +48,17 @@ public struct VerificationStatus: Sendable, Hashable {
     public init() {}
 
     /// The newest proof of damage, until a newer snapshot has proven to be good since.
-    public var damage: SnapshotVerification? {
+    public var damage: SnapshotVerification? { self.damage(isCopy: false) }
+
+    /// - Parameter isCopy: A copy is filled newest first and numbers its snapshots as they arrive, so their times are compared.
+    package func damage(isCopy: Bool) -> SnapshotVerification? {
         var good: [SnapshotVerification] = []
         for proof in self.proofs.reversed() {
-            if proof.result == .damaged, !good.contains(where: { $0.isNewer(than: proof) }) { return proof }
+            if proof.result == .damaged,
+                !good.contains(where: { isCopy ? $0.takenAt > proof.takenAt : $0.isNewer(than: proof) })
+            {
+                return proof
+            }
             if proof.result.isGood { good.append(proof) }
         }
         return nil

@@ -160,6 +160,18 @@ struct VerificationTests {
         #expect(!play.actionNames.contains("TakeSnapshot"))
     }
 
+    @Test("In a copy, an older snapshot that arrived later does not make up for a damaged one")
+    func orderInCopy() {
+        let time = Timestamp(seconds: 1000)
+        var known = VerificationStatus()
+        known.proofs = [
+            SnapshotVerification(snapshot: "new", number: 1, takenAt: time, revision: 9, result: .damaged, time: time),
+            SnapshotVerification(
+                snapshot: "old", number: 2, takenAt: time - .seconds(60), revision: 5, result: .compared, time: time),
+        ]
+        #expect(known.damage(isCopy: true)?.snapshot == "new" && known.damage == nil)
+    }
+
     @Test("A snapshot that is being proven is not removed meanwhile")
     func removal() throws {
         var play = Self.play(["a", "b"])

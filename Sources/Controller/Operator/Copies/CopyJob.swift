@@ -51,7 +51,7 @@ struct CopyJob: Sendable {
         self.mayRemove =
             self.mayCopy && RetentionPause(cluster, status, observed) == nil && !observed.hasIdentityMismatch
             && status.rollbackID == nil && paths.snapshotOwner.claimsStore
-            && status.backup[verificationOf: location.name]?.damage == nil
+            && status.backup[verificationOf: location.name]?.damage(isCopy: true) == nil
 
         var owner = paths.snapshotOwner
         owner.claimsStore = owner.claimsStore && self.mayCopy
@@ -125,7 +125,7 @@ struct CopyJob: Sendable {
         // A snapshot that is damaged in the first store may be intact here, so its WAL stays for as long as usual.
         var cluster = self.cluster
         cluster.status.backup.verification = self.verification
-        return KeptSnapshots(all, cluster, retention: retention)
+        return KeptSnapshots(all, cluster, retention: retention, isCopy: true)
     }
 
     /// - Returns: Nil if there is no WAL to copy from the first store.

@@ -9,7 +9,7 @@ extension KeptSnapshots {
     /// Nil if there are none, if a manifest cannot be read, or if the rules might keep a damaged one as the oldest.
     ///
     /// A predecessor's snapshots are left out, so that its archives are not pruned.
-    init?(_ listing: SnapshotListing?, _ cluster: EtcdCluster, retention: StoreRetention?) {
+    init?(_ listing: SnapshotListing?, _ cluster: EtcdCluster, retention: StoreRetention?, isCopy: Bool = false) {
         // A cluster that is giving up its store may no longer list the snapshots that it has already released.
         guard let listing, listing.unreadable.isEmpty, cluster.metadata.deletionTimestamp == nil,
             !ReleaseRequest.isGiven(to: cluster.metadata)
@@ -19,7 +19,7 @@ extension KeptSnapshots {
         let own = SnapshotLineage(cluster, cluster.status, listing).own.map(\.ignoringColdStorage)
         let catalog = BackupCatalog(StoreContents(snapshots: own), verification?.results(for: []) ?? VerificationResults())
         // While retention is paused, it would keep pinned snapshots without their pins too.
-        let isPaused = cluster.spec.paused || cluster.status.rollbackID != nil || verification?.damage != nil
+        let isPaused = cluster.spec.paused || cluster.status.rollbackID != nil || verification?.damage(isCopy: isCopy) != nil
         guard let usable = isPaused ? catalog.usableSnapshots : retention?.walBases(in: catalog),
             let since = usable.map(\.labels.takenAt).min()
         else { return nil }

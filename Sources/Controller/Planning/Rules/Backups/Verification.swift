@@ -51,7 +51,7 @@ extension BackupRules {
         var known = self.status.backup[verificationOf: copy] ?? VerificationStatus()
         known.disabledAt = nil
         if let (snapshots, archives) = self.contents(ofCopy: copy) {
-            let (names, damage) = (Set(snapshots.map(\.name)), known.damage)
+            let (names, damage) = (Set(snapshots.map(\.name)), known.damage(isCopy: copy != nil))
             // Damage in the WAL archive outlasts the snapshot whose verification found it, until retention removes the segment.
             func isListed(_ found: DamagedSegment) -> Bool {
                 !archives.isCurrent || archives.segments.contains { $0.path == found.path }
@@ -147,7 +147,9 @@ extension BackupRules {
         defer { self.state.backup[verificationOf: copy] = known }
         // Damage to a copy's WAL is a failure until a newer snapshot is verified, so that does not wait for the schedule either.
         let recent = known.proofs.last.flatMap { copy != nil && $0.foundDamage ? $0 : nil }
-        if let damage = known.damage ?? recent, newest.isNewer(than: damage), !known.hasTried(newest, since: damage) {
+        if let damage = known.damage(isCopy: copy != nil) ?? recent, newest.isNewer(than: damage, isCopy: copy != nil),
+            !known.hasTried(newest, since: damage)
+        {
             known.underWay = self.order(newest, inCopy: copy)
             return
         }
@@ -204,7 +206,7 @@ extension VerificationStatus {
 }
 
 extension SnapshotManifest {
-    fileprivate func isNewer(than proof: SnapshotVerification) -> Bool {
-        self.number != proof.number ? self.number > proof.number : self.labels.takenAt > proof.takenAt
+    fileprivate func isNewer(than proof: SnapshotVerification, isCopy: Bool) -> Bool {
+        !isCopy && self.number != proof.number ? self.number > proof.number : self.labels.takenAt > proof.takenAt
     }
 }
