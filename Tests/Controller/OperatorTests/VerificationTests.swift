@@ -172,6 +172,20 @@ struct VerificationTests {
         #expect(known.damage(isCopy: true)?.snapshot == "new" && known.damage == nil)
     }
 
+    @Test("An inconclusive verification is retried after five minutes")
+    func retry() {
+        var play = Self.play { $0.schedule = "0 5 * * *" }
+        play.model.verificationBlocker = "there is no room"
+        play.now = play.now + .seconds(86_400)
+        #expect(play.run { Self.condition($0)?.reason == "NotProven" })
+        play.model.verificationBlocker = nil
+        play.step()
+        #expect(play.status.backup.verification?.underWay == nil)
+        play.now = play.now + .seconds(300)
+        #expect(play.run { Self.condition($0)?.status == .true })
+        #expect(play.status.backup.verification?.runs == 1)
+    }
+
     @Test("A snapshot that is being proven is not removed meanwhile")
     func removal() throws {
         var play = Self.play(["a", "b"])

@@ -162,7 +162,12 @@ extension BackupRules {
         // A cluster whose snapshots were never proven has one proven soon.
         let anchor = known.lastScheduledTime ?? self.cluster.metadata.creationTimestamp ?? self.now
         known.nextScheduledTime = cron.next(after: anchor, in: rules)
-        guard anchor > self.now || known.nextScheduledTime.map({ $0 <= self.now }) ?? false else { return }
+        guard anchor > self.now || known.nextScheduledTime.map({ $0 <= self.now }) ?? false else {
+            if let name = known.snapshotToRetry(at: self.now) {
+                known.underWay = self.order(snapshots.first { $0.name == name } ?? newest, inCopy: copy)
+            }
+            return
+        }
         let isOldersTurn = known.runs % Self.olderEach == Self.olderEach - 1
         let chosen = Self.choice(among: snapshots, newest, known, isOldersTurn: isOldersTurn)
         known.underWay = self.order(chosen, inCopy: copy)
@@ -196,6 +201,15 @@ extension VerificationStatus {
             "spec.backup.verification was removed, so from \($0 + PendingRemoval.gracePeriod) retention counts damaged backups "
                 + "as intact, and may remove the older ones. To prevent that, set the field again."
         }
+    }
+
+    /// The snapshot whose verification was inconclusive, once it is time to try again. The delay is the time from the scheduled
+    /// run to the last attempt, so it doubles, from five minutes to two hours.
+    fileprivate func snapshotToRetry(at now: Timestamp) -> String? {
+        guard let last = self.proofs.last, last.result == .unknown else { return nil }
+        let elapsed: Duration = last.time - (self.lastScheduledTime ?? last.time)
+        let delay = min(max(elapsed, .seconds(300)), .seconds(7200))
+        return now - last.time >= delay ? last.snapshot : nil
     }
 
     /// Whether a snapshot was put to the proof after another one was found to be damaged.
