@@ -38,6 +38,8 @@ private struct ListedArchive {
 }
 
 extension ArchiveCopier {
+    /// How many bytes of replacements are held in memory. Further segments are checked, and read again later.
+    private static let maxHeldBytes = 256 << 20
     private static let closedSuffixes = [
         "", ArchiveDirectory.storedSuffix, ArchiveDirectory.timesSuffix, ArchiveDirectory.manifestSuffix,
     ]
@@ -115,14 +117,20 @@ extension ArchiveCopier {
         }
     }
 
-    /// The first closed segment of the copy that another spool has continued differently in the source.
+    /// The first segment of the copy that another spool has continued differently in the source.
     ///
     /// For example, the source goes down during segment 4, and the copy gets segments 4 to 6. Then the spool is lost. The next
     /// one continues the source's segment 4 with the same entries, but with other time marks, and closes it elsewhere.
     private func fork(of own: ListedArchive, from theirs: ListedArchive) throws(BackupError) -> SegmentName? {
         var fork: SegmentName?
-        for segment in own.segments.intersection(theirs.segments).sorted(by: >) where own.isClosed(segment) {
+        for segment in own.segments.intersection(theirs.segments).sorted(by: >) {
             let path = "\(own.folder)\(segment)"
+            guard own.isClosed(segment) else {
+                guard theirs.isClosed(segment), !own.pieces(of: segment).isEmpty else { continue }
+                let (kept, found) = (try CheckedPieces(path, in: self.copy), try CheckedSegment(path, in: self.source))
+                if kept.exceeds(found) || kept.diverges(from: found.times ?? []) { fork = segment }
+                continue
+            }
             guard let manifest = try Self.manifest(of: path, in: self.copy) else { continue }
             if let other = try Self.manifest(of: path, in: self.source) {
                 if other == manifest { break }
@@ -136,34 +144,58 @@ extension ArchiveCopier {
         return fork
     }
 
-    /// Moves the copy's segments from a fork on aside, if the source has all their entries intact.
+    /// Moves the copy's segments from a fork on aside and replaces them, if the source has all their entries intact.
     /// - Returns: Whether it has.
     private func abandon(_ own: ListedArchive, from fork: SegmentName) throws(BackupError) -> Bool {
         let segments = own.segments.filter { $0 >= fork }.sorted(by: >)
         let last = "\(own.folder)\(segments[0])"
         var needed = max(segments[0].entryBefore, try CheckedPieces(last, in: self.copy).lastEntry)
         needed = max(needed, try Self.manifest(of: last, in: self.copy)?.last.index ?? 0)
+        guard let replacement = try self.replacement(in: own.folder, from: fork, through: needed) else { return false }
+        // From the end, and each manifest last, so that the fork is found again after an interruption.
+        let suffixes = [KeyList.suffix, ArchiveDirectory.jumpSuffix] + Self.closedSuffixes
+        let names = segments.flatMap { segment -> [String] in
+            own.pieces(of: segment).reversed() + suffixes.map { "\(own.folder)\(segment)\($0)" }
+        }
+        try self.writer.exclusively(in: own.location) { () throws(BackupError) in
+            try self.displace(names, in: own.folder)
+            for file in replacement { try self.put(file.name, file.bytes) }
+        }
+        return true
+    }
+
+    /// Reads the source's files from a fork on, in the order in which to write them.
+    /// - Returns: Nil unless they are intact through the entry.
+    private func replacement(
+        in folder: String, from fork: SegmentName, through entry: UInt64
+    ) throws(BackupError) -> [(name: String, bytes: [UInt8])]? {
+        var files: [(name: String, bytes: [UInt8])] = []
+        var size = 0
         var next = fork
-        while next.entryBefore < needed {
-            let found = try CheckedSegment("\(own.folder)\(next)", in: self.source)
+        while next.entryBefore < entry {
+            let path = "\(folder)\(next)"
+            let found = try CheckedSegment(path, in: self.source)
             guard found.isWhole, let manifest = found.manifest else {
-                guard try CheckedPieces("\(own.folder)\(next)", in: self.source).lastEntry >= needed else { return false }
+                let tail = try CheckedPieces(path, in: self.source)
+                guard tail.lastEntry >= entry else { return nil }
+                for (number, bytes) in tail.pieces.enumerated() where size < Self.maxHeldBytes {
+                    files.append((ArchivePiece.name(path, UInt64(number)), bytes))
+                }
                 break
             }
             next = manifest.successor
-        }
-        // From the end, and each manifest last, so that the fork is found again after an interruption.
-        try self.writer.exclusively(in: own.location) { () throws(BackupError) in
-            for segment in segments {
-                try self.remove(own.pieces(of: segment).reversed())
-                for suffix in [KeyList.suffix, ArchiveDirectory.jumpSuffix] + Self.closedSuffixes {
-                    let name = "\(own.folder)\(segment)\(suffix)"
-                    guard let bytes = try self.copy.readIfPresent(name, limit: CheckedSegment.maxFileSize) else { continue }
-                    try self.moveAside(name, bytes)
-                }
+            guard size < Self.maxHeldBytes else { continue }
+            let jump = path + ArchiveDirectory.jumpSuffix
+            if let bytes = try self.source.readIfPresent(jump, limit: CheckedSegment.maxFileSize) {
+                files.append((jump, bytes))
+            }
+            for suffix in Self.closedSuffixes {
+                guard let bytes = found.intact[suffix] else { continue }
+                files.append((path + suffix, bytes))
+                size += bytes.count
             }
         }
-        return true
+        return files
     }
 
     /// Lets the copy's archive begin with the first segment that is needed, if it lacks any before that. Otherwise they would
@@ -196,6 +228,10 @@ extension ArchiveCopier {
         }
         return try self.writer.exclusively(in: own.location) { () throws(BackupError) in
             let existing = try CheckedSegment(path, in: self.copy)
+            // A whole file hides the segment's pieces.
+            if !existing.isWhole, !own.pieces(of: segment).isEmpty, try CheckedPieces(path, in: self.copy).exceeds(found) {
+                return false
+            }
             let isWhole = try self.merge(found, into: existing, at: path)
             // Marks that were cut off at the end of a line look intact.
             let times = path + ArchiveDirectory.timesSuffix
@@ -229,7 +265,11 @@ extension ArchiveCopier {
             guard common < offered.pieces.count, common == kept.pieces.count || replaces else { return }
             let present = try self.copy.list("\(path)\(ArchivePiece.folderSuffix)/").map(\.name)
             // From the end, so that the rest is a chain at every moment.
-            try self.remove(present.filter { $0 >= ArchivePiece.name(path, UInt64(common)) }.sorted(by: >))
+            let replaced = present.filter { $0 >= ArchivePiece.name(path, UInt64(common)) }.sorted(by: >)
+            // Only the copy may have another spool's time marks, or what follows a damaged piece.
+            let unique = ArchivePiece.name(path, UInt64(offered.diverges(from: kept.times) ? common : kept.pieces.count))
+            try self.displace(replaced.filter { $0 >= unique }, in: own.folder)
+            try self.remove(replaced.filter { $0 < unique })
             for number in common..<offered.pieces.count {
                 try self.put(ArchivePiece.name(path, UInt64(number)), offered.pieces[number])
             }

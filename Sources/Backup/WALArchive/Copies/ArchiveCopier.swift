@@ -57,6 +57,9 @@ package final class ArchiveCopier {
         let isSame = own.isWhole && own.manifest == theirs.manifest ?? own.manifest
         if replacesLog || isSame, theirs.times?.count ?? 0 > own.times?.count ?? 0 {
             suffixes.append(ArchiveDirectory.timesSuffix)
+            if let times = own.times, theirs.times?.starts(with: times) != true {
+                try self.preserve(path + ArchiveDirectory.timesSuffix, times, in: FileName(path).folder)
+            }
         }
         for suffix in suffixes {
             if let bytes = theirs.intact[suffix] { try self.put(path + suffix, bytes) }
@@ -80,6 +83,23 @@ package final class ArchiveCopier {
     func moveAside(_ name: String, _ bytes: [UInt8]) throws(BackupError) {
         try self.copy.put("\(FileName(name).folder).\(FileName(name).leaf).damaged", bytes, if: .always)
         try self.remove([name])
+    }
+
+    /// Moves files of an archive aside that the source's will replace, in this order. None is removed before all are saved.
+    func displace(_ names: [String], in folder: String) throws(BackupError) {
+        var saved: [String] = []
+        for name in names {
+            guard let bytes = try self.copy.readIfPresent(name, limit: CheckedSegment.maxFileSize) else { continue }
+            try self.preserve(name, bytes, in: folder)
+            saved.append(name)
+        }
+        try self.remove(saved)
+    }
+
+    /// Saves a file outside its folder of pieces, which is removed later. The hash keeps one version from overwriting another.
+    private func preserve(_ name: String, _ bytes: [UInt8], in folder: String) throws(BackupError) {
+        let leaf = name.dropFirst(folder.count).split(separator: "/").joined(separator: "-")
+        try self.copy.put("\(folder).\(leaf).\(sha256(bytes).prefix(8)).replaced", bytes, if: .always)
     }
 
     func remove(_ names: [String]) throws(BackupError) {

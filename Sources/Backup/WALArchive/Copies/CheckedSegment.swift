@@ -82,6 +82,9 @@ struct CheckedPieces {
         }
     }
 
+    /// Whether they have entries after the end of a closed segment of the same name.
+    func exceeds(_ segment: CheckedSegment) -> Bool { self.lastEntry > segment.manifest?.last.index ?? .max }
+
     /// Whether these time marks of the same segment come from another spool.
     func diverges(from times: [UInt8]) -> Bool { zip(self.times, times).contains { $0 != $1 } }
 }
