@@ -1,10 +1,12 @@
-internal import Platform
 package import Backups
+package import Platform
 package import Resources
 
 /// What is known of one copy of a cluster's backups.
 package struct CopyObservation: Sendable, Hashable {
     package var name: String
+    /// When this controller began to read it.
+    package var observedSince: Timestamp?
     /// Nil until it has been listed.
     package var snapshots: SnapshotListing?
     /// Not current while files were lost, or copied out of order, since it was made.
@@ -43,7 +45,20 @@ package struct CopyObservation: Sendable, Hashable {
     }
 }
 
+extension EtcdCluster {
+    /// Whether `mode: Auto` has yet to compare an earlier cluster's WAL in the first store with that in the copies.
+    package var comparesCopies: Bool {
+        self.status.currentTimeline == nil && self.spec.bootstrap?.mode == .auto && self.spec.backup?.copies.isEmpty == false
+    }
+}
+
 extension SnapshotListing {
+    /// The snapshots whose WAL archives are listed for a cluster.
+    package func archiveBases(for cluster: EtcdCluster) -> [SnapshotManifest] {
+        guard cluster.comparesCopies else { return self.snapshots }
+        return (self.snapshots + self.others.filter { $0.labels.cluster == cluster.metadata.name }).oldestFirst
+    }
+
     /// The names of the snapshots that must stay: those with a pin, and those that are to get one. A standby
     /// cannot write pins, so its requests keep nothing.
     package func pins(of cluster: EtcdCluster) -> Set<String> {

@@ -199,6 +199,30 @@ struct InitialDataTests {
         #expect(decide(input).status.blocked.contains { $0.reason.contains(name) } == (name != "lost+found"))
     }
 
+    @Test(
+        "Mode Auto waits only for a copy that has more entries and ends much later",
+        arguments: [(600, 5, true), (2, 5, false), (600, 0, false)])
+    func copyAhead(seconds: Int, entries: Int, waits: Bool) throws {
+        var play = Self.recreated(Self.recovered(by: .object), retainsData: false, wasLost: true) { $0.mode = .auto }
+        play.cluster.spec.backup?.copies = [BackupCopySpec(name: "offsite")]
+        var input = play.input
+        let newest = try #require(play.model.snapshots.last)
+        var segment = SegmentSummary(
+            directory: "/copy", name: "a.wal", clusterID: newest.labels.clusterID, after: 0,
+            last: newest.lastEntry + UInt64(entries))
+        segment.times = newest.labels.takenAt...(newest.labels.takenAt + .seconds(seconds))
+        var copy = CopyObservation(name: "offsite")
+        copy.observedSince = input.now
+        input.observed.copies = [copy]
+        #expect(decide(input).action == nil)
+        input.observed.copies[0].failure = BackupStoreProblem(BackupError(.unavailable, "it is down"))
+        #expect(decide(input).action?.name == "ResolveTarget")
+        copy.snapshots = input.observed.snapshots
+        copy.archives.segments = [segment]
+        input.observed.copies = [copy]
+        #expect(decide(input).action?.name == (waits ? nil : "ResolveTarget"))
+    }
+
     @Test("The history keeps the newest 100 requests, and merging it again changes nothing")
     func bounded() {
         let (older, newer) = ((0..<80).map(String.init), (60..<140).map(String.init))

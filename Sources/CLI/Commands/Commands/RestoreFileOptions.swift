@@ -1,4 +1,5 @@
 internal import APIClient
+internal import ClusterState
 internal import ExternalBackups
 internal import Codecs
 internal import Backups
@@ -172,6 +173,10 @@ struct RestoreFileOptions: ParsableArguments {
         let sources = sources.isEmpty ? [access.store].compactMap(\.self) : sources.map(access.path)
         try access.namingAlternatives(to: sources.first) {
             try self.run(from: sources, to: point, Output.standard(), disk: access.disk, identities: access.identities)
+        }
+        for copy in access.copies where sources.first == access.store && point.target == .latest {
+            Output.standard().note(
+                "The copy \(copy.name) was not read, and may have later writes. To read it, add: --copy \(copy.name)\n")
         }
     }
 

@@ -118,7 +118,9 @@ final class CopyWorker: Sendable {
         self.listings = ArchiveListings(disk: disk, clock: executor.clock)
         self.disk = disk
         self.clock = executor.clock
-        self.state = Mutex(State(observation: CopyObservation(name: location.name)))
+        var observation = CopyObservation(name: location.name)
+        observation.observedSince = executor.clock.now()
+        self.state = Mutex(State(observation: observation))
     }
 
     var observation: CopyObservation {
@@ -133,8 +135,13 @@ final class CopyWorker: Sendable {
     }
 
     func update(_ job: CopyJob) {
-        let uptime = self.clock.uptime()
+        let (uptime, now) = (self.clock.uptime(), self.clock.now())
         self.state.withLock { state in
+            // A listing from before the mode was set lacks the earlier cluster's WAL.
+            if job.cluster.comparesCopies, state.job?.cluster.comparesCopies == false {
+                state.observation.snapshots = nil
+                state.observation.observedSince = now
+            }
             state.job = job
             state.updatedAt = uptime
             state.lacksSpoolSince = job.spool == nil ? state.lacksSpoolSince ?? uptime : nil
@@ -281,7 +288,8 @@ final class CopyWorker: Sendable {
             let input = SnapshotInput(
                 snapshots: job.snapshots.map(\.name), owner: job.owner,
                 restoreSnapshots: job.cluster.status.backup.restoreSnapshots,
-                permissions: [job.mayCopy, job.mayRemove, job.archive == nil], changes: state.changes,
+                permissions: [job.mayCopy, job.mayRemove, job.archive == nil, job.cluster.comparesCopies],
+                changes: state.changes,
                 damagedSegments: job.damagedSegments, runStart: state.observation.archive?.runStart)
             return state.snapshotLane.begin(input, at: uptime)
         }
@@ -356,7 +364,7 @@ final class CopyWorker: Sendable {
     private func publish(_ listing: SnapshotListing, _ job: CopyJob) async -> CopyObservation {
         let (changes, reached) = self.state.withLock { ($0.changes, $0.observation.archive) }
         var archives = ArchiveListing()
-        if job.cluster.spec.backup?.archive != nil, job.cluster.status.currentTimeline != nil {
+        if job.cluster.spec.backup?.archive != nil, job.cluster.status.currentTimeline != nil || job.cluster.comparesCopies {
             // Only what the copy has reached may outdate its listing.
             let none = LogPosition(index: 0, term: 0)
             var key = ArchiveObservation(
@@ -366,7 +374,8 @@ final class CopyWorker: Sendable {
             key.completeUntil = reached?.completeUntil
             key.storeChanges = changes
             archives = await self.listings.listing(
-                of: job.listingPaths, listing.snapshots, archive: key, damaged: job.damagedSegments, waits: true)
+                of: job.listingPaths, listing.archiveBases(for: job.cluster), archive: key, damaged: job.damagedSegments,
+                waits: true)
         }
         self.state.withLock { state in
             state.observation.snapshots = listing

@@ -97,7 +97,8 @@ extension LiveObserver {
         await self.observeSnapshots(places, &observed)
         await self.storeHostFiles(of: cluster, &observed)
         observed.archive = await self.archive(of: cluster, places, observed, beganAt, continuesArchive: continuesArchive)
-        if cluster.spec.backup?.archive != nil, !cluster.status.isStandby, let snapshots = observed.snapshots?.snapshots,
+        if cluster.spec.backup?.archive != nil, !cluster.status.isStandby,
+            let snapshots = observed.snapshots?.archiveBases(for: cluster),
             let listings = self.archiveListings
         {
             let damaged = observed.damagedSegmentPaths(cluster.status)

@@ -92,7 +92,8 @@ extension RuleContext {
         let snapshots = self.predecessorSnapshots
         guard !snapshots.isEmpty else { return .local }
         // Of a lost cluster, hosts are expected to be missing.
-        return (listing.conflict == nil ? self.silentHostsWait : nil) ?? .latestBackup(snapshots)
+        return (listing.conflict == nil ? self.silentHostsWait : nil) ?? self.copiesWait(before: snapshots)
+            ?? .latestBackup(snapshots)
     }
 
     /// For the successor of a deleted cluster, which may have left its data on a host that does not respond.

@@ -136,7 +136,8 @@ extension RestoreRules {
         case .known(let choice):
             self.event(
                 "RecoveryPlanned",
-                "The cluster is created from the latest point in its backup store, revision \(choice.resolved.revision).")
+                "The cluster is created from the latest point in its backup store, revision \(choice.resolved.revision)."
+                    + self.copiesNote(on: choice))
             self.beginOperation(choice, for: nil, fingerprint: RestoreHistory.automatic)
             return self.takeRestoreStep()
         case .ask(let action, let why):
@@ -152,7 +153,9 @@ extension RestoreRules {
     private mutating func begin(_ restore: EtcdRestore, with choice: RestoreChoice) -> RuleResult? {
         let name = restore.metadata.name
         self.event(
-            "RecoveryApproved", "Restore \(name) starts from \(choice.origin), up to \(choice.resolved.meaning).", .warning)
+            "RecoveryApproved",
+            "Restore \(name) starts from \(choice.origin), up to \(choice.resolved.meaning)." + self.copiesNote(on: choice),
+            .warning)
         if let replaced = self.openRestores.first(where: { $0.metadata.name == self.restoration?.request }) {
             self.refuse(replaced, .outdated, "It was replaced by the restore \(name) before it had finished.")
         }
