@@ -47,11 +47,18 @@ extension RuleContext {
         return local.clusterID == self.status.currentTimeline ? local : nil
     }
 
-    /// The highest revision that can be compacted without ending an external cluster's timeline. An archive that has failed
+    /// Whether the spool is full, or has fallen a minute behind during a failure. Failed uploads alone do not stop it.
+    private var hasSpoolingStopped: Bool {
+        guard let archive = self.input.observed.archive, archive.failure != nil else { return false }
+        guard !archive.isSpoolFull, let until = self.archivedRevisions?.completeUntil else { return true }
+        return self.now - until >= .seconds(60)
+    }
+
+    /// The highest revision that can be compacted without ending an external cluster's timeline. A spool that has stopped
     /// sets no limit: the cluster must not fill up because of its backups.
     var compactionLimit: Int64 {
         guard self.mode.archivesFromWatch, self.spec.backup?.archive != nil, self.ownsStore,
-            self.input.observed.archive?.failure == nil
+            !self.hasSpoolingStopped
         else { return .max }
         return Int64(clamping: self.archivedRevisions?.position.index ?? 0)
     }
