@@ -159,10 +159,11 @@ struct DiagnosisTests {
         #expect(compacted { $0.observed.archive?.completeUntil = self.now + .seconds(1) } == 900)
         #expect(compacted { $0.observed.archive?.failure = "the spool is full" } == 1000)
         test.observed.archive?.failure = "uploads fail"
+        test.observed.archive?.isSpooling = true
         test.observed.archive?.spool = SpooledLog(clusterID: "a", position: position, completeUntil: test.now)
         #expect(compacted { _ in } == 900)
         #expect(compacted { $0.observed.archive?.isSpoolFull = true } == 1000)
-        #expect(compacted { $0.observed.archive?.spool?.completeUntil = self.now } == 1000)
+        #expect(compacted { $0.observed.archive?.spool?.completeUntil = self.now - .seconds(1) } == nil)
     }
 
     @Test("Nothing is done about NOSPACE while a member's quota is unknown, or known only from old metrics")

@@ -34,6 +34,8 @@ public struct ArchiveObservation: Sendable, Hashable {
     package var unreachablePath: String?
     /// Whether the cause of ``failure`` is that the spool has reached its limit, or its volume's reserve.
     package var isSpoolFull = false
+    /// Whether ``failure`` can concern only the store, because the spool is being written.
+    package var isSpooling = false
     /// When archiving was last paused for that reason. Stays set after it has resumed.
     package var pausedAt: Timestamp?
     /// What the watch stream reported and the archive lacks.

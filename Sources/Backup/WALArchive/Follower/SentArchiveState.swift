@@ -143,6 +143,7 @@ struct SentArchiveState: Sendable {
             SpooledLog(clusterID: $0.clusterID, position: $0.position, completeUntil: $0.completeUntil)
         }
         let lacksSince = self.sent == nil ? self.waiting.since(after: 0) : seen.lacksSince
+        seen.isSpooling = local != nil && local?.failure == nil
         seen.storeChanges = self.storeChanges
         seen.resizedFiles = self.resizedFiles
         seen.failure = seen.failure ?? self.problem(local, lacksSince, maxLag, now)

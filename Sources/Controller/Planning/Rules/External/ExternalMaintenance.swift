@@ -47,11 +47,10 @@ extension RuleContext {
         return local.clusterID == self.status.currentTimeline ? local : nil
     }
 
-    /// Whether the spool is full, or has fallen a minute behind during a failure. Failed uploads alone do not stop it.
+    /// Whether the spool is full or cannot be written. Failed uploads alone do not stop it.
     private var hasSpoolingStopped: Bool {
         guard let archive = self.input.observed.archive, archive.failure != nil else { return false }
-        guard !archive.isSpoolFull, let until = self.archivedRevisions?.completeUntil else { return true }
-        return self.now - until >= .seconds(60)
+        return archive.isSpoolFull || !archive.isSpooling
     }
 
     /// The highest revision that can be compacted without ending an external cluster's timeline. A spool that has stopped
