@@ -235,6 +235,21 @@ import WALArchive
         #expect(report.revision == 3 && report.hashKV == 1_090_769_097)
     }
 
+    @Test("A retention record has the compaction in force and the limit of the WAL")
+    func retentionRecordWithHistory() async throws {
+        let directory = try TemporaryDirectory()
+        _ = try self.load("48066dc", in: directory)
+        let store = "\(directory.path)/bucket"
+        let listing = try await DirectorySnapshotStore(path: store, disk: RealDisk(), inspect: SnapshotInspector.inspect).list()
+        var policy = RetentionPolicy(rules: Retention(monthly: 12), hasArchive: true, schedule: nil)
+        policy.rules.window = .seconds(14 * 86_400)
+        policy.rules.walOnlyInWindow = true
+        policy.history = .period(.seconds(3600))
+        #expect(listing.retentionRecords?.values.first == .readable(RetentionRecord(policy: policy)))
+        let report = try Restore.resolve(RestoreRequest(from: [store], to: "\(directory.path)/out"), disk: RealDisk())
+        #expect(report.revision == 3 && report.hashKV == 1_827_592_406)
+    }
+
     @Test func theLogInPiecesIsRestoredToItsEnd() throws {
         let disk = RealDisk()
         let directory = try TemporaryDirectory()

@@ -1,8 +1,7 @@
 package import Platform
 
-// A file in cold storage, such as S3 Glacier, is intact, but cannot be read until the user restores it in the bucket. No
-// recovery window rests on it, and retention counts it like any other.
-
+/// A file in cold storage, such as S3 Glacier, is intact, but cannot be read until the user restores it in the bucket. No
+/// recovery window rests on it, and retention counts it like any other.
 package enum ColdStorage {
     /// A sentence without its full stop.
     package static let remedy =

@@ -234,10 +234,12 @@ struct RetentionChangeTests {
             #expect(restores(revisions[1] + 1) == [true, true])
 
             world.approvePendingRemovals()
-            try await world.run(for: .seconds(150))
-            #expect(try Self.counts(world) == [8, 8] && world.status.backup.findings == [])
-            #expect(restores(revisions[1]) == [true, true] && restores(revisions[1] + 1) == [false, false])
-            #expect(restores(revisions[5] + 1) == [true, true])
+            // Only whole segments are removed, an hour after they were closed.
+            for _ in 0..<2 { try await world.pass(hours: 1) }
+            #expect(try Self.counts(world) == [10, 10] && world.status.backup.findings == [])
+            #expect(restores(revisions[1]) == [true, true])
+            #expect(restores(revisions[1] + 1) == [false, false])
+            #expect(restores(revisions[7] + 1) == [true, true])
             try world.checkStatus()
             try world.checkCopy()
         }
