@@ -92,7 +92,7 @@ public enum Planner {
         }
         guard let synced, synced.status == .false else { return Plan(steps: steps, blocked: blocked, summary: summary) }
         var plan = Plan(steps: steps, blocked: blocked, summary: "\(summary) \(self.doubt(synced.reason))")
-        plan.notes = [synced.message]
+        plan.notes = [synced.message] + input.cluster.status.conditions.filter { $0.type == "FieldsDeferred" }.map(\.message)
         return plan
     }
 

@@ -67,15 +67,18 @@ struct BackupsCommandTests {
         }
     }
 
-    @Test("While retention is paused, a pending removal is not approved, but a snapshot that only a copy has can be pinned")
-    func pendingRemoval() async throws {
-        var (report, paused) = (Self.report, Samples.cluster())
-        paused.spec.paused = true
+    @Test(
+        "During a pause or with a refused spec, a removal is not approved, but a copy's snapshot can be pinned",
+        arguments: [true, false])
+    func pendingRemoval(isPaused: Bool) async throws {
+        var (report, object) = (Self.report, Samples.cluster())
+        object.spec.paused = isPaused
+        object.metadata.annotations[SpecRefusal.annotation] = isPaused ? nil : "the window is too short"
         var removal = PendingRemoval(copy: "offsite", cause: "retention changed")
         removal.id = "change-1"
         let copied = Self.row("01", 10, 1 << 20, [], until: "21")
         report.pendingRemovals = [PendingRemovalReport(removal, snapshots: [copied])]
-        let (response, cluster) = (report.json(), paused.json())
+        let (response, cluster) = (report.json(), object.json())
         try await FakeController.run { request in
             .ok(request.path == Self.path ? response : cluster)
         } _: { controller, address in

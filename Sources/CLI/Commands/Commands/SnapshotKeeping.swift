@@ -37,6 +37,9 @@ struct SnapshotKeeping {
         try await self.request(name, isPinned: isPinned)
         try await self.awaitPin(name, isPinned: isPinned)
         self.context.print(isPinned ? "\(name) is pinned" : "\(name) is unpinned; retention may remove it at once")
+        if !isPinned, let note = SpecFileNote(object.metadata.annotations[SpecFileNote.annotation]), note.pins.contains(name) {
+            self.context.note("warning: \(note.file) still pins it. Remove the pin there, on every host that has this spec.\n")
+        }
     }
 
     /// The cluster's object, if this controller is the one that writes its backups.
@@ -99,6 +102,13 @@ struct SnapshotKeeping {
         guard !isPinBlocked, !object.spec.paused, object.status.backup.verification?.damage == nil else {
             throw CommandError(
                 .unsafe, "nothing was removed: retention is paused. To see why:  quorate backups \(self.cluster)")
+        }
+        // The user may believe that the newer spec's retention is the one that applies.
+        let annotations = object.metadata.annotations
+        if let problem = annotations[SpecRefusal.annotation]
+            ?? SpecFileNote(annotations[SpecFileNote.annotation])?.problem?.message
+        {
+            throw CommandError(.unsafe, "nothing was removed, because the cluster's latest spec is not applied: \(problem)")
         }
         self.context.print(["These backups will be removed now. This cannot be undone."] + BackupsView.pending(pending))
         try confirm()
