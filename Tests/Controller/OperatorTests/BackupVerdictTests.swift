@@ -105,6 +105,37 @@ struct BackupVerdictTests {
         #expect(stores.map(\.wal) == [[], ["new", "old"], nil])
     }
 
+    @Test("A standby reports a missing pinned snapshot, and what it does not check")
+    mutating func standby() {
+        self.input.cluster.status.backup.writer = BackupWriter(uid: "u", term: 1, host: "cp-2", isStandby: true)
+        #expect(self.findings.map(\.severity) == [.info])
+        self.input.observed.snapshots?.brokenPins = ["audit"]
+        #expect(self.findings.map(\.reason) == ["PinnedSnapshotUnusable", "Standby"])
+    }
+
+    @Test("A writer warns that it cannot renew its lease")
+    mutating func leaseRenewal() {
+        self.input.cluster.status.backup.writer = BackupWriter(uid: "u", term: 1, host: "cp-1", isStandby: false)
+        self.input.observed.external = ExternalObservation()
+        self.input.observed.external?.electionFailure = "access denied"
+        #expect(self.findings.contains { $0.reason == "LeaseRenewalFailed" && $0.severity == .warning })
+    }
+
+    @Test("A pinned snapshot without a result is verified before the schedule is due, once")
+    mutating func unverifiedPin() throws {
+        let (name, now) = (try #require(self.input.observed.snapshots?.snapshots.last?.name), self.input.now)
+        self.input.cluster.spec.backup?.verification = VerificationSpec(schedule: "0 5 * * *")
+        self.input.cluster.status.backup.verification = VerificationStatus()
+        self.input.cluster.status.backup.verification?.lastScheduledTime = now
+        #expect(decide(self.input).status.backup.verification?.underWay == nil)
+        self.input.observed.snapshots?.pinned = [name]
+        #expect(decide(self.input).status.backup.verification?.underWay?.snapshot == name)
+        self.input.cluster.status.backup.verification?.proofs = [
+            SnapshotVerification(snapshot: name, number: 1, takenAt: now, revision: 1, result: .checked, time: now)
+        ]
+        #expect(decide(self.input).status.backup.verification?.underWay == nil)
+    }
+
     @Test("A damaged pinned snapshot is a failure, however old it is")
     mutating func damagedPin() {
         self.input.observed.snapshots?.damaged["audit.manifest.json"] = "it is truncated"

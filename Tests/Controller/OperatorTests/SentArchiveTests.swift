@@ -173,7 +173,7 @@ struct SentArchiveTests {
         let seen = try #require(await machine.look())
         #expect(seen.position.index == 3 && seen.spool?.position.index == 9 && seen.lacksSince == since)
         let message = "The WAL is still archived on this host, in /backups/archive; nothing has been uploaded to s3://etcd/"
-        #expect(seen.failure?.hasSuffix("\(message)orders since \(since)") == true, "\(seen.failure ?? "")")
+        #expect(seen.failure?.hasSuffix("\(message)orders since at least \(since)") == true, "\(seen.failure ?? "")")
 
         var play = Play(replicas: 1) { spec in
             spec.backup = BackupSpec()
@@ -562,7 +562,9 @@ struct SentArchiveStateTests {
         state.receive(ArchiveError("no answer"), at: Self.start)
         state.receive(ArchiveError("no answer"), at: Self.start + .seconds(30))
         #expect(Self.failure(state, after: 59) == nil && state.failures == 2)
-        #expect(Self.failure(state, after: 60)?.hasSuffix("nothing has been uploaded to s3://b since \(Self.start)") == true)
+        #expect(
+            Self.failure(state, after: 60)?.hasSuffix("nothing has been uploaded to s3://b since at least \(Self.start)")
+                == true)
         state.receive(Self.delivery(3), at: Self.start + .seconds(60))
         #expect(Self.failure(state, after: 120) == nil && state.failures == 0)
     }

@@ -187,9 +187,10 @@ struct SentArchiveState: Sendable {
         }
         let isLate = lacksSince.map { now - $0 > maxLag } ?? false
         guard isLate || now - failure.since >= Self.timeout else { return nil }
+        // The outage may have begun before this process started.
         let since = min(lacksSince ?? failure.since, failure.since)
         return "\(failure.message). The WAL is still archived on this host, in \(self.spool); nothing has been "
-            + "uploaded to \(self.bucket) since \(since)"
+            + "uploaded to \(self.bucket) since at least \(since)"
     }
 }
 

@@ -91,6 +91,8 @@ struct BackupCheck {
             let prefix = condition.map { "\($0.type) is \($0.status.rawValue): " } ?? ""
             self.add(subject, prefix + finding.message, severity: finding.severity)
         }
+        // The writer verifies and copies. A standby has a finding that says so.
+        guard !status.isStandby else { return }
         if let last = status.backup.verification?.lastGood?.time {
             self.addVerification(name, at: last)
         } else if spec.verification == nil {

@@ -17,7 +17,7 @@ struct BackupVerdict {
 
     /// The most severe first. `BackupReady` displays a critical finding that names no other condition.
     var findings: [BackupFinding] {
-        let single = [self.firstStore, self.rollback, self.encryptionKeys, self.verification, self.heartbeat]
+        let single = [self.firstStore, self.rollback, self.encryptionKeys, self.verification, self.heartbeat, self.election]
         var all = single.compactMap(\.self) + self.copies + self.retention
         all += self.status.backup.copies.compactMap(self.verificationFailure)
         all += self.stores.compactMap(self.missingIdentity) + self.stores.compactMap(self.unusablePin)
@@ -204,13 +204,16 @@ struct BackupVerdict {
     }
 
     private var stores: [ListedStore] {
-        guard self.builder.spec.backup != nil, !self.status.isStandby else { return [] }
-        let copies = self.observed.copies.map { copy in copy.snapshots.map { ListedStore(copy: copy, listing: $0) } }
+        guard self.builder.spec.backup != nil else { return [] }
+        let copies = (self.status.isStandby ? [] : self.observed.copies).map { copy in
+            copy.snapshots.map { ListedStore(copy: copy, listing: $0) }
+        }
         return ([self.observed.snapshots.map { ListedStore(listing: $0) }] + copies).compactMap(\.self)
     }
 
     private func unusablePin(in store: ListedStore) -> BackupFinding? {
-        let verification = self.status.backup[verificationOf: store.copy?.name]
+        // A standby's results date from when it was the writer, and the snapshot may have been repaired since.
+        let verification = self.status.isStandby ? nil : self.status.backup[verificationOf: store.copy?.name]
         let broken = store.listing.brokenPins
         for name in store.listing.pins(of: self.builder.cluster).union(broken).sorted() {
             let snapshot = store.listing.snapshots.first { $0.name == name }
@@ -229,7 +232,7 @@ struct BackupVerdict {
 
     /// Identities that cannot be read are no finding, because they may be kept offline.
     private func missingIdentity(in store: ListedStore) -> BackupFinding? {
-        guard let identities = self.observed.identityIDs else { return nil }
+        guard !self.status.isStandby, let identities = self.observed.identityIDs else { return nil }
         let (snapshots, archives) = (store.listing.snapshots, store.copy?.archives ?? self.observed.archives)
         guard !RequiredIdentities(snapshots: snapshots, segments: archives.segments).missing(from: identities).isEmpty else {
             return nil
@@ -262,9 +265,13 @@ struct BackupVerdict {
         if let pause = self.retentionPause {
             findings.append(BackupFinding(pause.severity, "RetentionPaused", "No snapshot expires \(pause.period)."))
         }
-        if let file = self.observed.snapshots?.damaged.keys.min(), self.builder.recentDamage == nil {
+        if let (file, damage) = self.observed.snapshots?.damaged.min(by: { $0.key < $1.key }), self.builder.recentDamage == nil
+        {
             let message =
-                "\(file) is damaged, which can keep old WAL from expiring. Repair that snapshot or move its files away."
+                damage.hasPrefix("is missing")
+                ? "\(file) \(damage). That can keep old WAL from expiring. Put the snapshot's files back, or wait until "
+                    + "retention removes the snapshot that follows it."
+                : "\(file) is damaged, which can keep old WAL from expiring. Repair that snapshot or move its files away."
             findings.append(BackupFinding(.warning, "OlderFilesDamaged", message))
         }
         return findings

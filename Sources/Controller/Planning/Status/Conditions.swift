@@ -120,7 +120,7 @@ struct Conditions {
         }
     }
 
-    /// A standby has it only while it could not take over.
+    /// A standby has it only while it could not take over, or has a critical finding.
     func backupReady() -> Condition? {
         if let failure = self.displayFinding(as: "BackupReady") { return failure }
         guard !self.status.isStandby, let last = self.status.backup.lastSnapshot else { return nil }

@@ -26,6 +26,15 @@ extension BackupRules {
         return found.snapshots.map { ($0.snapshots, found.archives) }
     }
 
+    /// The pinned snapshots that always have a result, so that a new writer finds the damage that the last one knew of. Their
+    /// number is limited, because their results are never evicted from the status.
+    private func trackedPins(inCopy copy: String?) -> Set<String> {
+        let observed = self.input.observed
+        let listing = copy == nil ? observed.snapshots : observed.copies.first { $0.name == copy }?.snapshots
+        guard let listing else { return [] }
+        return Set(listing.snapshots.map(\.name).filter { listing.pinned.contains($0) }.suffix(Self.keptVerifications / 2))
+    }
+
     // MARK: What came of it
 
     /// Takes down what came of the proof that was under way.
@@ -66,9 +75,10 @@ extension BackupRules {
             self.tell(proof, known, inCopy: copy)
             known.proofs.removeAll { $0.snapshot == proof.snapshot }
             known.proofs.append(proof)
+            let pins = self.trackedPins(inCopy: copy)
             // The catalog needs what was found damaged for as long as the snapshot is there.
             while known.proofs.count > Self.keptVerifications,
-                let index = known.proofs.dropLast().firstIndex(where: { !$0.foundDamage })
+                let index = known.proofs.dropLast().firstIndex(where: { !$0.foundDamage && !pins.contains($0.snapshot) })
             {
                 known.proofs.remove(at: index)
             }
@@ -165,6 +175,11 @@ extension BackupRules {
         guard anchor > self.now || known.nextScheduledTime.map({ $0 <= self.now }) ?? false else {
             if let name = known.snapshotToRetry(at: self.now) {
                 known.underWay = self.order(snapshots.first { $0.name == name } ?? newest, inCopy: copy)
+            } else if known.proofs.last?.result != .unknown {
+                // Only the last result is reported and retried if it is inconclusive, so a pin must not displace it.
+                let pins = self.trackedPins(inCopy: copy)
+                let unverified = snapshots.first { pins.contains($0.name) && known[$0.name] == nil }
+                known.underWay = unverified.map { self.order($0, inCopy: copy) }
             }
             return
         }

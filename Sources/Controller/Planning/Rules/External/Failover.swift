@@ -105,6 +105,20 @@ extension Conditions {
 }
 
 extension BackupVerdict {
+    /// What a standby leaves to the writer, or why the writer cannot renew its lease.
+    var election: BackupFinding? {
+        guard let writer = self.status.backup.writer else { return nil }
+        if writer.isStandby {
+            return BackupFinding(
+                .info, "Standby",
+                "This controller is a standby, and does not check copies, verification, identities or retention. "
+                    + "\(self.builder.writerName) does: run quorate check \(self.builder.name) there.")
+        }
+        guard let failure = self.builder.input.observed.external?.electionFailure else { return nil }
+        return BackupFinding(
+            .warning, "LeaseRenewalFailed", "This controller cannot renew its lease, so a standby may take over: \(failure)")
+    }
+
     /// Why a standby could not take over. The writer reports on the backups.
     var standbyFailure: BackupFinding? {
         let external = self.builder.input.observed.external
