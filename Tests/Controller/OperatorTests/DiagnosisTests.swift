@@ -160,7 +160,8 @@ struct DiagnosisTests {
         #expect(compacted { $0.observed.archive?.failure = "the spool is full" } == 1000)
         test.observed.archive?.failure = "uploads fail"
         test.observed.archive?.isSpooling = true
-        test.observed.archive?.spool = SpooledLog(clusterID: "a", position: position, completeUntil: test.now)
+        let spool = SpooledLog(clusterID: "a", position: position, completeUntil: test.now)
+        test.observed.archive?.spool = spool
         #expect(compacted { _ in } == 900)
         #expect(compacted { $0.observed.archive?.isSpoolFull = true } == 1000)
         #expect(compacted { $0.observed.archive?.spool?.completeUntil = self.now - .seconds(1) } == nil)

@@ -265,13 +265,10 @@ struct BackupVerdict {
         if let pause = self.retentionPause {
             findings.append(BackupFinding(pause.severity, "RetentionPaused", "No snapshot expires \(pause.period)."))
         }
-        if let (file, damage) = self.observed.snapshots?.damaged.min(by: { $0.key < $1.key }), self.builder.recentDamage == nil
-        {
+        if let file = self.observed.snapshots?.damaged.keys.min(), self.builder.recentDamage == nil {
             let message =
-                damage.hasPrefix("is missing")
-                ? "\(file) \(damage). That can keep old WAL from expiring. Put the snapshot's files back, or wait until "
-                    + "retention removes the snapshot that follows it."
-                : "\(file) is damaged, which can keep old WAL from expiring. Repair that snapshot or move its files away."
+                "\(file) is damaged or missing, which can keep old WAL from expiring. Put that snapshot's files back. Otherwise, "
+                + "move away what is left of them, and wait until retention removes the snapshot that follows it."
             findings.append(BackupFinding(.warning, "OlderFilesDamaged", message))
         }
         return findings
