@@ -17,7 +17,7 @@ struct Restore: ControllerCommand {
             approve it, and exits with code 3. A preview changes and blocks nothing; --cancel withdraws it.
 
             --approve --plan ID runs that plan, or shows a new one if anything has changed since. --approve alone runs the \
-            restore on the command line at once. The command shows each phase, and prints a report. Repeating a request \
+            same restore's waiting plan, or a new restore. The command shows each phase, and prints a report. Repeating a request \
             does not repeat the restore. Ctrl-C withdraws a restore that has not started.
 
             The restored data is built in full before any member is stopped. The old data is moved aside, never deleted, and \
