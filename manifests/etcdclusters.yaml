@@ -1428,7 +1428,7 @@ spec:
                         description: Keep the snapshots and the WAL that restore every point of this last period, such as 14d.
                       walOnlyInWindow:
                         type: boolean
-                        description: Remove the WAL before the window. Older snapshots then restore only their own revision.
+                        description: Remove the WAL before the window. Older snapshots then have no point-in-time recovery.
                         default: false
                     description: Which snapshots are kept. The last intact one is always kept.
                   compression:
@@ -1610,7 +1610,7 @@ spec:
                               description: Keep the snapshots and the WAL that restore every point of this last period, such as 14d.
                             walOnlyInWindow:
                               type: boolean
-                              description: Remove the WAL before the window. Older snapshots then restore only their own revision.
+                              description: Remove the WAL before the window. Older snapshots then have no point-in-time recovery.
                               default: false
                           description: "Which snapshots it keeps. The default is the first store's rules."
                         maxLag:

@@ -344,7 +344,7 @@ extension Retention: Fielded {
             "Keep the snapshots and the WAL that restore every point of this last period, such as 14d.")
         list.field(
             "walOnlyInWindow", &self.walOnlyInWindow, .bool,
-            "Remove the WAL before the window. Older snapshots then restore only their own revision.",
+            "Remove the WAL before the window. Older snapshots then have no point-in-time recovery.",
             isOmitted: !self.walOnlyInWindow)
         list.rule("walOnlyInWindow", message: self.walOnlyInWindow && self.window == nil ? "needs a window, such as 14d" : nil)
     }

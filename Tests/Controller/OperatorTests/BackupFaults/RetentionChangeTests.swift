@@ -220,26 +220,26 @@ struct RetentionChangeTests {
     func limitedWAL() async throws {
         try await Self.withFourSnapshots { world in
             for _ in 0..<4 { try await world.pass(hours: 1) }
-            let revisions = try world.storedSnapshots().map(\.contents.revision)
-            func restores(_ revision: Int64) -> [Bool] {
+            let snapshots = try world.storedSnapshots()
+            func restores(_ target: RestoreTarget) -> [Bool] {
                 [
-                    (try? world.restore(.revision(revision))) != nil,
-                    (try? world.inCopy { try world.restore(.revision(revision)) }) != nil,
+                    (try? world.restore(target)) != nil,
+                    (try? world.inCopy { try world.restore(target) }) != nil,
                 ]
             }
             world.stored.cluster.spec.backup?.retention.window = .seconds(1800)
             world.stored.cluster.spec.backup?.retention.walOnlyInWindow = true
             try await world.run(for: .seconds(90))
             #expect(world.status.backup.pendingRemovals.map { $0.snapshotCount == 0 && $0.walBefore != nil } == [true, true])
-            #expect(restores(revisions[1] + 1) == [true, true])
+            #expect(restores(snapshots[1].targetInWAL) == [true, true])
 
             world.approvePendingRemovals()
             // Only whole segments are removed, an hour after they were closed.
             for _ in 0..<2 { try await world.pass(hours: 1) }
             #expect(try Self.counts(world) == [10, 10] && world.status.backup.findings == [])
-            #expect(restores(revisions[1]) == [true, true])
-            #expect(restores(revisions[1] + 1) == [false, false])
-            #expect(restores(revisions[7] + 1) == [true, true])
+            #expect(restores(.revision(snapshots[1].contents.revision)) == [true, true])
+            #expect(restores(snapshots[1].targetInWAL) == [false, false])
+            #expect(restores(snapshots[7].targetInWAL) == [true, true])
             try world.checkStatus()
             try world.checkCopy()
         }

@@ -2,6 +2,7 @@
 @testable import ClusterState
 import Domain
 import Platform
+import Recovery
 import Resources
 import TestSupport
 
@@ -11,7 +12,7 @@ struct RetentionLedger {
     /// The last uptime at which each set of rules was in force.
     private var lastInForce: [Retention: Duration] = [:]
     private var snapshots: [SnapshotManifest] = []
-    /// The names of the snapshots whose next revision could be restored from the WAL.
+    /// The names of the snapshots shortly after which a time could be restored.
     private var replayable: Set<String> = []
 
     init(isCopy: Bool) {
@@ -41,11 +42,16 @@ struct RetentionLedger {
         }
         self.snapshots = present
         for snapshot in present.suffix(2) where !self.replayable.contains(snapshot.name) {
-            if (try? world.restore(.revision(snapshot.contents.revision + 1))) != nil { self.replayable.insert(snapshot.name) }
+            if (try? world.restore(snapshot.targetInWAL)) != nil { self.replayable.insert(snapshot.name) }
         }
         guard let oldest = present.first(where: { required.contains($0) && self.replayable.contains($0.name) }) else { return }
-        _ = try world.restore(.revision(oldest.contents.revision + 1))
+        _ = try world.restore(oldest.targetInWAL)
     }
+}
+
+extension SnapshotManifest {
+    /// A point that needs the WAL after this snapshot. A revision would not, because later snapshots have it in their history.
+    var targetInWAL: RestoreTarget { .time(self.labels.takenAt + .seconds(20)) }
 }
 
 extension BackupFaultWorld {
