@@ -14,10 +14,27 @@ package struct HostFiles: Sendable, Hashable {
     package let host: String
     /// The contents, by absolute path.
     package private(set) var contents: [String: [UInt8]]
+    /// The distribution that the set was stored with, if its paths suggest another one or none.
+    private let recordedDistribution: String?
 
-    package init(host: String, contents: [String: [UInt8]] = [:]) {
+    package init(host: String, contents: [String: [UInt8]] = [:], distribution: String? = nil) {
         self.host = host
         self.contents = contents
+        self.recordedDistribution = distribution == Self.distribution(of: contents) ? nil : distribution
+    }
+
+    /// The host's Kubernetes distribution, as `--distribution` names it; nil if it is unknown. For a set that was stored without
+    /// one, it is inferred from the paths.
+    package var distribution: String? { self.recordedDistribution ?? Self.distribution(of: self.contents) }
+
+    /// A directory that identifies each distribution. kubeadm is last, because kubespray has its directory too.
+    private static let distributions: KeyValuePairs<String, String> = [
+        "k3s": "/var/lib/rancher/k3s/server", "rke2": "/var/lib/rancher/rke2/server", "k0s": "/var/lib/k0s/pki",
+        "talos": "/system/secrets/etcd", "kubespray": "/etc/ssl/etcd/ssl", "kubeadm": "/etc/kubernetes/pki",
+    ]
+
+    private static func distribution(of contents: [String: [UInt8]]) -> String? {
+        self.distributions.first { _, directory in contents.keys.contains { $0.hasPrefix("\(directory)/") } }?.key
     }
 
     /// Reads files, and directories with all that is in them. Blocks.
@@ -95,7 +112,9 @@ package struct HostFiles: Sendable, Hashable {
 
     var json: [UInt8] {
         let files = self.contents.sorted { $0.key < $1.key }.map { ($0.key, Node.string(Base64.encode($0.value))) }
-        return Node.mapping(["host": .string(self.host), "files": .mapping(Mapping(files))]).json()
+        var fields: [(String, Node)] = [("host", .string(self.host)), ("files", .mapping(Mapping(files)))]
+        if let distribution { fields.append(("distribution", .string(distribution))) }
+        return Node.mapping(Mapping(fields)).json()
     }
 
     /// Nil if the bytes are not such a set, or one of its paths is not plain.
@@ -105,10 +124,11 @@ package struct HostFiles: Sendable, Hashable {
         guard let node = try? Node.read(json: bytes, limits: limits), let entries = node["files"]?.mapping?.entries,
             entries.count <= Self.maxCount
         else { return nil }
-        self.init(host: node["host"]?.string ?? "")
+        var contents: [String: [UInt8]] = [:]
         for entry in entries {
             guard Self.isPlain(entry.key), let data = entry.value.string.flatMap({ Base64.decode($0.utf8) }) else { return nil }
-            self.contents[entry.key] = data
+            contents[entry.key] = data
         }
+        self.init(host: node["host"]?.string ?? "", contents: contents, distribution: node["distribution"]?.string)
     }
 }
