@@ -47,7 +47,8 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module(
             "Recovery",
             "Backups Bolt Digests Domain EtcdWire KineTable KubernetesStorage Platform Store WALArchive WriteAheadLog YAML"),
-        Module("ExternalBackups", "Backups Codecs KubernetesStorage Platform YAML"),
+        Module(
+            "ExternalBackups", "Backups Codecs KubernetesStorage Platform YAML", isCore ? "" : "Crypto CryptoExtras"),
         Module("ObjectRecovery", "Domain EtcdAPI EtcdWire KubernetesStorage Platform Recovery YAML"),
     ],
     "Controller": [

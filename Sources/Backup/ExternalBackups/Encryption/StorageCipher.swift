@@ -1,0 +1,46 @@
+#if canImport(CryptoExtras)
+    internal import Crypto
+    internal import CryptoExtras
+    internal import FoundationEssentials
+#endif
+
+/// A provider of kube-apiserver's encryption at rest whose keys are in the configuration file.
+enum StorageCipher: String, Sendable, CaseIterable {
+    case aescbc, aesgcm, secretbox
+
+    /// In bytes.
+    var keySizes: [Int] { self == .secretbox ? [32] : [16, 24, 32] }
+
+    /// Whether any key could have produced a payload of this many bytes.
+    func isPossible(size: Int) -> Bool {
+        switch self {
+        case .aescbc: size >= 32 && size % 16 == 0
+        case .aesgcm: size >= 28
+        case .secretbox: size >= 40
+        }
+    }
+
+    /// Nil if the tag or the padding is wrong. Builds without swift-crypto, as of `scripts/test core`, cannot decrypt AES.
+    /// - Parameters:
+    ///   - payload: The stored value without its prefix. It starts with the IV or nonce.
+    ///   - etcdKey: The value's key in etcd, which `aesgcm` authenticates.
+    func decrypt(_ payload: [UInt8], secret: [UInt8], etcdKey: [UInt8]) -> [UInt8]? {
+        guard self.isPossible(size: payload.count) else { return nil }
+        if self == .secretbox { return XSalsa20Poly1305.open(payload, key: secret) }
+        #if canImport(CryptoExtras)
+            let key = SymmetricKey(data: secret)
+            if self == .aesgcm {
+                return try? Array(AES.GCM.open(.init(combined: payload), using: key, authenticating: etcdKey))
+            }
+            // The API server accepts padding that is longer than a block, so it is removed here by the same rule.
+            let padded = try? Array(
+                AES._CBC.decrypt(Array(payload[16...]), using: key, iv: .init(ivBytes: payload[..<16]), noPadding: true))
+            guard let padded, let last = padded.last, last > 0, Int(last) <= padded.count,
+                padded.suffix(Int(last)).allSatisfy({ $0 == last })
+            else { return nil }
+            return Array(padded.dropLast(Int(last)))
+        #else
+            return nil
+        #endif
+    }
+}
