@@ -10,7 +10,7 @@ package struct DescribeView {
     package var style = Style.plain
 
     package init(cluster: EtcdCluster, events: [Event], snapshots: [EtcdSnapshot], now: Timestamp, style: Style = .plain) {
-        self.cluster = cluster
+        self.cluster = cluster.effective
         self.events = events
         self.snapshots = snapshots
         self.now = now

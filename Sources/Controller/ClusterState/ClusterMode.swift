@@ -39,13 +39,13 @@ package enum ClusterMode: Sendable, Hashable {
     package var conditions: [ConditionKind] { self.runsMembers ? Self.managedConditions : Self.externalConditions }
 
     private static let managedConditions = ConditionKind.allCases.filter {
-        ![.rollbackDetected, .standby, .encryptionKeysAtRisk, .retentionDiffers].contains($0)
+        ![.rollbackDetected, .standby, .encryptionKeysAtRisk, .retentionDiffers, .policyDiffers].contains($0)
     }
     private static let externalConditions: [ConditionKind] = [
         .available, .progressing, .degraded, .quorate, .allMembersReady, .backupReady, .authenticationRequired,
         .certificateExpiry, .schedulesReady, .alarmsActive, .clusterIDMismatch, .paused, .backupVerified, .updateAdvised,
         .synced, .backupStoreLimited, .backupCopiesReady, .heartbeatSent, .backupRemovalPending, .retentionDiffers,
-        .requestIgnored, .predecessorBackups, .rollbackDetected, .standby,
+        .policyDiffers, .requestIgnored, .predecessorBackups, .rollbackDetected, .standby,
         .encryptionKeysAtRisk, .fieldsDeferred, .troubles,
     ]
 

@@ -81,6 +81,7 @@ public final class ClusterReconciler: Sendable {
         }
         guard self.mayAct() else { return DecisionBuilder.steadyInterval }
         cluster = try await self.recordBaseDirectory(cluster)
+        cluster = try await self.recordPolicy(cluster).effective
         let stored = cluster
         let known = self.memories.withLock { $0[key] }.flatMap { $0.uid == stored.metadata.uid ? $0.memory : nil }
         var memory = known ?? ClusterMemory()
@@ -180,7 +181,7 @@ public final class ClusterReconciler: Sendable {
         let now = self.time(&memory)
         if Self.isWorthWriting(cluster.status, decision.status, memory.lastStatusWrite, now) {
             cluster.status = decision.status
-            cluster = try await self.objects.update(cluster)
+            cluster = try await self.objects.update(cluster.declared).effective
             memory.lastStatusWrite = now
         }
         for event in decision.events { await self.record(event, on: cluster) }
@@ -251,7 +252,7 @@ public final class ClusterReconciler: Sendable {
         // The next cluster of this name is another one: what was asked of this one is not for it.
         let unfinished = try await Self.listedRequests(self.objects.reader)(cluster)
         try await self.end(unfinished, "the cluster was deleted first")
-        let isGone = try await self.objects.finish(cluster, at: self.clock.now())
+        let isGone = try await self.objects.finish(cluster.declared, at: self.clock.now())
         self.memories.withLock { $0[cluster.storeKey] = nil }
         let holders = cluster.metadata.foreignFinalizers.joined(separator: ", ")
         self.log.info(
@@ -355,6 +356,22 @@ public final class ClusterReconciler: Sendable {
         var cluster = cluster
         cluster.metadata.annotations[baseDirectoryAnnotation] = self.baseDirectory
         return try await self.objects.update(cluster)
+    }
+
+    /// Stores what has changed in an external cluster's shared policy, before anything acts on it.
+    private func recordPolicy(_ cluster: EtcdCluster) async throws -> EtcdCluster {
+        guard let policy = await (self.executor as? LiveExecutor)?.externalTasks?.sharePolicy(of: cluster),
+            policy != cluster.status.backup.policy
+        else { return cluster }
+        var cluster = cluster
+        cluster.status.backup.policy = policy
+        do throws(ObjectStoreError) {
+            return try await self.objects.update(cluster)
+        } catch {
+            // The lease is renewed and the WAL archived while the state store is full.
+            guard error.code == .unavailable || error.code == .refused else { throw error }
+            return cluster
+        }
     }
 
     private func record(_ draft: PendingEvent, on cluster: EtcdCluster) async {

@@ -9,6 +9,8 @@ public struct EtcdCluster: Resource, Hashable {
     public var metadata: ObjectMeta
     public var spec: EtcdClusterSpec
     public var status = EtcdClusterStatus()
+    /// This host's own spec while `spec` is the one of ``effective``. It is not part of the document.
+    @Indirect var declaredSpec: EtcdClusterSpec? = nil
 
     public init(metadata: ObjectMeta, spec: EtcdClusterSpec) {
         self.metadata = metadata

@@ -54,10 +54,17 @@ extension EtcdCluster {
     /// Whether a spec file names the host files, and the keys that they are encrypted for. A client of the API may have changed
     /// the recipients before the file named any.
     package var hasTrustedHostFiles: Bool {
-        guard let note = SpecFileNote(self.metadata.annotations[SpecFileNote.annotation]) else { return false }
-        guard let stated = note.spec.flatMap({ try? EtcdClusterSpec.read(stored: $0, file: note.file) }) else { return false }
-        return stated.external?.hostFiles == self.spec.external?.hostFiles
-            && stated.backup?.encryption?.recipients == self.spec.backup?.encryption?.recipients
+        guard let stated = self.specInFile else { return false }
+        // What the shared policy overrides comes from another host's spec file.
+        let own = self.declared.spec
+        return stated.external?.hostFiles == own.external?.hostFiles
+            && stated.backup?.encryption?.recipients == own.backup?.encryption?.recipients
+    }
+
+    /// Nil unless a valid spec file defines the cluster.
+    var specInFile: EtcdClusterSpec? {
+        guard let note = SpecFileNote(self.metadata.annotations[SpecFileNote.annotation]) else { return nil }
+        return note.spec.flatMap { try? EtcdClusterSpec.read(stored: $0, file: note.file) }
     }
 }
 

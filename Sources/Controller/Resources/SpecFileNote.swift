@@ -80,7 +80,7 @@ public struct SpecFileNote: Sendable, Hashable {
     /// wanted at its default.
     public func differences(from cluster: EtcdCluster) -> [String] {
         guard let spec = self.spec, var wanted = try? EtcdClusterSpec.read(stored: spec, file: self.file) else { return [] }
-        var present = cluster.spec
+        var present = cluster.declared.spec
         present.engine.complete(from: cluster.spec.engine)
         wanted.engine.complete(from: cluster.spec.engine)
         wanted.runtime.complete(from: cluster.spec.runtime)

@@ -355,6 +355,7 @@ private struct Alarm: Sendable {
         Alarm("Fragmented", .true, "Database fragmented"),
         Alarm(PendingRemoval.condition, .true, "Backups will be removed"),
         Alarm("RetentionDiffers", .true, "Retention differs"),
+        Alarm("PolicyDiffers", .true, "Backup policy differs"),
     ]
 
     private static let ofSpecs: [Alarm] = [

@@ -70,7 +70,7 @@ struct BackupCheck {
 
     mutating func add(_ cluster: EtcdCluster, _ report: BackupReport) {
         let (name, status) = (cluster.metadata.name, cluster.status)
-        guard let spec = cluster.spec.backup else { return self.add(name, "it has no spec.backup", isGood: false) }
+        guard let spec = cluster.effective.spec.backup else { return self.add(name, "it has no spec.backup", isGood: false) }
         let isArchived = spec.archive != nil
         if report.isStoreUnreadable || report.isOutOfDate {
             self.add(name, report.notes.first ?? "the backup store cannot be read", isGood: false)

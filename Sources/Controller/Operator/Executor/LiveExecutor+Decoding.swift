@@ -79,12 +79,15 @@ extension ClusterPaths {
 extension IdentitySource {
     /// Nil if no identity can be read: it may be kept offline.
     func recipientIDs(_ disk: any Disk, _ stores: (any BackupStores)?) async -> Set<String>? {
-        let identities = try? await blocking { () -> [AgeIdentity] in
-            // A named pipe has no size, and opening it would wait for a writer.
-            if case .file(let path) = self, try disk.stat(path)?.size == 0 { return [] }
-            return try self.read(disk, stores)
-        }
+        let identities = try? await blocking { self.readIfAvailable(disk, stores) }
         return identities.flatMap { $0.isEmpty ? nil : Set($0.map(\.recipient.id)) }
+    }
+
+    /// Empty if no identity can be read. Blocks.
+    func readIfAvailable(_ disk: any Disk, _ stores: (any BackupStores)?) -> [AgeIdentity] {
+        // A named pipe has no size, and opening it would wait for a writer.
+        if case .file(let path) = self, (try? disk.stat(path))?.size ?? 0 == 0 { return [] }
+        return (try? self.read(disk, stores)) ?? []
     }
 
     /// Blocks.

@@ -12,6 +12,9 @@ struct ExternalTasks: Sendable {
     /// Whether a restore has produced the cluster with an ID.
     let restoredClusters: PeriodicTasks<[String: Bool]>
     let hostFiles: PeriodicTasks<HostFileState>
+    /// The exchange of the policy with the first store, and with the copies, which must not delay that.
+    let policies: PeriodicTasks<PolicyResult>
+    let copiedPolicies: PeriodicTasks<PolicyResult>
 
     /// The files of a backup store. Blocks.
     func files(of store: BackupLocation) throws(BackupError) -> any BackupFiles {
@@ -22,6 +25,8 @@ struct ExternalTasks: Sendable {
         self.elections.forget(uid)
         self.restoredClusters.forget(uid)
         self.hostFiles.forget(uid)
+        self.policies.forget(uid)
+        self.copiedPolicies.forget(uid)
     }
 }
 
@@ -32,7 +37,8 @@ extension LiveExecutor {
         var executor = self
         executor.externalTasks = ExternalTasks(
             host: host, clock: self.clock, disk: self.disk, buckets: self.buckets, elections: PeriodicTasks(self.clock),
-            restoredClusters: PeriodicTasks(self.clock), hostFiles: PeriodicTasks(self.clock))
+            restoredClusters: PeriodicTasks(self.clock), hostFiles: PeriodicTasks(self.clock),
+            policies: PeriodicTasks(self.clock), copiedPolicies: PeriodicTasks(self.clock))
         return executor
     }
 }

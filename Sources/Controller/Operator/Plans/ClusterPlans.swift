@@ -31,7 +31,8 @@ public struct ClusterPlans: Sendable {
     ///   - cluster: As it is stored, or as it would be.
     ///   - proposed: Another spec to plan for: what a file says of the cluster is not asked about then.
     public func plan(for cluster: EtcdCluster, proposed: EtcdClusterSpec? = nil) async throws -> Plan {
-        let warnings = proposed.map(cluster.warnings(changingTo:)) ?? []
+        var warnings = proposed.map(cluster.warnings(changingTo:)) ?? []
+        let inForce = cluster.effective.spec
         var cluster = cluster
         if let proposed {
             cluster.spec = proposed
@@ -40,6 +41,12 @@ public struct ClusterPlans: Sendable {
         var input = try await self.input(for: cluster)
         input.observed.engineRefusal = await self.observer.engineRefusal(of: cluster)
         input.observed.copies = await (self.observer as? LiveObserver)?.observeCopies(of: input.cluster) ?? []
+        if cluster.sharesPolicy, cluster.status.backup.policy?.shared.id.isEmpty == false {
+            if input.cluster.spec.policyValues != inForce.policyValues {
+                warnings.append("This changes the backup policy that the cluster's hosts share.")
+            }
+            warnings += cluster.policyDifferences.map { "The shared policy stays in force: \($0)." }
+        }
         var plan = Planner.plan(input)
         plan.summary = ([plan.summary] + warnings).joined(separator: " ")
         return plan
@@ -56,7 +63,7 @@ public struct ClusterPlans: Sendable {
 
     /// What `decide` would be given now.
     func input(for cluster: EtcdCluster) async throws -> DecisionInput {
-        var cluster = cluster
+        var cluster = cluster.effective
         if cluster.metadata.annotations[baseDirectoryAnnotation] == nil {
             cluster.metadata.annotations[baseDirectoryAnnotation] = self.baseDirectory
         }

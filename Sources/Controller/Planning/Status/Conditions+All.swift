@@ -40,6 +40,7 @@ extension Conditions {
         case .heartbeatSent: ifAny(self.displayFinding(as: HeartbeatSpec.condition))
         case .backupRemovalPending: ifAny(self.backupRemovalPending())
         case .retentionDiffers: ifAny(self.retentionDiffers())
+        case .policyDiffers: ifAny(self.policyDiffers())
         case .requestIgnored: ifAny(self.requestIgnored())
         case .predecessorBackups: ifAny(self.predecessorBackups())
         case .rollbackDetected: ifAny(self.displayFinding(as: RollbackAcceptance.condition, failing: .true))

@@ -123,6 +123,7 @@ extension BackupStatus: Fielded {
             "Members whose data differed, until a snapshot records which backups came from them.",
             isOmitted: self.divergences.isEmpty)
         list.field("writer", &self.writer, .object, "For an external cluster, which of its controllers writes the backups.")
+        list.field("policy", &self.policy, .object, "For an external cluster, the backup policy that its controllers share.")
         list.field(
             "findings", &self.findings, .list(of: .object), "The problems of the backups, the most severe first.",
             isOmitted: self.findings.isEmpty)
