@@ -420,6 +420,7 @@ struct Maker {
         status.timelineID = self.maybe { $0.text() }
         status.rollbackID = self.maybe { $0.text() }
         status.replacedClusterID = self.maybe { $0.text() }
+        status.backup.policy = self.maybe { $0.backupPolicy() }
         status.backup.writer = self.maybe {
             BackupWriter(uid: $0.text(), term: $0.int(), host: $0.text(), isStandby: $0.pick([true, false]))
         }

@@ -126,7 +126,10 @@ public enum Admission {
         try self.checkPreconditions(desired.metadata, against: existing.metadata)
         var object = existing
         object.status = desired.status
-        return object
+        guard var cluster = object as? EtcdCluster else { return object }
+        // The policy names host files and recipients, which only a spec file may change.
+        cluster.status.backup.policy = (existing as? EtcdCluster)?.status.backup.policy
+        return cluster as? Object ?? existing
     }
 
     public enum Deletion<Object: Sendable>: Sendable {

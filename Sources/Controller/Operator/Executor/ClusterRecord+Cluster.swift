@@ -20,7 +20,7 @@ extension ClusterRecord {
 extension EtcdCluster {
     /// The object without what any controller sees by itself, so that a steady cluster's record stays as it is.
     var asRecorded: EtcdCluster {
-        var cluster = self
+        var cluster = self.declared
         var status = EtcdClusterStatus()
         status.clusterID = self.status.clusterID
         status.token = self.status.token

@@ -58,8 +58,10 @@ extension EtcdClusterSpec {
     package func setting(_ values: [PolicyField: String]) -> EtcdClusterSpec {
         let own = self.policyValues
         var pending = PolicyField.allCases.filter { values[$0] != nil && values[$0] != own[$0] }
+        // Only a host's own spec turns its encryption off: a new host cannot tell that a policy from before encryption is old.
+        if values[.recipients] == "null" { pending.removeAll { $0 == .recipients } }
         var spec = self
-        // A field can depend on a later one: encryption can be turned off only after the host files are removed.
+        // A field can depend on a later one: the window can be removed only after `walOnlyInWindow`.
         for _ in 0..<2 {
             pending.removeAll { field in
                 let document = Self.replacing(field.path[...], in: spec.written, with: values[field].flatMap(PolicyField.node))
