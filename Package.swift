@@ -192,7 +192,7 @@ let tests: KeyValuePairs<String, [Module]> = [
             "OperatorTests",
             "Backups Bolt CSQLite ClusterModel ClusterState Codecs ControllerRuntime Detectors Digests Domain EmbeddedStore",
             "EtcdAPI EtcdWire FakeBackupStore KubernetesStorage ObjectRecovery Operator Planning Platform Recovery Resources",
-            "Runtimes Store TestSupport WALArchive WriteAheadLog YAML Logging"),
+            "ExternalBackups Runtimes Store TestSupport WALArchive WriteAheadLog YAML Logging"),
         Module("ResourcesTests", "Domain ManifestGenerator Platform Resources YAML"),
     ],
     "Runtimes": [

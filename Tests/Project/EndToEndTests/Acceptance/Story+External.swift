@@ -16,6 +16,7 @@ extension Story {
             "compact and defragment": self.compactAndDefragment,
             "restart the controller": self.resumeArchive,
             "snapshot": self.snapshot,
+            "share the policy": self.sharePolicy,
             "drill": self.drill,
             "undelete": self.undelete,
             "recover Kubernetes objects": self.recoverObjects,
