@@ -68,8 +68,7 @@ extension ExternalTasks {
         if stored.status.backup.policy == nil { status.isMigrating = stored.status.backup.writer != nil }
         status.recordEdits(
             of: stored.spec, isFromFile: stored.hasRestrictedFieldsFromFile, host: self.host, at: self.clock.now())
-        // Only the election shows that the store is this cluster's.
-        guard stored.status.backup.writer != nil else { return status }
+        guard stored.status.backup.writer != nil, self.isWriterOrStandby(stored) else { return status }
         var cluster = stored
         cluster.status.backup.policy = status
         guard let first = await self.exchange(cluster, with: [ClusterPaths(cluster).backups], self.policies, .seconds(10))
@@ -93,6 +92,17 @@ extension ExternalTasks {
         status.problem = reported?.problem
         status.message = reported?.message ?? ""
         return status
+    }
+
+    /// Only the election shows that the store is this cluster's. Another cluster with the same key, such as a restored copy,
+    /// must not change the policy.
+    private func isWriterOrStandby(_ cluster: EtcdCluster) -> Bool {
+        guard let state = self.elections.lastResult(for: cluster.metadata.uid), state.store == ClusterPaths(cluster).backups
+        else { return false }
+        switch state.election.outcome {
+        case .writer?, .standby?: return true
+        default: return false
+        }
     }
 
     private func exchange(

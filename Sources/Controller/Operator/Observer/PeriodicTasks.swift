@@ -55,5 +55,7 @@ final class PeriodicTasks<State: Sendable>: Sendable {
         return self.entries.withLock { $0[uid]?.state }
     }
 
+    func lastResult(for uid: String) -> State? { self.entries.withLock { $0[uid]?.state } }
+
     func forget(_ uid: String) { self.entries.withLock { $0[uid] = nil } }
 }
