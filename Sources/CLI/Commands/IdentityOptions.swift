@@ -9,6 +9,7 @@ internal import Platform
 internal import Recovery
 internal import Rendering
 internal import Resources
+internal import Runtimes
 internal import Synchronization
 internal import WALArchive
 
@@ -72,21 +73,17 @@ struct IdentityOptions: ParsableArguments {
             }
             paths?.backups = location.store
         }
-        var bucket = S3Location(bucket: "")
-        if case .s3(let named)? = paths?.backups { bucket = named }
-        // A spec may be from a lost host, or from Kubernetes. What it names there gives way to this host's environment.
-        func existing(_ path: String?) -> String? { path.flatMap { (try? RealDisk().stat($0)) == nil ? nil : $0 } }
-        bucket.credentialsSecret = nil
-        bucket.caSecret = nil
+        var bucket = BackupAccess.bucket(of: paths?.backups)
         bucket.endpoint = self.s3Endpoint ?? bucket.endpoint
-        bucket.caFile = self.s3Cacert.map { absolutePath($0) } ?? existing(bucket.caFile)
-        bucket.credentialsFile = self.s3Credentials.map { absolutePath($0) } ?? existing(bucket.credentialsFile)
+        bucket.caFile = self.s3Cacert.map { absolutePath($0) } ?? bucket.caFile
+        bucket.credentialsFile = self.s3Credentials.map { absolutePath($0) } ?? bucket.credentialsFile
         if paths != nil || bucket != S3Location(bucket: "") { BackupStoreCache.shared.reachBuckets(as: bucket) }
         var files = self.identity
         if files.isEmpty, case .file(let path)? = paths?.identity, existing(path) != nil { files = [path] }
         let identities = try files.map { path throws(CommandError) in try BackupAccess.identities(at: path) }.flatMap(\.self)
         var access = BackupAccess(identities: identities, identityFiles: files, store: paths?.backups.path)
         access.copies = self.copy == nil ? paths?.copies ?? [] : []
+        access.clusterName = paths?.cluster.name
         return access
     }
 
@@ -110,22 +107,45 @@ struct BackupAccess: Sendable {
     let store: String?
     /// The spec's copies, unless one of them is being read.
     var copies: [CopyLocation] = []
+    /// The name of the spec's cluster.
+    var clusterName: String?
     /// This host's disk, with the buckets, on which compressed and encrypted files read as their content.
     let disk: any Disk
 
     /// Downloads and decoded files are kept in `TMPDIR`, or in `/var/tmp` because `/tmp` may be memory.
     static var scratch: String { ProcessEnvironment.variable("TMPDIR") ?? "/var/tmp" }
 
-    init(identities: [AgeIdentity], identityFiles: [String], store: String?) {
+    init(
+        identities: [AgeIdentity], identityFiles: [String], store: String?, buckets: any BackupStores = BackupStoreCache.shared
+    ) {
         self.identities = identities
         self.identityFiles = identityFiles
         self.store = store
-        let stores = BackupDisk(RealDisk(), stores: BackupStoreCache.shared, scratch: Self.scratch, keeps: nil)
+        let stores = BackupDisk(RealDisk(), stores: buckets, scratch: Self.scratch, keeps: nil)
         let meter = DecodingMeter()
         self.disk = DecodingDisk(
             ArchiveDisk(stores), keyring: Keyring(remedy: "give its identity with --identity FILE") { identities },
             scratch: Self.scratch
         ) { meter.show($0, done: $1, total: $2) }
+    }
+
+    /// How to reach a store's bucket. A spec may be from a lost host, or from Kubernetes, so the files and Secrets that it names
+    /// there give way to this host's environment.
+    static func bucket(of store: BackupLocation?) -> S3Location {
+        guard case .s3(var bucket)? = store else { return S3Location(bucket: "") }
+        bucket.credentialsSecret = nil
+        bucket.caSecret = nil
+        bucket.caFile = existing(bucket.caFile)
+        bucket.credentialsFile = existing(bucket.credentialsFile)
+        return bucket
+    }
+
+    /// The same identities, with a copy's endpoint and credentials.
+    func reading(_ copy: CopyLocation) -> BackupAccess {
+        let shared = BackupStoreCache.shared
+        let buckets: any BackupStores = copy.store.isInBucket ? shared.reading(bucketOf: Self.bucket(of: copy.store)) : shared
+        return BackupAccess(
+            identities: self.identities, identityFiles: self.identityFiles, store: copy.store.path, buckets: buckets)
     }
 
     /// The path of a source. A snapshot's name stands for that snapshot in the spec's store, unless a file has that name.
@@ -174,6 +194,8 @@ struct BackupAccess: Sendable {
         }
     }
 }
+
+private func existing(_ path: String?) -> String? { path.flatMap { (try? RealDisk().stat($0)) == nil ? nil : $0 } }
 
 /// Shows how far a large file is decoded.
 private final class DecodingMeter: Sendable {

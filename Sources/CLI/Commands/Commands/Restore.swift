@@ -141,7 +141,7 @@ struct Restore: ControllerCommand {
             return try await RequestCancellation.onSignal { try await command.runWithController() }
         }
         self.files.format = self.output
-        try self.files.run(from: self.from, to: self.moment)
+        try await self.files.run(from: self.from, to: self.moment)
     }
 
     func run(in context: Context) async throws {

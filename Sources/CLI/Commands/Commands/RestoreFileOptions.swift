@@ -1,4 +1,5 @@
 internal import APIClient
+internal import BackupClients
 internal import ClusterState
 internal import ExternalBackups
 internal import Codecs
@@ -86,7 +87,8 @@ struct RestoreFileOptions: ParsableArguments {
 
     @Option(
         name: .customLong("cluster"),
-        help: ArgumentHelp("The cluster whose backups to use, if several share the store.", valueName: "name"))
+        help: ArgumentHelp(
+            "The cluster whose backups to use, if several share the store. The default is that of --spec.", valueName: "name"))
     var sourceCluster: String?
 
     @Flag(name: .long, help: .private)
@@ -167,16 +169,49 @@ struct RestoreFileOptions: ParsableArguments {
         return request
     }
 
-    /// Reads the spec's backup store if there are no sources.
-    func run(from sources: [String], to point: RestoreTargetOptions) throws {
+    /// Without sources, reads the spec's first store, or the copy that is furthest ahead of it.
+    func run(from sources: [String], to point: RestoreTargetOptions, _ output: Output = .standard()) async throws {
         let access = try self.keyring.open()
-        let sources = sources.isEmpty ? [access.store].compactMap(\.self) : sources.map(access.path)
-        try access.namingAlternatives(to: sources.first) {
-            try self.run(from: sources, to: point, Output.standard(), disk: access.disk, identities: access.identities)
+        let (cluster, first) = (self.sourceCluster ?? access.clusterName, [access.store].compactMap(\.self))
+        guard sources.isEmpty, !access.copies.isEmpty, let cluster else {
+            return try self.run(
+                from: sources.isEmpty ? first : sources.map(access.path), of: cluster, to: point, access, output)
         }
-        for copy in access.copies where sources.first == access.store && point.target == .latest {
-            Output.standard().note(
-                "The copy \(copy.name) was not read, and may have later writes. To read it, add: --copy \(copy.name)\n")
+        let comparison = await StoreComparison.read(cluster, access)
+        for note in comparison.notes { output.note("\(note)\n") }
+        guard let copy = comparison.copyAhead else { return try self.run(from: first, of: cluster, to: point, access, output) }
+        let lead = "The copy \(copy.name) has later writes than the first store"
+        // Each store has its own retention, so only the first may have an earlier point.
+        guard point.target == .latest, point.timeline == nil else {
+            output.note("\(lead). To read it, add: --copy \(copy.name)\n")
+            return try self.run(from: first, of: cluster, to: point, access, output)
+        }
+        output.note("\(lead), so it is used. To read the first store, add: \(shellCommand(["--from"] + first))\n")
+        // Host files are not read through the disk.
+        if copy.store.isInBucket { BackupStoreCache.shared.reachBuckets(as: BackupAccess.bucket(of: copy.store)) }
+        try self.run(from: [copy.store.path], of: cluster, to: point, access.reading(copy), output)
+    }
+
+    /// Uses only that cluster's backups in the spec's stores, which others may share.
+    private func run(
+        from sources: [String], of cluster: String?, to point: RestoreTargetOptions, _ access: BackupAccess, _ output: Output
+    ) throws {
+        let stores = ([access.store].compactMap(\.self) + access.copies.map(\.store.path)).filter(sources.contains)
+        try access.namingAlternatives(to: sources.first) {
+            var options = self
+            for store in stores {
+                let source = try output.run { _ throws(RecoveryError) in try BackupSource(store: store, disk: access.disk) }
+                // Snapshots without a manifest name no cluster.
+                guard let cluster, let names = source?.clusterNames, !names.isEmpty else { continue }
+                guard names.contains(cluster) else {
+                    throw CommandError(
+                        .failed,
+                        "\(store) has no backups of \(cluster), only of \(names.joined(separator: ", ")). To restore another "
+                            + "cluster's, add: --cluster NAME")
+                }
+                options.sourceCluster = cluster
+            }
+            try options.run(from: sources, to: point, output, disk: access.disk, identities: access.identities)
         }
     }
 

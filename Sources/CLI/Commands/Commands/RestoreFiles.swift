@@ -1,6 +1,6 @@
 internal import ArgumentParser
 
-struct RestoreFiles: ParsableCommand {
+struct RestoreFiles: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Build a data directory or a snapshot file from backups and WALs.",
         discussion: """
@@ -22,6 +22,9 @@ struct RestoreFiles: ParsableCommand {
 
             If an external cluster was restored or replaced, its store has timelines from before and after that rollback. \
             Until the rollback is accepted, a restore of the latest point lists them, and --timeline must choose one.
+
+            --spec without --from reads the backups of the spec's cluster. For the latest point, it uses a copy that has later \
+            writes than the first store, and says so.
 
             --from also takes the SQLite database of K3s, state.db, as the only source. Stop K3s first.
 
@@ -62,9 +65,9 @@ struct RestoreFiles: ParsableCommand {
         try self.files.validate(sources: self.from)
     }
 
-    func run() throws {
+    func run() async throws {
         var files = self.files
         files.format = self.output
-        try files.run(from: self.from, to: self.moment)
+        try await files.run(from: self.from, to: self.moment)
     }
 }

@@ -5,22 +5,6 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
-/// The latest point that one store can restore.
-private struct BackupEnd {
-    let clusterID: String
-    let entry: UInt64
-    let time: Timestamp
-
-    init?(_ catalog: BackupCatalog) {
-        guard let snapshot = catalog.usableSnapshots.last, let timeline = catalog[snapshot.labels.clusterID] else { return nil }
-        let path = timeline.path(from: snapshot)
-        let marks = timeline.ranges.flatMap(\.segments).filter { $0.last <= path.lastEntry }.compactMap { $0.times?.upperBound }
-        self.clusterID = timeline.clusterID
-        self.entry = path.lastEntry
-        self.time = marks.reduce(snapshot.labels.takenAt) { max($0, $1) }
-    }
-}
-
 /// A copy gets the WAL while the first store is down, so it may have writes that a default restore lacks.
 extension RuleContext {
     /// How far a copy may routinely seem ahead, besides `archive.maxLag`. An idle cluster has only one time mark a minute.
@@ -45,8 +29,7 @@ extension RuleContext {
                     && ($0.labels.clusterID == first.clusterID || $0.labels.ancestorClusterIDs.contains(first.clusterID))
             }
             copy.snapshots?.snapshots = related.oldestFirst
-            guard let end = BackupEnd(copy.catalog(self.status)), end.clusterID != first.clusterID || end.entry > first.entry
-            else { continue }
+            guard let end = BackupEnd(copy.catalog(self.status)), end.isAhead(of: first) else { continue }
             if best.map({ end.time > $0.time }) ?? true { best = (location, end.time, end.time - first.time) }
         }
         return best
