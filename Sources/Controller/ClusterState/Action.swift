@@ -73,7 +73,8 @@ public indirect enum Action: Sendable, Hashable {
     public var retryKey: String {
         switch self {
         case .compact: self.name
-        case .takeSnapshot(let name, _, _): "\(self.name) \(name)"
+        case .takeSnapshot(let name, let labels, _):
+            "\(self.name) \(labels.destinationCopy.map { "to the copy \($0)" } ?? name)"
         case .issueCertificates, .removeSnapshots, .clearRemoved: self.name
         default: self.description
         }
@@ -97,7 +98,8 @@ public indirect enum Action: Sendable, Hashable {
         case .compact(let revision, _): "Compact at revision \(revision)"
         case .defragment(let member, _): "Defragment \(member)"
         case .disarmNoSpace: "Disarm NOSPACE"
-        case .takeSnapshot(let name, let labels, _): "TakeSnapshot \(name) from \(labels.member)"
+        case .takeSnapshot(let name, let labels, _):
+            "TakeSnapshot \(name) from \(labels.member)\(labels.destinationCopy.map { " to the copy \($0)" } ?? "")"
         case .removeSnapshots(let manifests): "RemoveSnapshot \(Self.names(of: manifests))"
         case .clearRemoved(let data): "ClearRemoved \(data.message)"
         case .discardStagedData: self.name

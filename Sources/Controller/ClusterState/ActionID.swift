@@ -88,6 +88,10 @@ extension Action {
 
     /// The key under which failures are counted. For some kinds the subjects change with each attempt, and are left out.
     public var retryID: ActionID {
+        // Each attempt at a copy has another name. The slash keeps the key apart from the names of snapshots.
+        if case .takeSnapshot(_, let labels, _) = self, let copy = labels.destinationCopy {
+            return ActionID(.takeSnapshot, ["copy/\(copy)"])
+        }
         let id = self.id
         return [.compact, .issueCertificates, .removeSnapshots, .clearRemoved].contains(id.kind) ? ActionID(id.kind) : id
     }

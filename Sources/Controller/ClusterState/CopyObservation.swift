@@ -22,6 +22,10 @@ package struct CopyObservation: Sendable, Hashable {
         self.name = name
     }
 
+    /// Whether it may be written without the first store. A copy is claimed only while the first store confirms the owner, and
+    /// one with the cluster's snapshots was claimed earlier.
+    package var isOwned: Bool { self.snapshots.map { $0.conflict == nil && !$0.snapshots.isEmpty } ?? false }
+
     /// What can be restored from the copy alone.
     /// - Parameter skipped: Why each snapshot is not used although it is intact, by its name.
     package func catalog(_ status: EtcdClusterStatus, skipped: [String: String] = [:]) -> BackupCatalog {

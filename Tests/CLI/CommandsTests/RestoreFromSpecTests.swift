@@ -1,6 +1,6 @@
-internal import APIClient
 internal import ArgumentParser
 internal import ClusterState
+internal import Domain
 internal import Platform
 internal import Runtimes
 internal import TestSupport

@@ -18,7 +18,7 @@ struct CopyJob: Sendable {
     let spool: (archive: ArchiveObservation, end: SpoolEnd)?
     /// The least time between two uploads from the spool.
     let uploadInterval: Duration
-    /// Whether the first store responds, and the cluster owns it. Otherwise the copy only gets the WAL from the spool.
+    /// Whether the first store responds, and the cluster owns it. Otherwise nothing is read from it.
     let mayCopy: Bool
     /// Whether the copy's retention may remove anything. It pauses whenever that of the first store does.
     let mayRemove: Bool
@@ -67,13 +67,6 @@ struct CopyJob: Sendable {
     /// The results of verifying this copy.
     var verification: VerificationStatus? { self.cluster.status.backup[verificationOf: self.location.name] }
     var damagedSegments: Set<String> { self.verification?.damagedSegmentPaths ?? [] }
-
-    /// The paths under which the copy's archives are listed, apart from the first store's.
-    var listingPaths: ClusterPaths {
-        var paths = self.paths
-        paths.backups = self.location.store
-        return paths
-    }
 
     /// The snapshots that the copy lacks and would keep, in the order in which to copy them.
     ///

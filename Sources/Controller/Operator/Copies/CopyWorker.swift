@@ -155,6 +155,15 @@ final class CopyWorker: Sendable {
         }
     }
 
+    /// Shows a snapshot at once, because the next listing may wait behind a read from a first store that hangs.
+    func add(_ snapshot: SnapshotManifest) {
+        self.state.withLock { state in
+            state.observation.snapshots?.snapshots.removeAll { $0.name == snapshot.name }
+            state.observation.snapshots?.snapshots.append(snapshot)
+            state.snapshotLane.input = nil
+        }
+    }
+
     func stop() { self.state.withLock { $0.isStopped = true } }
 
     private var mayContinue: Bool {
@@ -184,9 +193,8 @@ final class CopyWorker: Sendable {
         guard self.mayContinue else { return nil }
         let uptime = self.clock.uptime()
         let started = self.state.withLock { state -> (CopyJob, UInt64)? in
-            // A copy is claimed only while the first store confirms the owner. One with our snapshots was claimed earlier.
-            guard let job = state.job, job.cluster.spec.backup?.archive != nil, let listing = state.observation.snapshots,
-                listing.conflict == nil, state.request != nil || !listing.snapshots.isEmpty
+            guard let job = state.job, job.cluster.spec.backup?.archive != nil,
+                state.request != nil || state.observation.isOwned
             else {
                 if !state.walLane.isRunning { state.walLane = Lane() }
                 return nil
@@ -194,7 +202,7 @@ final class CopyWorker: Sendable {
             guard uptime >= state.nextUpload, state.walLane.begin(SpoolInput(job.spool?.archive), at: uptime) else {
                 return nil
             }
-            return (job, listing.snapshots.last?.lastEntry ?? 0)
+            return (job, state.observation.snapshots?.snapshots.last?.lastEntry ?? 0)
         }
         guard let (job, newestEntry) = started else { return nil }
         do {
@@ -315,7 +323,7 @@ final class CopyWorker: Sendable {
         }
         let missing = job.missing(from: listing).filter { damaged[$0.name] == nil }
         self.state.withLock { $0.request = job.walRequest(listing, missing: missing) }
-        let copy = await self.publish(listing, job)
+        let copy = try await self.publish(listing, job)
         guard job.mayCopy, listing.conflict == nil else { return false }
         let broken = job.snapshots.filter { listing.damaged["\($0.name).manifest.json"] != nil && damaged[$0.name] == nil }
         do {
@@ -339,10 +347,12 @@ final class CopyWorker: Sendable {
             job.owner.retentionPolicy == listedJob.owner.retentionPolicy, job.damagedSegments == listedJob.damagedSegments
         else { return false }
         let expired = job.expired(in: copy)
-        if !expired.isEmpty { try await self.openStore(self.location.store).claimed(by: job.owner).remove(expired) }
         var rest = listing
-        rest.snapshots.removeAll(where: Set(expired).contains)
-        if !expired.isEmpty { self.state.withLock { $0.observation.snapshots = rest } }
+        if !expired.isEmpty {
+            try await self.openStore(self.location.store).claimed(by: job.owner).remove(expired)
+            rest.snapshots.removeAll(where: Set(expired).contains)
+            self.state.withLock { $0.observation.snapshots = rest }
+        }
         if copy.archives.isCurrent, let kept = job.kept(in: rest, missing: missing) { try await self.prune(to: kept, job) }
         return !expired.isEmpty
     }
@@ -361,7 +371,7 @@ final class CopyWorker: Sendable {
     }
 
     /// Lists the copy's archives if that is due, and makes both listings what turns see.
-    private func publish(_ listing: SnapshotListing, _ job: CopyJob) async -> CopyObservation {
+    private func publish(_ listing: SnapshotListing, _ job: CopyJob) async throws -> CopyObservation {
         let (changes, reached) = self.state.withLock { ($0.changes, $0.observation.archive) }
         var archives = ArchiveListing()
         if job.cluster.spec.backup?.archive != nil, job.cluster.status.currentTimeline != nil || job.cluster.comparesCopies {
@@ -374,7 +384,8 @@ final class CopyWorker: Sendable {
             key.completeUntil = reached?.completeUntil
             key.storeChanges = changes
             archives = await self.listings.listing(
-                of: job.listingPaths, listing.archiveBases(for: job.cluster), archive: key, damaged: job.damagedSegments,
+                of: try job.paths.reading(copy: self.location.name), listing.archiveBases(for: job.cluster), archive: key,
+                damaged: job.damagedSegments,
                 waits: true)
         }
         self.state.withLock { state in

@@ -47,6 +47,11 @@ final class CopyWorkers: Sendable {
         return current.map(\.observation)
     }
 
+    /// Records a snapshot that was streamed to a copy.
+    func add(_ snapshot: SnapshotManifest, to copy: String, of uid: String) {
+        self.workers.withLock { $0[uid] }?.first { $0.location.name == copy }?.add(snapshot)
+    }
+
     func forget(_ uid: String) {
         for worker in self.workers.withLock({ $0.removeValue(forKey: uid) }) ?? [] { worker.stop() }
     }

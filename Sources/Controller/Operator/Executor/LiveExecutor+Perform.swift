@@ -76,8 +76,10 @@ extension LiveExecutor {
             return .movedAside(path: try await self.runtime.retire(member, of: places.cluster, label: label))
         case .takeSnapshot(let name, let labels, let endpoint):
             let isWithoutQuorum = cluster.status.leader == nil && cluster.status.readyReplicas == 0
-            return .snapshot(
-                try await self.takeSnapshot(name, labels, endpoint, places, isWithoutQuorum: isWithoutQuorum, report))
+            let target = try places.reading(copy: labels.destinationCopy)
+            let manifest = try await self.takeSnapshot(name, labels, endpoint, target, isWithoutQuorum: isWithoutQuorum, report)
+            if let copy = labels.destinationCopy { self.copies.add(manifest, to: copy, of: cluster.metadata.uid) }
+            return .snapshot(manifest)
         case .removeSnapshots(let manifests):
             defer { self.listings.change(places.backups) }
             let store = try await self.store(places.backups).claimed(by: places.snapshotOwner)
@@ -313,9 +315,15 @@ extension LiveExecutor {
         _ report: @escaping Report
     ) async throws -> SnapshotManifest {
         defer { self.listings.change(places.backups) }
-        let store = try await self.store(places.backups).claimed(by: places.snapshotOwner)
-        let own = try await store.list(of: places.snapshotOwner).snapshots
-        if let done = own.first(where: { $0.name == name }) { return done }
+        let (owner, isCopy) = (places.snapshotOwner, labels.destinationCopy != nil)
+        // A copy is never claimed here, because the first store cannot confirm the owner.
+        let opened = self.store(places.backups)
+        let store = isCopy ? opened.fenced(for: owner.writer) : try await opened.claimed(by: owner)
+        let listing = try await store.list(of: owner)
+        if isCopy, let conflict = listing.conflict ?? (listing.snapshots.isEmpty ? .missing : nil) {
+            throw BackupError(conflict, in: places.backups.path)
+        }
+        if let done = listing.snapshots.first(where: { $0.name == name }) { return done }
         let connection = self.connect([endpoint])
         // After a linearizable read, the member has the revision that an external cluster's archive began with.
         if labels.externalClusterID != nil, !isWithoutQuorum {
@@ -334,6 +342,7 @@ extension LiveExecutor {
         let writer = try await store.begin(name, streaming: streaming)
         do {
             var labels = labels
+            labels.destinationCopy = nil
             if labels.externalClusterID == nil { labels.clusterID = clusterID }
             labels.etcdVersion = status.version
             labels.memberHash = await self.memberHash(at: status.header.revision, endpoint, places)

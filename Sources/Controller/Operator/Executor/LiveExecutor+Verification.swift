@@ -148,7 +148,7 @@ extension LiveExecutor {
 
 extension ClusterPaths {
     /// The same paths with a copy in place of the first store.
-    fileprivate func reading(copy name: String?) throws(BackupError) -> ClusterPaths {
+    func reading(copy name: String?) throws(BackupError) -> ClusterPaths {
         guard let name else { return self }
         guard let copy = self.copies.first(where: { $0.name == name }) else {
             throw BackupError(.notFound, "spec.backup.copies no longer has \(name)")

@@ -173,6 +173,7 @@ extension DecisionBuilder {
         self.init(input: RuleInput(input), view: view, all: PlanningState(input, view), output: RuleOutput(jobs: input.jobs))
         var history = self.memory.history
         history.forgetSnapshot(ifListedIn: input.observed.snapshots)
+        for copy in input.observed.copies { history.forgetSnapshot(ifListedIn: copy.snapshots, ofCopy: copy.name) }
         history.update { self.circumstances(of: $0) }
         self.all.memory.history = history
         for job in input.jobs.values { self.markWanted(job.action) }

@@ -21,7 +21,9 @@ struct ActionHistory: Sendable, Hashable {
         /// As first observed after the last attempt, so that they include its own effects.
         var circumstances: Circumstances?
 
-        var policy: RetryPolicy { RetryPolicy(for: self.action.id.kind) }
+        var policy: RetryPolicy {
+            self.action.destinationCopy == nil ? RetryPolicy(for: self.action.id.kind) : .fallbackSnapshot
+        }
 
         var isSuspended: Bool { self.ineffective >= self.policy.maxIneffective ?? .max }
 
@@ -58,8 +60,8 @@ struct ActionHistory: Sendable, Hashable {
     }
 
     /// Forgets a successful snapshot once the backup store lists it. Until then, the next one counts as its repetition.
-    mutating func forgetSnapshot(ifListedIn listing: SnapshotListing?) {
-        let id = ActionID(.takeSnapshot)
+    mutating func forgetSnapshot(ifListedIn listing: SnapshotListing?, ofCopy copy: String? = nil) {
+        let id = ActionID(.takeSnapshot, copy.map { [$0] } ?? [])
         guard let entry = self.entries[id], entry.failure == nil, let listing else { return }
         if listing.snapshots.contains(where: { entry.action.id.subjects.contains($0.name) }) { self.entries[id] = nil }
     }
@@ -77,8 +79,13 @@ struct ActionHistory: Sendable, Hashable {
 }
 
 extension Action {
+    fileprivate var destinationCopy: String? {
+        if case .takeSnapshot(_, let labels, _) = self { labels.destinationCopy } else { nil }
+    }
+
     /// The key under which attempts are counted. Snapshots and learners get a new name when they are tried again.
     var historyID: ActionID {
+        if let copy = self.destinationCopy { return ActionID(.takeSnapshot, [copy]) }
         let id = self.retryID
         return id.kind == .takeSnapshot || id.kind == .addLearner ? ActionID(id.kind) : id
     }

@@ -18,6 +18,14 @@ struct RetryPolicy {
     /// steps, such as a restart, a crash, a start with the old options, and the same restart again.
     var retention = Duration.zero
 
+    /// For a snapshot that is streamed to a copy. No request waits for it, so even its first retry comes after a minute.
+    static var fallbackSnapshot: RetryPolicy {
+        var policy = RetryPolicy(for: .takeSnapshot)
+        policy.afterFailure = CheckpointPolicy.backoff
+        policy.afterSuccess = CheckpointPolicy.backoff
+        return policy
+    }
+
     init(for kind: ActionID.Kind) {
         switch kind {
         // A cluster cannot run, or be deleted, without these. They put no load on etcd, and the controller cannot observe

@@ -38,6 +38,10 @@ extension DecisionBuilder {
         switch action {
         case .takeSnapshot(let name, let labels, _):
             guard labels.externalClusterID == nil || labels.clusterID == self.status.timelineID else { return false }
+            if let copy = labels.destinationCopy {
+                return self.restoration == nil && self.mayWriteToCopies
+                    && self.input.observed.copies.contains { $0.name == copy && $0.isOwned }
+            }
             return self.restoration == nil && self.ownsStore
                 && self.input.requests.snapshots.contains { $0.metadata.name == name }
         case .proveSnapshot(_, _, let request):

@@ -64,6 +64,7 @@ extension Story {
         let directory = try await self.addCopy()
         let copy = try await self.waitForCopy()
         try await self.workspace.run(["quorate", "check", directory])
+        try await self.snapshotWithoutFirstStore()
         let last = try await self.clients.nextWrite()
         try await self.deployment.stop()
         try await self.removeSiteAndStore()
@@ -88,6 +89,30 @@ extension Story {
         try await self.connectClients()
         let start = try #require(try await self.cluster().status.lastRestore?.startRevision)
         self.clients.ledger.withLock { $0.discard(after: revision, through: start) }
+        _ = try await self.waitForCopy()
+    }
+
+    /// A requested snapshot reaches the copy while the first store is unreachable, and the first store once that is back.
+    private func snapshotWithoutFirstStore() async throws {
+        // A bucket's outage takes up to a minute to count, and a missing directory counts at once.
+        guard self.bucket == nil || isLongRun else { return }
+        func setReachable(_ isReachable: Bool) async throws {
+            if let outage = self.bucket?.outage { return outage.isActive.store(!isReachable, ordering: .relaxed) }
+            let paths = [self.storeDirectory, "\(self.storeDirectory).away"]
+            try await self.workspace.run(["mv", "-T"] + (isReachable ? Array(paths.reversed()) : paths))
+        }
+        // Requests are dated in whole seconds.
+        let before = try #require(try await self.cluster().status.backup.lastSnapshot).takenAt + .seconds(1)
+        try await waitUntil("the last snapshot is two seconds old") { SystemClock().now() > before + .seconds(1) }
+        try await setReachable(false)
+        try await self.quorate("snapshot", Workspace.cluster)
+        try await self.wait(until: "the copy has a new snapshot") {
+            ($0.status.backup.copies.first?.lastSnapshotTime ?? before) > before
+        }
+        try await setReachable(true)
+        try await self.wait(until: "the first store has one too") {
+            ($0.status.backup.lastSnapshot?.takenAt ?? before) > before
+        }
         _ = try await self.waitForCopy()
     }
 

@@ -13,19 +13,25 @@ extension RuleContext {
         guard self.input.observed.archives.isCurrent, let timeline = self.catalog[self.status.currentTimeline],
             let snapshot = timeline.snapshots.last, let gap = timeline.path(from: snapshot).gap,
             let spool = self.input.observed.archive?.spool, spool.clusterID == timeline.clusterID,
-            // What was uploaded since the listing has no directory, and may lie behind damage.
-            let start = timeline.ranges.last(where: { $0.segments.contains { !$0.directory.isEmpty } })?.after
+            let start = timeline.lastListedStart
         else { return nil }
         return snapshot.lastEntry < start && start <= spool.position.index ? gap : nil
     }
 
-    /// Whether a snapshot is due because of ``chainBreak``. A store that keeps losing files must not cost the cluster a
-    /// snapshot every minute.
-    var needsNewChain: Bool {
-        guard self.chainBreak != nil else { return false }
-        let ages = (self.input.observed.snapshots?.snapshots ?? []).map { self.now - $0.labels.takenAt }
+    /// Whether a snapshot is due because of ``chainBreak``.
+    var needsNewChain: Bool { self.chainBreak != nil && self.mayBeginChain(in: self.input.observed.snapshots) }
+
+    /// A store that keeps losing files must not cost the cluster a snapshot every minute.
+    func mayBeginChain(in listing: SnapshotListing?) -> Bool {
+        let ages = (listing?.snapshots ?? []).map { self.now - $0.labels.takenAt }
         return ages.count { (.zero ..< .seconds(1800)).contains($0) } < 6
     }
+}
+
+extension Timeline {
+    /// The entry after which the last range of listed WAL begins. What was uploaded since the listing has no directory, and may
+    /// lie behind damage.
+    var lastListedStart: UInt64? { self.ranges.last { $0.segments.contains { !$0.directory.isEmpty } }?.after }
 }
 
 extension BackupRules {

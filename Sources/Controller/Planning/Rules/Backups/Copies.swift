@@ -40,14 +40,16 @@ extension BackupRules {
 
     /// Damage to an older snapshot does not affect the newest data, but lets the copy grow.
     private static func damageNote(on copy: CopyObservation) -> String {
-        guard let (file, damage) = copy.snapshots?.damaged.min(by: { $0.key < $1.key }) else { return "" }
-        return
-            "It is up to date, but none of its WAL is removed while \(file) is damaged: \(damage). "
-            + "Move that snapshot's files away."
+        copy.snapshots?.damaged.keys.min().map { "It is up to date, but \(Self.olderDamageAdvice(on: $0))" } ?? ""
     }
 
     private func window(of copy: CopyObservation, _ catalog: BackupCatalog, _ old: BackupCopyStatus) -> RecoveryWindow? {
         guard self.spec.backup?.archive != nil else { return nil }
+        // After a restore, the copy restores the timeline before it until it has a snapshot of the new one.
+        if catalog[self.status.currentTimeline]?.snapshots.isEmpty != false {
+            let earlier = catalog.usableSnapshots.last?.labels.clusterID
+            return RestorablePoints(catalog, current: earlier, divergences: self.divergences, completeUntil: self.now).window
+        }
         let reached = copy.archive.flatMap { $0.clusterID == self.status.currentTimeline ? $0.completeUntil : nil }
         let recorded = old.recoveryWindow.flatMap { $0.latest <= self.now ? $0.latest : nil }
         let until = [reached, recorded].compactMap(\.self).max().map { min($0, self.now) }
@@ -59,9 +61,14 @@ extension BackupRules {
 
     private func lag(of copy: CopyObservation, since recorded: Timestamp?) -> Duration? {
         guard self.spec.backup?.archive != nil else {
-            guard let copied = copy.snapshots?.snapshots.map(\.name), self.input.observed.snapshots != nil else { return nil }
-            let missing = self.catalog.usableSnapshots.reversed().prefix { !copied.contains($0.name) }
-            return missing.last.map { self.now - $0.labels.takenAt } ?? .zero
+            guard let copied = copy.snapshots?.snapshots, self.input.observed.snapshots != nil || self.isFirstStoreFailing
+            else { return nil }
+            // A fallback snapshot makes up for the older ones that were never copied.
+            let missing = self.catalog.usableSnapshots.reversed().prefix { snapshot in
+                !copied.contains { $0.name == snapshot.name || $0.follows(snapshot) }
+            }
+            let due = self.isFirstStoreFailing ? self.fallbackDueTime(of: copy) : nil
+            return (missing.last?.labels.takenAt ?? due).map { self.now - $0 } ?? .zero
         }
         let reached = copy.archive.flatMap { $0.clusterID == self.status.currentTimeline ? $0 : nil }
         if let reached, reached.position == self.input.observed.archive?.position, let lag = self.status.backup.archiveLag {
@@ -83,6 +90,9 @@ extension BackupRules {
         case let conflict?:
             let remedy = if case .otherCluster(let uid) = conflict { ", or set spec.backup.supersedes: \(uid)" } else { "" }
             return (.false, "StoreNotOwned", "Nothing is copied, because \(conflict). Give it its own store\(remedy).")
+        }
+        if self.isFirstStoreFailing, let failure = self.memory.history.entries[ActionID(.takeSnapshot, [copy.name])]?.failure {
+            return (.false, "CopyFailed", "No snapshot could be written to it: \(failure). This is retried automatically.")
         }
         // A store that does not respond usually comes back by itself.
         guard let failure = copy.failure, failure.error.needsPerson || self.now - (failure.since ?? self.now) >= .seconds(30)
@@ -121,6 +131,12 @@ extension BackupRules {
 }
 
 extension RuleContext {
+    /// What an older snapshot's damaged file means for a store, and what to do about it.
+    static func olderDamageAdvice(on file: String) -> String {
+        "\(file) is damaged or missing, which can keep old WAL from expiring. Put that snapshot's files back. Otherwise, "
+            + "move away what is left of them, and wait until retention removes the snapshot that follows it."
+    }
+
     /// Names the copy with the newest data, to end a message about a first store that cannot be used; empty if there is none.
     var copyRemedy: String {
         let usable = self.status.backup.copies.filter { $0.reason != EmptyStoreAcceptance.reason }

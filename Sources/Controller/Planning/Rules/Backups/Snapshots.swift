@@ -17,6 +17,7 @@ extension BackupRules {
 
     /// Takes the snapshots that were asked for, and asks for those that are due.
     private mutating func takeWantedSnapshots() -> RuleResult? {
+        if let result = self.takeFallbackSnapshot() { return result }
         guard self.ownsStore else { return nil }
         if let running = self.jobs[.snapshot]?.action {
             for request in self.openSnapshots where [request.metadata.name] != running.id.subjects {
@@ -40,7 +41,9 @@ extension BackupRules {
     }
 
     /// Whether a snapshot is due whatever the schedule says.
-    private var needsSnapshot: Bool { self.lacksBase || self.hasUnrecordedAcceptance || self.needsReadableSnapshot }
+    private var needsSnapshot: Bool {
+        self.lacksBase || self.hasUnrecordedAcceptance || self.needsReadableSnapshot || self.isBehindCopy
+    }
 
     var openSnapshots: [EtcdSnapshot] {
         self.input.requests.snapshots.filter { snapshot in
@@ -89,7 +92,7 @@ extension BackupRules {
             }
             return nil
         }
-        if self.awaitsArchive(pending) {
+        if self.awaitsArchive(since: pending.metadata.creationTimestamp) {
             self.explainWait(of: pending, "waiting for the WAL archive to catch up")
             return self.wait("Waiting for the archive to catch up.", for: .milliseconds(250))
         }
@@ -124,9 +127,9 @@ extension BackupRules {
 
     /// An external cluster's archive must begin before a snapshot, and it shows whether the snapshot belongs to the current
     /// timeline. The wait is limited, because a snapshot matters even more if the archive has failed.
-    private func awaitsArchive(_ request: EtcdSnapshot) -> Bool {
+    func awaitsArchive(since created: Timestamp?) -> Bool {
         guard self.mode.archivesFromWatch, self.spec.backup?.archive != nil, !self.input.isPlan, self.view.isQuorate,
-            let created = request.metadata.creationTimestamp
+            let created
         else { return false }
         // The cluster may have been restored while it, or this controller, was down.
         let quorate = self.cluster.status.conditions.first { $0.type == "Quorate" && $0.status == .true }
