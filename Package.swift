@@ -56,7 +56,9 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("ClusterState", "Backups Codecs Domain EtcdWire Platform Resources Runtimes YAML"),
         Module("ClusterModel", "Backups ClusterState Domain EtcdWire Platform Resources Runtimes"),
         Module("Detectors", "ClusterState Domain Platform Resources"),
-        Module("Planning", "Backups ClusterModel ClusterState Detectors Domain EtcdWire Platform Resources Runtimes"),
+        Module("BackupHealth", "Backups ClusterState Domain Platform Resources"),
+        Module(
+            "Planning", "BackupHealth Backups ClusterModel ClusterState Detectors Domain EtcdWire Platform Resources Runtimes"),
         Module("Monitoring", "Planning YAML"),
         Module("ControllerRuntime", "EtcdAPI EtcdWire Platform Logging"),
         Module("EmbeddedStore", "Bolt EtcdAPI EtcdWire Platform Store WriteAheadLog DequeModule"),
@@ -121,7 +123,7 @@ let sources: KeyValuePairs<String, [Module]> = [
             "Drills EtcdAPI EtcdClient Operator Pages Platform Rendering Resources Runtimes YAML Logging"),
         Module(
             "Commands",
-            "APIClient APIServer Adoption Agents BackupClients Backups CZlib Certificates ClusterState Codecs ControlPlane",
+            "APIClient APIServer Adoption Agents BackupClients BackupHealth Backups CZlib Certificates ClusterState Codecs ControlPlane",
             "ControllerRuntime ControllerService Domain DrillRuns Drills EtcdAPI EtcdClient EtcdWire ExternalBackups",
             "HTTPClients HTTPServer KubernetesOperator KubernetesStorage Member MemberCore ObjectRecovery Operator PKI Pages",
             "Planning Platform Recovery Rendering Resources Runtimes Simulation WALArchive YAML ArgumentParser",
@@ -190,7 +192,7 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("MonitoringTests", "Monitoring Operator Planning Platform Resources TestSupport YAML", exclude: ["Rules"]),
         Module(
             "OperatorTests",
-            "Backups Bolt CSQLite ClusterModel ClusterState Codecs ControllerRuntime Detectors Digests Domain EmbeddedStore",
+            "BackupHealth Backups Bolt CSQLite ClusterModel ClusterState Codecs ControllerRuntime Detectors Digests Domain EmbeddedStore",
             "EtcdAPI EtcdWire FakeBackupStore KubernetesStorage ObjectRecovery Operator Planning Platform Recovery Resources",
             "ExternalBackups Runtimes Store TestSupport WALArchive WriteAheadLog YAML Logging"),
         Module("ResourcesTests", "Domain ManifestGenerator Platform Resources YAML"),

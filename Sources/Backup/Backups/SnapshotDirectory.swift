@@ -60,6 +60,7 @@ package struct SnapshotDirectory: Sendable {
         var owned: Set<String> = []
         var pinned: Set<String> = []
         var retentionRecords: [String: RetentionRecord.Stored] = [:]
+        var verifications: [String: VerificationRecord] = [:]
         /// When the newest file was written.
         var newest = Timestamp(nanoseconds: .min)
         /// Whether somebody changed the store while it was looked at.
@@ -75,6 +76,7 @@ package struct SnapshotDirectory: Sendable {
             listing.pinned = self.pinned.intersection(self.whole)
             listing.brokenPins = self.pinned.subtracting(self.whole)
             listing.retentionRecords = self.retentionRecords.isEmpty ? nil : self.retentionRecords
+            listing.verifications = self.verifications
             return listing
         }
 
@@ -152,8 +154,14 @@ package struct SnapshotDirectory: Sendable {
                 if let name = Self.name(in: entry.name, ".", "\(Self.manifestSuffix).tmp") { catalog.marks[name] = entry }
                 if let name = Self.name(in: entry.name, ".", Self.ownerSuffix) { catalog.owned.insert(name) }
                 if let name = Self.pinnedName(entry.name) { catalog.pinned.insert(name) }
+                let isSame = !entry.tag.isEmpty && before.files[entry.name] == entry
+                if let name = Self.name(in: entry.name, ".verification.", ".json") {
+                    catalog.verifications[name] =
+                        if isSame, let known = before.catalog?.verifications[name] { known } else {
+                            try self.readVerification(of: name)
+                        }
+                }
                 if let uid = Self.name(in: entry.name, RetentionRecord.prefix, RetentionRecord.suffix) {
-                    let isSame = !entry.tag.isEmpty && before.files[entry.name] == entry
                     catalog.retentionRecords[uid] =
                         if isSame, let known = before.catalog?.retentionRecords[uid] { known } else {
                             try self.readRetention(entry)
@@ -284,6 +292,13 @@ package struct SnapshotDirectory: Sendable {
             if error.code == .unavailable { throw error }
             // No restore needs it, so the listing continues.
             return .unreadable
+        }
+    }
+
+    private func readVerification(of cluster: String) throws(BackupError) -> VerificationRecord? {
+        do throws(BackupError) { return try VerificationRecord(of: cluster, in: self.files) } catch {
+            if error.code == .unavailable { throw error }
+            return nil
         }
     }
 

@@ -77,6 +77,8 @@ public struct SnapshotListing: Sendable, Hashable {
     package var brokenPins: Set<String> = []
     /// By the uid of their cluster. Nil if there are none, and none is expected.
     package var retentionRecords: [String: RetentionRecord.Stored]?
+    /// By the name of their cluster. Those that cannot be read are left out.
+    package var verifications: [String: VerificationRecord] = [:]
     /// Why the cluster's retention record could not be updated.
     package var retentionFailure: String?
     /// Looked up only for a cluster that is yet to be created, in a store without snapshots.

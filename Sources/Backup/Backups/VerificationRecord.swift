@@ -1,8 +1,8 @@
 package import Platform
-internal import YAML
+package import YAML
 
 /// The last verification of a cluster's backups, in `.verification.NAME.json`, for whoever checks a store without its
-/// controller. No restore reads it.
+/// controller, and for the next writer. No restore reads it.
 package struct VerificationRecord: Sendable, Hashable {
     private static let kind = "VerificationRecord"
 
@@ -10,6 +10,13 @@ package struct VerificationRecord: Sendable, Hashable {
     package var time: Timestamp
     /// What was found damaged; nil if nothing was.
     package var damage: String?
+    /// The last result for each snapshot, as `status.backup.verification` has them; nil in older records.
+    package var results: Node?
+    /// See ``id(of:)``; nil in older records.
+    package var writer: String?
+
+    /// Differs after each failover or takeover.
+    package static func id(of writer: StoreWriter) -> String { "\(writer.uid)/\(writer.term)" }
 
     package init(snapshot: String, time: Timestamp, damage: String?) {
         self.snapshot = snapshot
@@ -25,6 +32,8 @@ package struct VerificationRecord: Sendable, Hashable {
         let reader = FieldReader(object: try SealedText.read(bytes, of: path), path: path)
         try reader.kind(among: [Self.kind])
         self.init(snapshot: try reader.text("snapshot"), time: try reader.time("time"), damage: reader.object["damage"]?.string)
+        self.results = reader.object["results"]
+        self.writer = reader.object["writer"]?.string
     }
 
     /// Blocks.
@@ -34,6 +43,8 @@ package struct VerificationRecord: Sendable, Hashable {
             "time": .string(self.time.exact),
         ]
         if let damage { object["damage"] = .string(damage) }
+        if let results { object["results"] = results }
+        if let writer { object["writer"] = .string(writer) }
         try files.put(Self.fileName(cluster), SealedText.write(object), if: .always)
     }
 

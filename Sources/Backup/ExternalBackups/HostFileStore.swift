@@ -73,6 +73,15 @@ package struct HostFileStore: Sendable {
         }
     }
 
+    /// What the writer recorded, with a failure if the versions have been lost since.
+    package func record() throws(BackupError) -> HostFilesRecord {
+        var record = try HostFilesRecord(of: String(self.folder.dropLast()), in: self.files)
+        if record.isRequired, record.failure == nil, try self.versions().isEmpty {
+            record.failure = "the store has no version of them"
+        }
+        return record
+    }
+
     /// Removes the versions that had been replaced before a time. The newest always stays.
     package func removeVersions(replacedBefore time: Timestamp) throws(BackupError) {
         let versions = try self.versions()

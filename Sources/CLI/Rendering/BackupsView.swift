@@ -122,7 +122,7 @@ package enum BackupsView {
             if showsVerified { cells.append(.init(row.verifiedAt.map { "\($0)" } ?? "-")) }
             if showsRecipients { cells.append(.init(row.recipientIDs.isEmpty ? "-" : row.recipientIDs.joined(separator: ","))) }
             if showsTimelines { cells.append(.init(row.clusterID)) }
-            return cells + [.init(row.uri)]
+            return cells + [.init(row.uri + (row.unusableReason == nil ? "" : " (unusable)"))]
         }
         return table
     }

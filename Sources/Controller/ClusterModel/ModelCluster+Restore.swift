@@ -35,7 +35,7 @@ extension ModelCluster {
             let snapshots = question.from.map { from in self.snapshots.filter { $0.uri == from } } ?? question.snapshots
             let damaged = Dictionary(uniqueKeysWithValues: self.damagedSnapshots.map { ($0, "a bit is wrong") })
             let catalog = BackupCatalog(StoreContents(snapshots: snapshots), VerificationResults(damagedSnapshots: damaged))
-            let path = catalog.paths(to: question.target, preferring: question.clusterID).first
+            let path = RestorePlanner(catalog, current: question.clusterID, divergences: []).plan(to: question.target).path
             guard let newest = survivor?.revision ?? path?.snapshot?.contents.reached else {
                 let source = question.from.map { "\($0): no such snapshot" }
                 return .refused(

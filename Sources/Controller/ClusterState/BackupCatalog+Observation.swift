@@ -5,10 +5,7 @@ package import Resources
 extension BackupCatalog {
     /// The catalog of a cluster's backup store, from an observation and the verification results in the status.
     /// - Parameter includesSpool: Whether to count entries that only the controller's host has, as a restore does.
-    /// - Parameter skipped: Why each snapshot is not used although it is intact, by its name.
-    package init(
-        _ observed: ObservedCluster, _ status: EtcdClusterStatus, includesSpool: Bool = false, skipped: [String: String] = [:]
-    ) {
+    package init(_ observed: ObservedCluster, _ status: EtcdClusterStatus, includesSpool: Bool = false) {
         var segments = observed.archives.segments
         if let resized = observed.archive?.resizedFiles, !resized.isEmpty {
             for place in segments.indices { segments[place].addDamage(of: resized) }
@@ -45,9 +42,7 @@ extension BackupCatalog {
             segments.append(live)
         }
         let contents = StoreContents(snapshots: observed.snapshots?.snapshots ?? [], segments: segments)
-        var results = status.backup.verification?.results(for: segments) ?? VerificationResults()
-        results.damagedSnapshots.merge(skipped) { damage, _ in damage }
-        self.init(contents, results)
+        self.init(contents, status.backup.verification?.results(for: segments) ?? VerificationResults())
     }
 }
 
@@ -121,6 +116,12 @@ extension ObservedCluster {
 }
 
 extension VerificationStatus {
+    /// The results that a writer left in a store; nil if there are none, or they cannot be read.
+    package init?(_ record: VerificationRecord?) {
+        guard let document = record?.results, let recorded = try? VerificationStatus(document: document) else { return nil }
+        self = recorded
+    }
+
     /// The paths of the segments that verification found damaged.
     package var damagedSegmentPaths: Set<String> { Set(self.proofs.flatMap(\.damagedSegments).map(\.path)) }
 

@@ -27,8 +27,7 @@ package struct CopyObservation: Sendable, Hashable {
     package var isOwned: Bool { self.snapshots.map { $0.conflict == nil && !$0.snapshots.isEmpty } ?? false }
 
     /// What can be restored from the copy alone.
-    /// - Parameter skipped: Why each snapshot is not used although it is intact, by its name.
-    package func catalog(_ status: EtcdClusterStatus, skipped: [String: String] = [:]) -> BackupCatalog {
+    package func catalog(_ status: EtcdClusterStatus) -> BackupCatalog {
         var observed = ObservedCluster()
         observed.snapshots = self.snapshots
         observed.archives = self.archives
@@ -45,7 +44,7 @@ package struct CopyObservation: Sendable, Hashable {
         verification.proofs += status.backup[verificationOf: self.name]?.proofs ?? []
         var status = status
         status.backup.verification = verification
-        return BackupCatalog(observed, status, skipped: skipped)
+        return BackupCatalog(observed, status)
     }
 }
 

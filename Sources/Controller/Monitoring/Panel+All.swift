@@ -110,14 +110,16 @@ extension Panel {
     private static let conditions = [
         Query("2 * max(\(Self.of("quorate_cluster_quorate")) == bool 0)", "Quorate"),
         Query("2 * \(Self.holds("AlarmsActive|ClusterIDMismatch|DataLost|MemberDiffers"))", "{{type}}"),
-        Query("2 * \(Self.holds("BackupVerified", "false"))", "{{type}}"),
         Query(Self.holds("Degraded|AuthenticationRequired|CertificateExpiry|" + Self.kinds), "{{type}}"),
-        Query(Self.holds("Available|BackupReady", "unknown"), "{{type}}"),
-        // Where no backups are wanted it is False too.
-        Query(
-            "\(Self.holds("BackupReady", "false")) and on () (\(Self.of("quorate_backup_last_success_timestamp_seconds")) "
-                + "or \(Self.of("quorate_backup_failures_total")) > 0)", "{{type}}"),
+        Query(Self.holds("Available", "unknown"), "{{type}}"),
+        Query("2 * \(Self.findings("critical"))", "Backups: {{reason}}"),
+        Query(Self.findings("unknown|warning"), "Backups: {{reason}}"),
     ]
+
+    /// A series with the value 1 for each kind of finding about backups that has one of these severities.
+    private static func findings(_ severities: String) -> String {
+        "max by (reason) (\(Self.of("quorate_backup_findings", ",severity=~'\(severities)'")) > bool 0)"
+    }
 
     /// A series for each of these conditions that has the status.
     private static func holds(_ types: String, _ status: String = "true") -> String {

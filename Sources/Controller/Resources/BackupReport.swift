@@ -89,6 +89,8 @@ public struct BackupRow: Sendable, Hashable {
     public var recipientIDs: [String] = []
     /// Whether the store has a pin for it.
     package var isPinned = false
+    /// Why restores do not use it although it is intact, such as cold storage; nil if they do.
+    package var unusableReason: String?
     /// The points in time that need it; nil if an older snapshot and the WAL archive restore them too.
     package var dependentPoints: RecoveryWindow?
 

@@ -1,4 +1,5 @@
 public import Platform
+package import YAML
 
 /// When the cluster's snapshots are proven, and how.
 public struct VerificationSpec: Sendable, Hashable {
@@ -63,6 +64,18 @@ public struct VerificationStatus: Sendable, Hashable {
         }
         return nil
     }
+
+    /// When the damage is forgotten, as sentences; nil while the spec has verification.
+    package var disabledNotice: String? {
+        self.disabledAt.map {
+            "spec.backup.verification was removed, so from \($0 + PendingRemoval.gracePeriod) retention counts damaged backups "
+                + "as intact, and may remove the older ones. To prevent that, set the field again."
+        }
+    }
+
+    /// Its form in the verification record of a backup store.
+    package var document: Node { self.written }
+    package init(document: Node) throws(SpecErrors) { self = try Self.read(stored: document, file: "") }
 
     /// The last proof that a snapshot is good.
     public var lastGood: SnapshotVerification? { self.proofs.last { $0.result.isGood } }
@@ -166,6 +179,11 @@ public struct DamagedSegment: Sendable, Hashable {
 }
 
 extension BackupStatus {
+    /// The controller that writes the backups, to begin a sentence.
+    package var writerName: String {
+        self.writer.flatMap { $0.host.isEmpty ? nil : "The controller on \($0.host)" } ?? "Another controller"
+    }
+
     /// The verifications of a copy by its name, or of the first store for nil.
     package subscript(verificationOf copy: String?) -> VerificationStatus? {
         get { copy == nil ? self.verification : self.copies.first { $0.name == copy }?.verification }

@@ -23,7 +23,7 @@ struct BackupVerdictTests {
     }
 
     private var findings: [BackupFinding] {
-        BackupVerdict(builder: DecisionBuilder(self.input), status: self.input.cluster.status).findings
+        DecisionBuilder(self.input).backupFindings(self.input.cluster.status)
     }
 
     @Test("The snapshot of an emptied store is not offered")

@@ -1,3 +1,4 @@
+import BackupHealth
 @testable import ClusterModel
 import Domain
 import Platform

@@ -1,3 +1,4 @@
+import BackupHealth
 import Backups
 import ClusterState
 import Domain
@@ -156,8 +157,10 @@ struct RollbackTests {
     func verdicts() {
         var play = Self.play(after: .emptied).play
         func failures() -> [Int] {
-            let store = StoreVerdict(StoreContents(snapshots: play.snapshots), VerificationResults())
-            return [play.cluster.status.backup.findings.count { $0.severity.isFailure }, store.failures.count]
+            let store = StoreFacts(StoreContents(snapshots: play.snapshots), VerificationResults())
+            return [
+                play.cluster.status.backup.findings.count { $0.severity.isFailure }, BackupVerdict.findings(in: [store]).count,
+            ]
         }
         #expect(failures() == [1, 1])
         play.accept(play.cluster.status.rollbackID)

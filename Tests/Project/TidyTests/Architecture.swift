@@ -36,6 +36,7 @@ enum Architecture {
 
     /// The modules that have only pure functions and state machines.
     static let pure: Set<String> = [
-        "Store", "EtcdWire", "Raft", "Gateway", "Planning", "ClusterState", "ClusterModel", "Detectors", "KubernetesStorage",
+        "Store", "EtcdWire", "Raft", "Gateway", "Planning", "ClusterState", "ClusterModel", "Detectors", "BackupHealth",
+        "KubernetesStorage",
     ]
 }

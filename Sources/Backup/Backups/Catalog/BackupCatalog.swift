@@ -7,15 +7,15 @@ public import Domain
 /// archive has seen.
 public struct BackupCatalog: Sendable, Hashable {
     /// Oldest first.
-    public let timelines: [Timeline]
+    public private(set) var timelines: [Timeline]
     /// The snapshots of all timelines that are neither known to be damaged nor in cold storage, oldest first.
-    public let usableSnapshots: [SnapshotManifest]
+    public private(set) var usableSnapshots: [SnapshotManifest]
     /// The snapshots that retention counts: the usable ones and those in cold storage, oldest first.
     package let intactSnapshots: [SnapshotManifest]
     /// The timelines as they are once everything is restored from cold storage; empty if nothing is there.
     private let restoredTimelines: [Timeline]
     /// See ``VerificationResults/damagedSnapshots``.
-    let damageReasons: [String: String]
+    private(set) var damageReasons: [String: String]
 
     public init(_ contents: StoreContents, _ results: VerificationResults = VerificationResults()) {
         let verified = Dictionary(results.damagedSegments.map { ($0.path, $0) }) { $1 }
@@ -46,6 +46,26 @@ public struct BackupCatalog: Sendable, Hashable {
             timelines.insert(timeline, at: timelines.firstIndex { timeline.precedes($0) } ?? timelines.endIndex)
         }
         return timelines
+    }
+
+    /// The catalog as a restore sees it: what came from a member whose data differed counts as damaged.
+    package func distrusting(_ divergences: [Divergence]) -> BackupCatalog {
+        let reasons = divergences.distrusted(among: self.usableSnapshots)
+        guard !reasons.isEmpty else { return self }
+        var catalog = self
+        let damaged = self.damageReasons.merging(reasons) { found, _ in found }
+        catalog.damageReasons = damaged
+        catalog.usableSnapshots.removeAll { reasons[$0.name] != nil }
+        catalog.timelines = self.timelines.map { Timeline($0.clusterID, $0.allSnapshots, $0.segments, damaged: damaged) }
+        return catalog
+    }
+
+    /// Why restores do not use the snapshot with this name; nil if they do, or the catalog does not have it.
+    package func unusableReason(of name: String) -> String? {
+        self.damageReasons[name]
+            ?? self.timelines.flatMap(\.coldSnapshots).first { $0.name == name }?.coldStorageClass.map {
+                "it is in the storage class \($0)"
+            }
     }
 
     /// The timeline of an etcd cluster, by the cluster's hexadecimal id.

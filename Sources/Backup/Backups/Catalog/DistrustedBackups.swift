@@ -6,11 +6,9 @@ extension [Divergence] {
     static let remedy = "to use it anyway, add --allow-damaged-log (in a spec: allowDamagedLog: true)"
 
     /// Why each distrusted snapshot is skipped, by its name. An earlier snapshot and the archive may reach the same points.
-    package func distrusted(among snapshots: [SnapshotManifest], namesRemedy: Bool = true) -> [String: String] {
+    package func distrusted(among snapshots: [SnapshotManifest]) -> [String: String] {
         let reasons = snapshots.compactMap { snapshot in
-            self.divergence(of: snapshot).map {
-                (snapshot.name, "it \($0.explanation)\(namesRemedy ? "; \(Self.remedy)" : "")")
-            }
+            self.divergence(of: snapshot).map { (snapshot.name, "it \($0.explanation); \(Self.remedy)") }
         }
         return Dictionary(reasons) { $1 }
     }

@@ -14,6 +14,8 @@ public struct RecoveryPath: Sendable, Hashable {
     public var segments: [SegmentSummary] = []
     /// What keeps the path from reaching the target, or for a revision may keep it; nil if nothing does.
     public var gap: Timeline.Gap?
+    /// Why a replay must not end at that gap; nil if it may. ``RestorePlanner`` sets it.
+    package internal(set) var gapRefusal: RestoreRefusal?
 
     /// See ``TrustedTimes/backdated``.
     package var backdated: [TimeRun] = []

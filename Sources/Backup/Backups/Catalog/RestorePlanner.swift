@@ -15,9 +15,25 @@ package struct RestoreRefusal: Error, Hashable {
     }
 }
 
+/// The files for a target, or why its restore is refused.
+package enum RestorePlan {
+    case files(RecoveryPath)
+    /// With the files that come closest, if there are any.
+    case refused(RestoreRefusal, closest: RecoveryPath?)
+
+    package var path: RecoveryPath? {
+        switch self {
+        case .files(let path): path
+        case .refused(_, let closest): closest
+        }
+    }
+
+    package var refusal: RestoreRefusal? { if case .refused(let refusal, _) = self { refusal } else { nil } }
+}
+
 /// Decides which files a restore reads, or why it is refused. It is pure, and every recovery window comes from it.
 package struct RestorePlanner {
-    /// Must have the snapshots that `divergences` distrusts as damaged, unless damage is allowed.
+    /// Has the snapshots that a restore does not trust as damaged.
     package let catalog: BackupCatalog
     /// The timeline that the cluster writes to; nil if only the store is known.
     package let current: String?
@@ -28,33 +44,56 @@ package struct RestorePlanner {
     package var hasOtherSources = false
     /// Whether the latest point includes the WAL archive.
     package var replaysArchive = true
-    package var allowsDamagedLog = false
+    private let allowsDamagedLog: Bool
     package var skipsDamagedSnapshots = false
 
-    package init(_ catalog: BackupCatalog, current: String?, divergences: [Divergence]) {
-        self.catalog = catalog
+    package init(_ catalog: BackupCatalog, current: String?, divergences: [Divergence], allowsDamagedLog: Bool = false) {
+        self.catalog = allowsDamagedLog ? catalog : catalog.distrusting(divergences)
         self.current = current
         self.divergences = divergences
+        self.allowsDamagedLog = allowsDamagedLog
     }
 
-    /// The files for a target. A restore takes the same steps, and reads files between them, which can change the catalog.
-    package func plan(to target: RestoreTarget) throws(RestoreRefusal) -> RecoveryPath {
-        let paths = self.paths(to: target, preferring: try self.preferredTimeline(for: target))
-        guard let path = paths.first else { throw self.nothing(reaches: target) }
-        if let refusal = self.distrust(of: path, to: target) { throw refusal }
+    /// The files for a target. A restore asks again when reading has changed the catalog, or a replay has fallen short.
+    /// - Parameters:
+    ///   - asked: What the user asked for, if the target is the revision before a deletion.
+    ///   - timeline: The timeline that has the target, if that is known.
+    ///   - isTried: Whether a path was replayed already, and did not reach the target.
+    package func plan(
+        to target: RestoreTarget, askedFor asked: RestoreTarget? = nil, preferring timeline: String? = nil,
+        skipping isTried: (RecoveryPath) -> Bool = { _ in false }
+    ) -> RestorePlan {
+        var preferred = timeline
+        // Neither the user nor a running cluster determines the timeline.
+        if timeline == nil, self.timeline == nil, self.current == nil {
+            do { preferred = try TimelineChoice(self.catalog).preferred(for: asked ?? target) } catch {
+                return .refused(error, closest: self.paths(to: target, preferring: nil).first)
+            }
+        }
+        guard let path = self.paths(to: target, preferring: preferred).first(where: { !isTried($0) }) else {
+            return .refused(self.nothing(reaches: target), closest: nil)
+        }
+        if let refusal = self.distrust(of: path, to: target) { return .refused(refusal, closest: path) }
         // Only a replay shows whether a revision lies before the gap.
-        if case .revision = target { return path }
-        if let refusal = self.gapRefusal(of: path, to: target) { throw refusal }
-        return path
+        if case .revision = target { return .files(path) }
+        return path.gapRefusal.map { .refused($0, closest: path) } ?? .files(path)
     }
 
-    /// The timeline to try first, where neither the user nor a running cluster determines it.
-    package func preferredTimeline(for target: RestoreTarget) throws(RestoreRefusal) -> String? {
-        self.timeline == nil && self.current == nil ? try TimelineChoice(self.catalog).preferred(for: target) : nil
+    /// The path from each snapshot to the next, newest first, for readers of history.
+    package func history(preferring timeline: String?) -> [RecoveryPath] {
+        self.paths(to: .beforeDelete(""), preferring: timeline)
+    }
+
+    private func paths(to target: RestoreTarget, preferring timeline: String?) -> [RecoveryPath] {
+        self.candidates(for: target, preferring: timeline).map { candidate in
+            var path = candidate
+            path.gapRefusal = self.gapRefusal(of: candidate, to: target)
+            return path
+        }
     }
 
     /// The catalog's paths, within the chosen timeline, and those that only the other sources complete.
-    package func paths(to target: RestoreTarget, preferring timeline: String?) -> [RecoveryPath] {
+    private func candidates(for target: RestoreTarget, preferring timeline: String?) -> [RecoveryPath] {
         let (chosen, current) = (self.timeline, self.current)
         var paths = self.catalog.paths(to: target, preferring: chosen ?? timeline ?? current)
         paths.removeAll { chosen ?? $0.clusterID != $0.clusterID }
@@ -85,7 +124,7 @@ package struct RestorePlanner {
     }
 
     /// Refuses a target that only distrusted revisions reach.
-    package func distrust(of path: RecoveryPath, to target: RestoreTarget) -> RestoreRefusal? {
+    private func distrust(of path: RecoveryPath, to target: RestoreTarget) -> RestoreRefusal? {
         guard !self.allowsDamagedLog, let divergence = self.divergences.divergence(along: path, to: target) else { return nil }
         return RestoreRefusal(
             .distrusted,
@@ -94,7 +133,7 @@ package struct RestorePlanner {
     }
 
     /// Why a restore must not end at a path's gap; nil if it may.
-    package func gapRefusal(of path: RecoveryPath, to target: RestoreTarget) -> RestoreRefusal? {
+    private func gapRefusal(of path: RecoveryPath, to target: RestoreTarget) -> RestoreRefusal? {
         guard let gap = path.gap, !self.allowsDamagedLog else { return nil }
         if self.skipsDamagedSnapshots && gap.cause == .damagedSnapshot { return nil }
         guard gap.cause == .notArchived, let timeline = self.catalog[path.clusterID] else { return gap.refusal }
@@ -146,6 +185,13 @@ package struct RestorePlanner {
         package var rangeStart: UInt64
     }
 
+    /// The times that can be restored from a timeline of ``catalog`` by naming it, oldest first.
+    package func windows(of timeline: Timeline) -> [ClosedRange<Timestamp>] {
+        var planner = self
+        planner.timeline = timeline.clusterID
+        return timeline.ranges.flatMap { planner.periods(of: $0, timeline) }.map(\.times)
+    }
+
     /// The times that can be restored from a range, oldest first.
     package func periods(
         of range: Timeline.WALRange, _ timeline: Timeline, until: Timestamp = Timestamp(nanoseconds: .max)
@@ -166,7 +212,7 @@ package struct RestorePlanner {
         let starts = Set(changes.filter { window.lowerBound < $0 && $0 <= end } + [window.lowerBound]).sorted()
         var periods: [Period] = []
         for (start, last) in zip(starts, starts.dropFirst().map { $0 - .nanoseconds(1) } + [end]) {
-            guard let path = try? self.plan(to: .time(start)), path.gap == nil,
+            guard case .files(let path) = self.plan(to: .time(start)), path.gap == nil,
                 path.clusterID == timeline.clusterID, (range.after...range.last).contains(path.snapshot?.lastEntry ?? 0)
             else { continue }
             var first = start

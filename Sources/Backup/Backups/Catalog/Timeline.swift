@@ -58,7 +58,7 @@ public struct Timeline: Sendable, Hashable {
     /// Oldest first.
     public private(set) var ranges: [WALRange] = []
     /// All copies of all segments.
-    let segments: [SegmentSummary]
+    package let segments: [SegmentSummary]
     private let seenAt: [UInt64: Timestamp]
 
     init(_ clusterID: String, _ snapshots: [SnapshotManifest], _ segments: [SegmentSummary], damaged: [String: String]) {

@@ -95,13 +95,12 @@ final class CatalogSearch {
     /// - Parameter skipsShortPaths: Whether to try the next path if one does not reach the target, instead of throwing.
     private func walk<Value>(
         to target: RestoreTarget, skipsShortPaths: Bool, isListed: (RecoveryPath) -> Bool,
-        _ plan: (BackupCatalog) -> [RecoveryPath],
+        _ plan: (RestorePlanner, _ done: Set<String>) -> RecoveryPath?,
         _ work: (RecoveryPath) throws(RecoveryError) -> Value?
     ) throws(RecoveryError) -> Value? {
         self.visited = []
         func next(in catalog: BackupCatalog) -> RecoveryPath? {
-            let done = Set(self.visited.map(\.path.extent))
-            return plan(catalog).first { !done.contains($0.extent) }
+            plan(self.planner(catalog), Set(self.visited.map(\.path.extent)))
         }
         let isByTime = if case .time = target { true } else { false }
         while let path = try self.reader.verifiedPath(
@@ -141,19 +140,18 @@ final class CatalogSearch {
         to target: RestoreTarget, askedFor asked: RestoreTarget, preferring timeline: String?, isListed: (RecoveryPath) -> Bool,
         _ work: (ChosenBackups, RestoreTarget) throws(RecoveryError) -> Value
     ) throws(RecoveryError) -> Value {
-        var preferred = timeline
-        if timeline == nil {
-            do { preferred = try self.planner(self.reader.catalog).preferredTimeline(for: asked) } catch {
-                throw RecoveryError(error)
-            }
-        }
-        let value = try self.walk(to: target, skipsShortPaths: true, isListed: isListed) {
-            self.planner($0).paths(to: target, preferring: preferred)
+        var refusal: RestoreRefusal?
+        let value = try self.walk(to: target, skipsShortPaths: true, isListed: isListed) { planner, done in
+            let plan = planner.plan(to: target, askedFor: asked, preferring: timeline) { done.contains($0.extent) }
+            refusal = plan.refusal
+            return refusal?.reason == .rolledBack ? nil : plan.path
         } _: { path throws(RecoveryError) -> Value? in
-            if let refusal = self.planner(self.reader.catalog).distrust(of: path, to: target) { throw RecoveryError(refusal) }
+            // Other sources may bridge a gap, so the replay throws that refusal if it ends there.
+            if let refusal, refusal != path.gapRefusal { throw RecoveryError(refusal) }
             return try work(self.choose(path, to: target, askedFor: asked), target)
         }
         if let value { return value }
+        if let refusal, refusal.reason == .rolledBack { throw RecoveryError(refusal) }
         if let error = self.storeFailure(target) { throw error }
         let (path, error) = (self.visited[0].path, self.visited[0].error ?? self.nothing(reaches: target))
         guard case .revision = target, error.code != .needsIdentity, let gap = path.gap, gap.cause != .damagedSnapshot else {
@@ -184,13 +182,14 @@ final class CatalogSearch {
         let (timelines, limits) = period.map { self.timelines(of: $0, isSearch: newestFirst) } ?? ([], [])
         let refusesDamage = period == nil && !self.input.toleratesHiddenDeletions && !self.input.allowsDamagedLog
         var notes: [String] = []
-        let isStopped = try self.walk(to: target, skipsShortPaths: false, isListed: isListed) { catalog in
-            let paths = self.planner(catalog).paths(to: target, preferring: timelines.last).filter { path in
+        let isStopped = try self.walk(to: target, skipsShortPaths: false, isListed: isListed) { planner, done in
+            let paths = planner.history(preferring: timelines.last).filter { path in
                 (timelines.isEmpty || timelines.contains(path.clusterID)) && period?.end.map(path.starts(by:)) != false
             }
             let first =
                 paths.firstIndex { period?.follows(snapshotAt: $0.startRevision, time: $0.snapshotTime) == true } ?? paths.count
-            return newestFirst ? Array(paths.prefix(first + 1)) : paths.prefix(first + 1).reversed()
+            let remaining = paths.prefix(first + 1).filter { !done.contains($0.extent) }
+            return newestFirst ? remaining.first : remaining.last
         } _: { path throws(RecoveryError) -> Bool? in
             // Members' files may bridge the gap. Otherwise the lost entries may hold a later deletion than any that is found.
             let gap = self.files.isEmpty ? path.gap : nil
@@ -237,8 +236,9 @@ final class CatalogSearch {
     private func timelines(of period: HistoryPeriod, isSearch: Bool) -> (ids: [String], notes: [String]) {
         let (catalog, current) = (self.reader.catalog, self.source.currentClusterID)
         if let chosen = self.input.timeline { return ([chosen], []) }
-        let atEnd = period.end.flatMap { catalog.paths(to: .time($0), preferring: current).first?.clusterID }
-        var ids = [atEnd ?? current ?? catalog.paths(to: .latest).first?.clusterID].compactMap(\.self)
+        let planner = RestorePlanner(catalog, current: current, divergences: [])
+        let atEnd = period.end.flatMap { planner.plan(to: .time($0)).path?.clusterID }
+        var ids = [atEnd ?? current ?? planner.plan(to: .latest).path?.clusterID].compactMap(\.self)
         if catalog.usableSnapshots.last?.labels.unit.continuesInNextTimeline == true {
             // An external cluster's history continues across gaps. A last revision says by itself which history is meant.
             guard !isSearch, period.lastRevision == nil, let abandoned = catalog.lastRollback()?.abandonedTimelines else {
@@ -271,11 +271,12 @@ final class CatalogSearch {
     }
 
     private func planner(_ catalog: BackupCatalog) -> RestorePlanner {
-        var planner = RestorePlanner(catalog, current: self.source.currentClusterID, divergences: self.divergences)
+        var planner = RestorePlanner(
+            catalog, current: self.source.currentClusterID, divergences: self.divergences,
+            allowsDamagedLog: self.input.allowsDamagedLog)
         planner.timeline = self.input.timeline
         planner.replaysArchive = self.source.replaysArchive
         planner.hasOtherSources = !self.files.isEmpty
-        planner.allowsDamagedLog = self.input.allowsDamagedLog
         planner.skipsDamagedSnapshots = self.source.skipsDamagedSnapshots
         return planner
     }
@@ -286,7 +287,6 @@ final class CatalogSearch {
         if self.source.currentClusterID ?? path.clusterID == path.clusterID { chosen.files = self.files }
         chosen.lastKnownEntry = catalog[path.clusterID]?.lastKnownEntry ?? 0
         chosen.highestRevision = catalog.timelines.map(\.highestRevision).max() ?? 0
-        chosen.gapRefusal = self.planner(catalog).gapRefusal(of: path, to: target).map { RecoveryError($0) }
         chosen.missingIdentity = self.visited.compactMap(\.error).first { $0.code == .needsIdentity }
         if target == .latest, !self.source.replaysArchive, let note = self.unreplayed(after: path) { chosen.losses = [note] }
         if let notice = TimelineChoice(catalog).notice(restoring: path.clusterID) {
@@ -374,8 +374,6 @@ struct ChosenBackups {
     var highestRevision: Int64 = 0
     /// The other sources that belong to the path's timeline.
     var files: [String] = []
-    /// Why the restore must not end at the path's gap; nil if it may.
-    var gapRefusal: RecoveryError?
     /// Why a better path was not taken. The restore must then reach ``lastKnownEntry`` without it.
     var missingIdentity: RecoveryError?
 }

@@ -27,13 +27,15 @@ struct ReplayBase: Hashable {
             [SegmentSummary(directory: "", name: "", clusterID: "", after: max($0.lowerBound, 1) - 1, last: $0.upperBound)]
         }
         let catalog = BackupCatalog(StoreContents(snapshots: snapshots, segments: segments ?? []))
-        let paths =
-            switch goal {
-            case .latest: catalog.paths(to: .latest).filter { $0.gap == nil }
-            case .index(let index): catalog.timelines.compactMap { $0.path(toEntry: index) }.filter { $0.gap == nil }
-            case .revision(let revision):
-                catalog.paths(to: .revision(revision)).filter { $0.replays || $0.snapshot?.contents.reached ?? 0 >= revision }
-            }
+        let planner = RestorePlanner(catalog, current: nil, divergences: [])
+        var paths: [RecoveryPath] = []
+        switch goal {
+        case .latest: if case .files(let path) = planner.plan(to: .latest) { paths = [path] }
+        case .index(let index): paths = catalog.timelines.compactMap { $0.path(toEntry: index) }.filter { $0.gap == nil }
+        case .revision(let revision):
+            while let path = planner.plan(to: .revision(revision), skipping: paths.contains).path { paths.append(path) }
+            paths = paths.filter { $0.replays || $0.snapshot?.contents.reached ?? 0 >= revision }
+        }
         return paths.map { ReplayBase(database: $0.snapshot.flatMap { Int($0.name) }, replays: $0.replays) }
     }
 

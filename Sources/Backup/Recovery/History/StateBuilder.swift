@@ -151,7 +151,7 @@ struct StateBuilder {
         guard let gap = backups.path.gap else { return }
         let isBridged = !backups.files.isEmpty && reached > gap.after && reached >= backups.lastKnownEntry
         guard !isBridged || gap.cause == .lostTimes else { return self.report.notes.append(gap.message) }
-        if let refusal = backups.gapRefusal { throw refusal }
+        if let refusal = backups.path.gapRefusal { throw RecoveryError(refusal) }
         self.report.omit(gap.message)
     }
 

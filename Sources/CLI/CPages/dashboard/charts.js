@@ -78,7 +78,7 @@ class TrendChart extends ClockChart {
 }
 
 const snapshotMarks = {
-  verified: ["●", "good"], "not verified": ["○", "soft"], damaged: ["✕", "bad"],
+  verified: ["●", "good"], "not verified": ["○", "soft"], unusable: ["○", "warn"], damaged: ["✕", "bad"],
 };
 
 /// A cluster's backups, with times in seconds and oldest first.
@@ -91,7 +91,7 @@ class RecoveryPoints {
     const verifications = cluster.status.backup?.verification?.proofs ?? [];
     const damaged = verifications.filter(one => (report.damaged ?? []).some(({ name }) => name === one.snapshot));
     this.snapshots = [...report.snapshots, ...damaged].map(row => ({ ...row, time: parseTime(row.takenAt),
-      state: !row.uri ? "damaged" : row.verifiedAt ? "verified" : "not verified" }))
+      state: !row.uri ? "damaged" : row.unusableReason ? "unusable" : row.verifiedAt ? "verified" : "not verified" }))
         .sort((left, right) => left.time - right.time);
     const times = [...this.snapshots.map(row => row.time), ...this.ranges.flatMap(range => [range.start, range.end])];
     [this.start, this.end] = [Math.min(...times), Math.max(...times)];
@@ -104,7 +104,7 @@ class RecoveryPoints {
     const { program, metadata, spec } = this.cluster;
     const identity = row => row.recipientIDs?.length ? " --identity KEY_FILE" : "";
     const points = [
-      ...this.snapshots.filter(row => row.uri && Math.floor(row.time) <= time).map(row => ({
+      ...this.snapshots.filter(row => row.uri && !row.unusableReason && Math.floor(row.time) <= time).map(row => ({
         time: Math.floor(row.time), label: `the snapshot of revision ${row.revision} (${row.state})`,
         command: spec.external
           ? `quorate restore-files --from ${shellWord(row.uri)}${identity(row)} --snapshot-file restored.db`

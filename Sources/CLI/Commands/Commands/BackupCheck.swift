@@ -118,17 +118,10 @@ struct BackupCheck {
                 let advice = access.alternatives(to: path).map { ". \($0)" }.joined()
                 return self.add(path, "it has no snapshot\(advice)", isGood: false)
             }
-            let files = try OfflineStore(path).files
-            for name in source.clusterNames.isEmpty ? [path] : source.clusterNames {
-                var own = source
-                if source.clusterNames.count > 1 { own.select(cluster: name) }
-                try self.addNewestPoint(of: own, name, access.disk)
-                let record = try VerificationRecord(of: name, in: files)
-                if let damage = record?.damage, self.maxVerificationAge != .zero {
-                    self.add(name, "the last verification found damage: \(damage)", isGood: false)
-                } else {
-                    self.addVerification(name, at: record?.time)
-                }
+            for store in AssessedStore.all(in: source, at: path, access, readsVerification: self.maxVerificationAge != .zero) {
+                for finding in store.findings { self.add(store.name, finding.message, severity: finding.severity) }
+                try self.addNewestPoint(of: store.planner, store.name, access.disk)
+                if store.verification?.damage == nil { self.addVerification(store.name, at: store.verification?.time) }
             }
         } catch {
             let advice = access.alternatives(to: path, asksStore: false).map { ". \($0)" }.joined()
@@ -136,19 +129,13 @@ struct BackupCheck {
         }
     }
 
-    private mutating func addNewestPoint(
-        of source: BackupSource, _ name: String, _ disk: any Disk
-    ) throws {
-        let reader = CatalogReader(source, disk: disk, comparesManifests: true)
-        if let error = reader.unreadableRoots.first { throw error }
-        let verdict = StoreVerdict(reader.contents, reader.results)
-        for failure in verdict.failures { self.add(name, failure, isGood: false) }
-        guard let path = verdict.path else { return }
+    private mutating func addNewestPoint(of planner: RestorePlanner, _ name: String, _ disk: any Disk) throws {
+        guard let path = planner.plan(to: .latest).path else { return }
         let marked = path.segments.last { $0.times != nil }
         let times = [path.snapshot?.labels.takenAt, marked?.runs.last?.last.time].compactMap(\.self)
         guard let latest = times.max() else { return self.add(name, "the backups have no timestamps", isGood: false) }
         // The path of a snapshot that was taken after the archive had stopped has no segments, but its timeline has.
-        let isArchived = reader.contents.segments.contains { $0.clusterID == path.clusterID }
+        let isArchived = planner.catalog[path.clusterID]?.segments.isEmpty == false
         var limit = self.maxAge ?? (isArchived ? Self.archiveAge : Self.snapshotAge)
         if let marked {
             let marks = try ArchiveDirectory(marked.directory, disk: disk).times(of: marked.name)

@@ -105,7 +105,14 @@ struct BackupsCommand: ControllerCommand {
         guard case .store(let path) = self.target else { return try await self.runWithController() }
         let (access, output) = (try self.keyring.open(), Output.standard())
         try access.namingAlternatives(to: path) {
-            let listing = try output.run { _ throws(RecoveryError) in try StoreListing(path, disk: access.disk) }
+            let listing = try output.run { _ throws(RecoveryError) -> StoreListing? in
+                guard let source = try BackupSource(listing: path, disk: access.disk) else { return nil }
+                let stores = AssessedStore.all(in: source, at: path, access)
+                let problems = stores.flatMap { store in
+                    store.findings.filter { $0.severity != .info }.map { "\(store.name): \($0.message)" }
+                }
+                return StoreListing(path, planners: stores.map(\.planner), problems: problems)
+            }
             guard let listing else {
                 throw CommandError(.failed, "\(path) is not a backup store: it has no snapshot and no WAL archive")
             }

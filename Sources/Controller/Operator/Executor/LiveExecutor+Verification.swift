@@ -50,27 +50,26 @@ extension LiveExecutor {
                 Self.checkArchive(after: manifest, in: listing, expecting: hash, level, places, disk, progress, &proof)
             }
             proof.time = clock.now()
-            let pins = (try? listing.get().pinned) ?? []
-            self.record(proof, after: cluster.status.backup[verificationOf: copy], isCopy: copy != nil, pins: pins, places)
+            self.record(proof, after: cluster.status.backup[verificationOf: copy], isCopy: copy != nil, places)
             return proof
         }
     }
 
-    /// Leaves the result in the store for `quorate check`. If that fails, the last one there only grows older. Blocks.
+    /// Leaves the result in the store for `quorate check` and the next writer. If that fails, the last one there only
+    /// grows older. Blocks.
     private func record(
-        _ proof: SnapshotVerification, after earlier: VerificationStatus?, isCopy: Bool, pins: Set<String>,
-        _ places: ClusterPaths
+        _ proof: SnapshotVerification, after earlier: VerificationStatus?, isCopy: Bool, _ places: ClusterPaths
     ) {
         guard proof.result != .unknown, let files = try? self.files(of: places.backups) else { return }
         // An intact snapshot does not make up for a damaged one that is newer.
-        var known = earlier ?? VerificationStatus()
-        known.proofs = known.proofs.filter { $0.snapshot != proof.snapshot } + [proof]
+        var known = VerificationStatus()
+        known.proofs = (earlier?.proofs ?? []).filter { $0.snapshot != proof.snapshot } + [proof]
         let damage = known.damage(isCopy: isCopy)?.message ?? proof.damagedSegments.first.map { "\($0.path): \($0.message)" }
-        let pin = known.proofs.last { $0.result == .damaged && pins.contains($0.snapshot) }
-        let pinDamage = pin.map { "the pinned snapshot \($0.snapshot) cannot be restored: \($0.message)" }
         let writer = places.snapshotOwner.writer
-        try? VerificationRecord(snapshot: proof.snapshot, time: proof.time, damage: damage ?? pinDamage)
-            .write(of: writer.cluster, to: FencedFiles(files: files, writer: writer, isClaimRequired: true))
+        var record = VerificationRecord(snapshot: proof.snapshot, time: proof.time, damage: damage)
+        record.results = known.document
+        record.writer = VerificationRecord.id(of: writer)
+        try? record.write(of: writer.cluster, to: FencedFiles(files: files, writer: writer, isClaimRequired: true))
     }
 
     /// Reads a manifest again. A listing does that only if its size or tag has changed, but a restore cannot date the snapshot

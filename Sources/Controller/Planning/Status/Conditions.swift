@@ -116,7 +116,7 @@ struct Conditions {
     /// - Parameter failing: The condition's status for a critical finding.
     func displayFinding(as type: String, failing: Condition.Status = .false) -> Condition? {
         self.findings.first { $0.condition == type }.map {
-            self.make(type, $0.severity == .critical ? failing : .unknown, $0.reason, $0.text)
+            self.make(type, [.critical, .warning].contains($0.severity) ? failing : .unknown, $0.reason, $0.text)
         }
     }
 

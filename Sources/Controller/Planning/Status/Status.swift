@@ -64,7 +64,7 @@ extension DecisionBuilder {
         self.reportRequests(in: &status)
         status.blocked = self.blocked
         status.phase = self.phase(status)
-        let findings = BackupVerdict(builder: self, status: status).findings
+        let findings = self.backupFindings(status)
         status.backup.findings = self.spec.backup == nil && status.backup.lastSnapshot == nil ? [] : findings
         status.conditions = Conditions(builder: self, status: status, why: turn.why, findings: findings).all()
         status.observedGeneration = self.cluster.metadata.generation

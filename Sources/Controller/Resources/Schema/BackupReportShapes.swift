@@ -53,6 +53,7 @@ extension BackupRow: Fielded {
         list.field("verifiedAt", &self.verifiedAt, .timestamp, "")
         list.field("storedBytes", &self.storedBytes, .integer, "")
         list.field("recipientIDs", &self.recipientIDs, .list(of: .text), "", isOmitted: self.recipientIDs.isEmpty)
+        list.field("unusableReason", &self.unusableReason, .text, "")
         list.field("pinned", &self.isPinned, .bool, "", isOmitted: !self.isPinned)
         list.field("dependentPoints", &self.dependentPoints, .object, "")
     }

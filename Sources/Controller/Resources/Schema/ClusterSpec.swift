@@ -346,7 +346,9 @@ extension Retention: Fielded {
             "walOnlyInWindow", &self.walOnlyInWindow, .bool,
             "Remove the WAL before the window. Older snapshots then have no point-in-time recovery.",
             isOmitted: !self.walOnlyInWindow)
-        list.rule("walOnlyInWindow", message: self.walOnlyInWindow && self.window == nil ? "needs a window, such as 14d" : nil)
+        list.rule(
+            "walOnlyInWindow", "window",
+            message: self.walOnlyInWindow && self.window == nil ? "needs a window, such as 14d" : nil)
     }
 }
 

@@ -1,3 +1,4 @@
+internal import BackupHealth
 internal import Backups
 internal import ClusterState
 internal import Domain
@@ -34,15 +35,15 @@ extension BackupAccount {
         let identities = observed.identityIDs ?? ClusterPaths(builder.cluster).recipientIDs
         let all = RequiredIdentities(snapshots: observed.snapshots?.snapshots ?? [], segments: observed.archives.segments)
         guard !all.missing(from: identities).isEmpty else { return }
-        let (catalog, current) = (builder.storedPoints.catalog, builder.status.currentTimeline)
-        let latest = catalog.paths(to: .latest, preferring: current)
+        let planner = builder.storedPoints.planner
+        let latest = [planner.plan(to: .latest).path].compactMap(\.self)
         // The command for a managed cluster restores the snapshot alone.
         let newest =
             report.isExternal ? RequiredIdentities(along: latest) : RequiredIdentities(snapshots: latest.compactMap(\.snapshot))
         report.newestMissingIdentities = newest.missing(from: identities)
-        let fromSnapshots = catalog.timelines.flatMap(\.pathsFromEachBase)
+        let fromSnapshots = planner.catalog.timelines.flatMap(\.pathsFromEachBase)
         for (index, period) in report.stretches.enumerated() {
-            let first = catalog.paths(to: .time(period.earliest), preferring: current)
+            let first = [planner.plan(to: .time(period.earliest)).path].compactMap(\.self)
             let later = fromSnapshots.filter { $0.snapshotTime.map((period.earliest...period.latest).contains) == true }
             report.stretches[index].missingIdentities = RequiredIdentities(along: first + later).missing(from: identities)
         }

@@ -1,3 +1,4 @@
+internal import BackupHealth
 internal import Backups
 internal import ClusterState
 internal import Domain
@@ -30,8 +31,12 @@ package enum BackupAccount {
         self.addPause(builder, to: &report)
         report.pendingRemovals = builder.pendingRemovals
         self.addDependentPoints(catalog, pinned: listing.pinned, to: &report)
-        self.addTimes(builder.restorablePoints(input.observed, includesSpool: true), builder, to: &report)
-        if !catalog.usableSnapshots.isEmpty { report.newestCommand = self.command(builder) }
+        let points = builder.restorablePoints(input.observed, includesSpool: true)
+        for place in report.snapshots.indices {
+            report.snapshots[place].unusableReason = points.catalog.unusableReason(of: report.snapshots[place].name)
+        }
+        self.addTimes(points, builder, to: &report)
+        if !points.catalog.usableSnapshots.isEmpty { report.newestCommand = self.command(builder) }
         self.addMissingIdentities(builder, to: &report)
         self.addNotes(builder, to: &report)
         return report
@@ -70,7 +75,7 @@ package enum BackupAccount {
     // MARK: What goes when
 
     private static func addSnapshots(_ catalog: BackupCatalog, _ builder: DecisionBuilder, to report: inout BackupReport) {
-        let snapshots = catalog.usableSnapshots
+        let snapshots = catalog.intactSnapshots
         guard let retention = builder.retention else {
             report.snapshots = snapshots.map(BackupRow.init)
             return

@@ -1,3 +1,4 @@
+internal import BackupHealth
 internal import Backups
 internal import ClusterState
 internal import Domain

@@ -1,3 +1,4 @@
+internal import BackupHealth
 internal import Backups
 internal import ClusterState
 internal import Platform
@@ -25,7 +26,7 @@ extension BackupRules {
         var problem = self.accessProblem(of: copy)
         status.lagSeconds = self.lag(of: copy, since: old.recoveryWindow?.latest).map { max(0, $0.components.seconds) }
         if let listing = copy.snapshots {
-            let catalog = copy.catalog(self.status, skipped: self.distrusted(among: listing.snapshots))
+            let catalog = copy.catalog(self.status).distrusting(self.divergences)
             // The old time shows that the store was used, so that an empty one is not taken for a new one.
             status.lastSnapshotTime =
                 catalog.usableSnapshots.last?.labels.takenAt ?? (listing.conflict == .missing ? old.lastSnapshotTime : nil)

@@ -26,13 +26,18 @@ extension BackupRules {
         return found.snapshots.map { ($0.snapshots, found.archives) }
     }
 
-    /// The pinned snapshots that always have a result, so that a new writer finds the damage that the last one knew of. Their
-    /// number is limited, because their results are never evicted from the status.
-    private func trackedPins(inCopy copy: String?) -> Set<String> {
+    /// The results that another writer left in a store, if they are newer than this controller's.
+    private func inheritedResults(inCopy copy: String?, after known: VerificationStatus) -> [SnapshotVerification]? {
         let observed = self.input.observed
         let listing = copy == nil ? observed.snapshots : observed.copies.first { $0.name == copy }?.snapshots
-        guard let listing else { return [] }
-        return Set(listing.snapshots.map(\.name).filter { listing.pinned.contains($0) }.suffix(Self.keptVerifications / 2))
+        guard let listing, let record = listing.verifications[self.name],
+            record.writer != VerificationRecord.id(of: self.input.paths.snapshotOwner.writer),
+            record.time.seconds > known.proofs.last?.time.seconds ?? .min
+        else { return nil }
+        // An earlier cluster of the same name may have left the record.
+        return VerificationStatus(record)?.proofs.filter { proof in
+            listing.snapshots.contains { $0.name == proof.snapshot } || !proof.damagedSegments.isEmpty
+        }
     }
 
     // MARK: What came of it
@@ -59,6 +64,10 @@ extension BackupRules {
         }
         var known = self.status.backup[verificationOf: copy] ?? VerificationStatus()
         known.disabledAt = nil
+        if let inherited = self.inheritedResults(inCopy: copy, after: known) {
+            let own = known.proofs.filter { proof in !inherited.contains { $0.snapshot == proof.snapshot } }
+            known.proofs = own + inherited
+        }
         if let (snapshots, archives) = self.contents(ofCopy: copy) {
             let (names, damage) = (Set(snapshots.map(\.name)), known.damage(isCopy: copy != nil))
             // Damage in the WAL archive outlasts the snapshot whose verification found it, until retention removes the segment.
@@ -75,10 +84,9 @@ extension BackupRules {
             self.tell(proof, known, inCopy: copy)
             known.proofs.removeAll { $0.snapshot == proof.snapshot }
             known.proofs.append(proof)
-            let pins = self.trackedPins(inCopy: copy)
             // The catalog needs what was found damaged for as long as the snapshot is there.
             while known.proofs.count > Self.keptVerifications,
-                let index = known.proofs.dropLast().firstIndex(where: { !$0.foundDamage && !pins.contains($0.snapshot) })
+                let index = known.proofs.dropLast().firstIndex(where: { !$0.foundDamage })
             {
                 known.proofs.remove(at: index)
             }
@@ -175,11 +183,6 @@ extension BackupRules {
         guard anchor > self.now || known.nextScheduledTime.map({ $0 <= self.now }) ?? false else {
             if let name = known.snapshotToRetry(at: self.now) {
                 known.underWay = self.order(snapshots.first { $0.name == name } ?? newest, inCopy: copy)
-            } else if known.proofs.last?.result != .unknown {
-                // Only the last result is reported and retried if it is inconclusive, so a pin must not displace it.
-                let pins = self.trackedPins(inCopy: copy)
-                let unverified = snapshots.first { pins.contains($0.name) && known[$0.name] == nil }
-                known.underWay = unverified.map { self.order($0, inCopy: copy) }
             }
             return
         }
@@ -210,14 +213,6 @@ extension BackupRules {
 }
 
 extension VerificationStatus {
-    /// When the damage is forgotten, as sentences; nil while the spec has verification.
-    var disabledNotice: String? {
-        self.disabledAt.map {
-            "spec.backup.verification was removed, so from \($0 + PendingRemoval.gracePeriod) retention counts damaged backups "
-                + "as intact, and may remove the older ones. To prevent that, set the field again."
-        }
-    }
-
     /// The snapshot whose verification was inconclusive, once it is time to try again. The delay is the time from the scheduled
     /// run to the last attempt, so it doubles, from five minutes to two hours.
     fileprivate func snapshotToRetry(at now: Timestamp) -> String? {

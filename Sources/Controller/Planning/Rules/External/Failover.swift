@@ -71,9 +71,7 @@ extension MembershipRules {
 }
 
 extension RuleContext {
-    var writerName: String {
-        self.status.backup.writer.flatMap { $0.host.isEmpty ? nil : "The controller on \($0.host)" } ?? "Another controller"
-    }
+    var writerName: String { self.status.backup.writerName }
 
     /// Why a standby refuses a request that only the writer can serve; nil if this controller writes, or soon may.
     var standbyRefusal: String? {
@@ -101,38 +99,5 @@ extension Conditions {
         }
         return self.make(
             type, .true, "WriterActive", "\(writer) writes the backups. This one takes over if it stops.")
-    }
-}
-
-extension BackupVerdict {
-    /// What a standby leaves to the writer, or why the writer cannot renew its lease.
-    var election: BackupFinding? {
-        guard let writer = self.status.backup.writer else { return nil }
-        if writer.isStandby {
-            return BackupFinding(
-                .info, "Standby",
-                "This controller is a standby, and does not check copies, verification, identities or retention. "
-                    + "\(self.builder.writerName) does: run quorate check \(self.builder.name) there.")
-        }
-        guard let failure = self.builder.input.observed.external?.electionFailure else { return nil }
-        return BackupFinding(
-            .warning, "LeaseRenewalFailed", "This controller cannot renew its lease, so a standby may take over: \(failure)")
-    }
-
-    /// Why a standby could not take over. The writer reports on the backups.
-    var standbyFailure: BackupFinding? {
-        let external = self.builder.input.observed.external
-        if let problem = self.builder.storeProblem {
-            return BackupFinding(.unknown, problem.reason, problem.message)
-        }
-        let missing = self.builder.input.observed.snapshots?.conflict == .missing ? "the backup store is missing or empty" : nil
-        if let failure = external?.electionFailure ?? missing {
-            return BackupFinding(.unknown, BackupWriter.unavailableReason, "This controller could not take over: \(failure)")
-        }
-        guard let lease = external?.election?.lease, lease.liveness == .expired else { return nil }
-        return BackupFinding(
-            .critical, "WriterLost",
-            "\(self.builder.writerName) has stopped writing backups, and the store has no conditional writes for a failover. "
-                + "To take over, set on only one host spec.backup.supersedes: \"\(lease.holder)\"")
     }
 }

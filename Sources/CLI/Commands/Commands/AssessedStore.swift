@@ -1,0 +1,39 @@
+internal import BackupHealth
+internal import Backups
+internal import Codecs
+internal import ExternalBackups
+internal import Recovery
+internal import Resources
+
+/// The backups of one cluster in a store, as `quorate check STORE` and `quorate backups STORE` read them.
+struct AssessedStore {
+    let name: String
+    let planner: RestorePlanner
+    let verification: VerificationRecord?
+    let findings: [BackupFinding]
+
+    /// One for each cluster that has snapshots in the store. Blocks.
+    static func all(
+        in source: BackupSource, at path: String, _ access: BackupAccess, readsVerification: Bool = true
+    ) -> [AssessedStore] {
+        (source.clusterNames.isEmpty ? [path] : source.clusterNames).map { name in
+            var own = source
+            if source.clusterNames.count > 1 { own.select(cluster: name) }
+            let reader = CatalogReader(own, disk: access.disk, comparesManifests: true)
+            var errors = reader.unreadableRoots.map { "The WAL archive cannot be read: \($0)" }
+            var (verification, hostFiles): (VerificationRecord?, HostFilesRecord?) = (nil, nil)
+            do {
+                let files = try OfflineStore(path).files
+                if readsVerification { verification = try VerificationRecord(of: name, in: files) }
+                hostFiles = try HostFileStore(of: name, in: files).record()
+            } catch {
+                errors.append("it cannot be read: \(error)")
+            }
+            var facts = StoreFacts(reader.contents, reader.results, verification: verification)
+            facts.hostFiles = hostFiles
+            facts.identityIDs = access.identities.isEmpty ? nil : Set(access.identities.map(\.recipient.id))
+            let findings = errors.map { BackupFinding(.critical, "StoreUnreadable", $0) } + BackupVerdict.findings(in: [facts])
+            return AssessedStore(name: name, planner: facts.planner, verification: verification, findings: findings)
+        }
+    }
+}
