@@ -4,60 +4,32 @@ internal import EtcdWire
 internal import Platform
 internal import Synchronization
 
-/// One cluster's archive and the watch stream that it is compared with, on a thread that may block.
+/// Runs one cluster's archiver on a thread that may block.
+///
+/// It does the I/O and passes the results between five state machines: ``SpoolState``, ``UploadState``, ``WatchComparison``,
+/// ``ExternalReadState`` and ``HousekeepingState``.
 actor LogArchiveFollower {
     private let thread: WorkerThread
     private let archiver: LogArchiver
-    private var source: LogArchives.Source
-    private var agreement = WatchAgreement()
-    /// Of the archive that is being written.
-    private var keyLists: KeyListRecorder?
-    /// The revision that the next watch starts from; 0 until ``beginComparison(after:)``.
-    private var nextRevision: Int64 = 0
-    /// The revision after which the comparison began.
-    private var comparisonStart: Int64 = 0
-    /// The revision at which the running stream is complete; and its events of a revision whose last fragment is still to come.
-    private var goal: Int64 = 0
-    private var events: [WatchEvent] = []
-    /// The newest known entry when the last watch began, and how many more are skipped while no entry follows. Watches never
-    /// stop entirely, since a member that reports no new revision may lag.
-    private var lastWatch: (index: UInt64, skips: Int) = (0, 0)
-    /// Whether the archive has caught up, so that it will receive all that the stream reports from now on.
-    private var isReady = false
-    /// The archive on this machine.
-    private var local: ArchiveObservation?
-    /// Its copy in the backup store.
-    private var remote: SentArchiveState
-    /// Whether the archiver waits for what the store has: the spool must continue that.
-    private var awaitsBucket = true
-    private var growth = ArchiveGrowth()
-    /// See ``ArchiveReadBack/Findings/lostSegment``. Until housekeeping takes it.
-    private var lostSegment: UInt64?
-    private var isClosed = false
-    /// Whether the last round stopped before the end of the WAL.
-    private var mayHaveMoreRecords = false
-    /// How far the archive here was durable after the last round that succeeded.
-    private var spooled: Spooled?
-    /// Where the spool ends, as read from the disk while the archiver stays closed for lack of space.
-    private var closedEnd: Spooled?
-    private var spoolPause = SpoolPause()
-    /// The spool's size when this round began; nil if it cannot be read.
-    private var usage: SpoolUsage?
-    /// How many rounds in a row have run out of space.
-    private var spaceFailures = 0
+    private let disk: any Disk
+    private let connector: (any EtcdConnector)?
     private let reserve: FreeSpaceReserve
-    /// How far the archive has come in the backup store; nil while that is not known.
-    private var stored: ArchiveEnd?
-    private var housekeeping = HousekeepingState()
     /// The archive that the last round wrote to; nil if it failed, or the archiver is closed. Read by other threads.
     private let writing = Mutex<ArchiveLocation?>(nil)
-    private let disk: any Disk
+    private var source: LogArchives.Source
     private var now = Timestamp(seconds: 0)
-    private let connector: (any EtcdConnector)?
-    private var reader = RevisionReader()
-    /// Since when an external cluster's revisions cannot be read.
-    private var unreadableSince: Timestamp?
-    private var timelineEnd: TimelineEnd?
+    private var isClosed = false
+
+    private var spool = SpoolState()
+    private var upload: UploadState
+    private var comparison = WatchComparison()
+    private var external = ExternalReadState()
+    private var housekeeping = HousekeepingState()
+    private var growth = ArchiveGrowth()
+    /// Of the archive that is being written.
+    private var keyLists: KeyListRecorder?
+    /// The spool's size when this round began; nil if it cannot be read.
+    private var usage: SpoolUsage?
 
     nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe self.thread.asUnownedSerialExecutor() }
 
@@ -74,13 +46,14 @@ actor LogArchiveFollower {
         settings.uploadDelay = source.route.uploadDelay
         self.archiver = LogArchiver(root: source.root, cluster: source.cluster, disk: disk, settings: settings)
         self.archiver.clock = clock
-        self.remote = SentArchiveState(bucket: source.store.path, spool: source.root)
+        self.upload = UploadState(store: source.store.path, spool: source.root)
     }
 
     var observation: ArchiveObservation? {
-        guard var seen = self.remote.observation(of: self.local, maxLag: self.source.maxLag, now: self.now) else { return nil }
+        guard var seen = self.upload.status.observation(of: self.spool.observation, maxLag: self.source.maxLag, now: self.now)
+        else { return nil }
         seen.bytesSinceSnapshot = self.newestSnapshotEntry.map(self.growth.bytes)
-        if let end = self.durableEnd, let local, end.position == local.position,
+        if let end = self.durableEnd, let local = self.spool.observation, end.position == local.position,
             String(end.location.clusterID, radix: 16) == local.clusterID
         {
             seen.spool?.runStart = local.runStart
@@ -88,10 +61,10 @@ actor LogArchiveFollower {
                 root: self.source.root, archive: end.location.name, segment: end.segment, logBytes: end.logBytes,
                 timesBytes: end.timesBytes)
         }
-        seen.timelineEnd = self.timelineEnd
-        seen.sources = self.reader.sources
-        self.spoolPause.add(to: &seen, uploadFailure: self.remote.lastFailure)
-        self.housekeeping.add(to: &seen, of: self.stored?.location, now: self.now)
+        seen.timelineEnd = self.external.timelineEnd
+        seen.sources = self.external.reader.sources
+        self.spool.pause.add(to: &seen, uploadFailure: self.upload.status.lastFailure)
+        self.housekeeping.add(to: &seen, of: self.upload.stored?.location, now: self.now)
         return seen
     }
 
@@ -99,20 +72,13 @@ actor LogArchiveFollower {
 
     func close() {
         self.isClosed = true
-        self.closeArchiver()
-    }
-
-    private func closeArchiver() {
         self.writing.withLock { $0 = nil }
         self.archiver.close()
-        self.closedEnd = nil
+        self.spool.forgetClosedEnd()
     }
 
     func redirect(to source: LogArchives.Source) -> ArchiveObservation? {
-        if source.watched?.timelineID != self.source.watched?.timelineID {
-            self.reader = RevisionReader()
-            self.timelineEnd = nil
-        }
+        if source.watched?.timelineID != self.source.watched?.timelineID { self.external.beginTimeline() }
         self.source = source
         return self.observation
     }
@@ -127,11 +93,11 @@ actor LogArchiveFollower {
     func round(_ clock: any WallClock) async -> Duration {
         guard let watched = self.source.watched, let connector else { return self.round(now: clock.now()) }
         let pause = await self.round(watched, connector, clock)
-        return max(pause, self.reader.retryDelay)
+        return max(pause, self.external.reader.retryDelay)
     }
 
     private func round(_ watched: WatchedCluster, _ connector: any EtcdConnector, _ clock: any WallClock) async -> Duration {
-        guard self.beginRound(at: clock.now()), self.timelineEnd == nil else { return self.pause }
+        guard self.beginRound(at: clock.now()), self.external.timelineEnd == nil else { return self.pause }
         do {
             let tail = try self.archiver.resume(
                 timeline: watched.timelineID, isContinued: watched.continuesArchive, now: self.now)
@@ -143,7 +109,7 @@ actor LogArchiveFollower {
             guard let progress = try self.archiver.append(batch, now: self.now) else { return self.pause }
             return self.finishRound(progress, records: batch.records)
         } catch let end as TimelineEnd {
-            self.timelineEnd = end
+            self.external.endTimeline(end)
             return self.failRound(nil)
         } catch {
             return self.failRound(ArchiveError(wrapping: error))
@@ -154,24 +120,21 @@ actor LogArchiveFollower {
     private func read(
         _ watched: WatchedCluster, after tail: RevisionTail?, _ connector: any EtcdConnector, _ clock: any WallClock
     ) async throws -> RevisionBatch? {
-        var reader = self.reader
+        var reader = self.external.reader
         let (source, start) = (self.source, self.now)
-        var result: Result<RevisionBatch, any Error>
+        var result: Result<RevisionBatch?, any Error>
         do {
             let batch = try await reader.read(watched, after: tail, at: source.endpoints, clock: clock) { @Sendable in
                 connector.connect(to: [$0], timeout: $1, as: source.credentials)
             }
             result = .success(batch)
-            self.unreadableSince = nil
+            self.external.readSucceeded()
         } catch {
-            result = .failure(error)
-            self.unreadableSince = self.unreadableSince ?? start
+            let isReported = self.external.readFailed(error, startedAt: start, now: clock.now(), maxLag: source.maxLag)
+            result = isReported ? .failure(error) : .success(nil)
         }
         guard self.source.watched?.timelineID == watched.timelineID, !Task.isCancelled else { return nil }
-        self.reader = reader
-        if case .failure(is ArchiveError) = result, clock.now() - (self.unreadableSince ?? start) <= source.maxLag {
-            return nil
-        }
+        self.external.reader = reader
         return try result.get()
     }
 
@@ -188,168 +151,103 @@ actor LogArchiveFollower {
     /// - Returns: Whether the archive may be written now.
     private func beginRound(at now: Timestamp) -> Bool {
         self.now = now
-        self.mayHaveMoreRecords = false
-        if let spooled = self.archiver.spooled, !spooled.isOnDisk(in: self.source.root, self.disk) { self.restart() }
-        return !self.isClosed && !self.awaitsBucket && self.checkSpoolSpace()
+        self.spool.beginRound()
+        if let spooled = self.archiver.spooled, !spooled.isOnDisk(in: self.source.root, self.disk) {
+            self.upload.restart()
+            self.closeArchiver()
+        }
+        return !self.isClosed && self.upload.phase == .uploading && self.checkSpoolSpace()
     }
 
     /// Closes the archiver until the spool was compared with the store again.
-    private func restart() {
-        self.closeArchiver()
-        self.stored = nil
-        self.awaitsBucket = true
-        self.spooled = nil
+    private func closeArchiver() {
+        self.writing.withLock { $0 = nil }
+        self.archiver.close()
+        self.spool.invalidate()
         self.keyLists = nil
-    }
-
-    /// Whether verification found a segment damaged in the store.
-    private func isDamaged(_ segment: String, of location: ArchiveLocation) -> Bool {
-        self.source.damagedSegments.contains("\(self.source.store.path)/\(SentArchive.folder(of: location))\(segment)")
     }
 
     /// - Parameter records: The revisions of an external cluster that the round added.
     private func finishRound(_ progress: LogArchiver.Progress, records: [RevisionRecord] = []) -> Duration {
         self.recordKeys(records, of: progress)
-        self.observe(progress)
-        self.mayHaveMoreRecords = !progress.isAtEndOfLog
-        self.spooled = self.archiver.spooled
-        self.closedEnd = nil
-        self.spaceFailures = 0
-        if progress.position.index >= progress.commit { self.spoolPause.end() }
-        let location = self.spooled?.location
+        let isReplaced = self.spool.roundSucceeded(progress, spooled: self.archiver.spooled)
+        if isReplaced { self.comparison.reset() }
+        self.compare(progress)
+        let location = self.spool.spooled?.location
         self.writing.withLock { $0 = location }
         self.growth.add(progress.entries, of: progress.clusterID, forgettingThrough: self.newestSnapshotEntry ?? 0)
         // After downtime or a stall, entries are as old as that. The pause between two rounds is not counted.
         let isLate = self.now - progress.caughtUpAt > max(self.source.maxLag, self.pause * 2)
-        if let local { self.remote.add(local, at: isLate ? progress.caughtUpAt : self.now) }
+        if let local = self.spool.observation { self.upload.status.add(local, at: isLate ? progress.caughtUpAt : self.now) }
         return progress.position.index < progress.commit ? .zero : self.pause
     }
 
     private func failRound(_ error: ArchiveError?) -> Duration {
         self.writing.withLock { $0 = nil }
-        self.closedEnd = nil
-        if let error, error.isOutOfSpace {
-            self.readClosedEnd()
-            self.spoolPause.extend(because: error.message, at: self.now)
-        } else {
-            self.spoolPause.end()
-        }
-        if self.local == nil {
-            let nowhere = LogPosition(index: 0, term: 0)
-            self.local = ArchiveObservation(base: nowhere, position: nowhere, clusterID: "", openedAt: self.now)
-        }
-        self.local?.failure = error?.message
-        self.local?.unreachablePath = error?.unreachablePath
-        // Each attempt to write fills the volume again for a moment.
-        self.spaceFailures = error?.isOutOfSpace == true ? self.spaceFailures + 1 : 0
-        return Backoff(base: .seconds(1), cap: .seconds(8)).longestDelay(after: self.spaceFailures)
+        self.spool.forgetClosedEnd()
+        if error?.isOutOfSpace == true { self.readClosedEnd() }
+        return self.spool.roundFailed(error, at: self.now)
     }
 
     /// Copies the rest of the member's WAL. The rounds are counted, because a member that runs may never stop writing.
     nonisolated func catchUp(_ clock: any WallClock) async {
         for _ in 0..<64 {
             _ = await self.round(clock)
-            guard await self.mayHaveMoreRecords else { return }
+            guard await self.spool.mayHaveMoreRecords else { return }
         }
     }
 
     /// Why the backup store may lack the last writes after a flush, as a sentence without its full stop; nil if it has them.
     var flushWarning: String? {
         if let unsent = self.unsent { return unsent }
-        guard self.spooled == nil || self.local?.failure != nil || self.mayHaveMoreRecords || self.isPaused else { return nil }
+        guard
+            self.spool.spooled == nil || self.spool.observation?.failure != nil || self.spool.mayHaveMoreRecords
+                || self.isPaused
+        else { return nil }
         let what = self.source.watched == nil ? "entries of the WAL in \(self.source.log)" : "revisions"
         return "the last \(what) may not be archived: "
-            + (self.spoolPause.cause ?? self.local?.failure ?? "the WAL or the backup store could not be read to the end")
+            + (self.spool.pause.cause ?? self.spool.observation?.failure
+                ?? "the WAL or the backup store could not be read to the end")
     }
 
     /// Whether the bucket lacks entries of the spool, or has not said what it has.
-    var awaitsUpload: Bool { self.awaitsBucket || self.unsent != nil || self.remote.isReadBackFailing }
+    var awaitsUpload: Bool { self.upload.phase == .preparing || self.unsent != nil || self.upload.status.isReadBackFailing }
 
     private var pause: Duration { min(max(self.source.maxLag / 8, .milliseconds(100)), .seconds(1)) }
 
-    private func observe(_ progress: LogArchiver.Progress) {
-        var observation = ArchiveObservation(
-            base: progress.base, position: progress.position, clusterID: String(progress.clusterID, radix: 16),
-            openedAt: progress.openedAt)
-        observation.completeUntil = progress.completeUntil
-        observation.runStart = progress.runStart
-        observation.began = progress.began
-        observation.disagreement = self.local?.disagreement
-        observation.disagreementRevision = self.local?.disagreementRevision ?? .max
-        if let before = self.local?.clusterID, !before.isEmpty, before != observation.clusterID {
-            // Another cluster has taken its place: what the stream reported of the old one does not concern it.
-            self.forgetStream()
-            observation.disagreement = nil
-        }
-        if progress.position.index >= progress.commit, self.source.watched == nil { self.isReady = true }
-        do throws(WatchAgreement.Disagreement) {
-            if self.isReady {
-                var matches: [([WatchEvent], UInt64)] = []
-                try self.agreement.add(progress.entries, completeUntil: progress.completeUntil) { matches.append(($0, $1)) }
-                for (events, entry) in matches { self.keyLists?.add(events, entry: entry) }
-            }
-        } catch {
-            observation.disagreement = error.description
-            observation.disagreementRevision = error.revision
-        }
-        self.local = observation
-    }
+    // MARK: The watch stream
 
-    private func forgetStream() {
-        self.agreement = WatchAgreement()
-        self.nextRevision = 0
-        self.isReady = false
+    private func compare(_ progress: LogArchiver.Progress) {
+        if progress.position.index >= progress.commit, self.source.watched == nil { self.comparison.archiveCaughtUp() }
+        do throws(WatchAgreement.Disagreement) {
+            let matches = try self.comparison.match(progress.entries, completeUntil: progress.completeUntil)
+            for (events, entry) in matches { self.keyLists?.add(events, entry: entry) }
+        } catch {
+            self.spool.record(error)
+        }
     }
 
     /// Where the next watch starts; nil while the archive has not caught up, or the log has not grown.
     func nextWatch() -> (endpoints: [String], credentials: ClientCredentials?, revision: Int64)? {
-        guard self.isReady, !self.source.endpoints.isEmpty else { return nil }
-        let index = max(self.source.commit?.index ?? 0, self.local?.position.index ?? 0)
-        if self.nextRevision > 0, self.lastWatch.index == index, self.lastWatch.skips > 0 {
-            self.lastWatch.skips -= 1
-            return nil
-        }
-        self.lastWatch = (index, 0)
-        return (self.source.endpoints, self.source.credentials, self.nextRevision)
+        guard !self.source.endpoints.isEmpty else { return nil }
+        let index = max(self.source.commit?.index ?? 0, self.spool.observation?.position.index ?? 0)
+        guard let revision = self.comparison.nextWatch(newestEntry: index) else { return nil }
+        return (self.source.endpoints, self.source.credentials, revision)
     }
 
     /// Starts the comparison after the revision of a linearizable read. The revision that a watch reports will not do: a member
     /// that lags reports an old one, and its stream would then repeat entries that were archived before the comparison began.
     func beginComparison(after header: ResponseHeader) {
-        guard self.isReady, self.nextRevision == 0, String(header.clusterID, radix: 16) == self.local?.clusterID else { return }
-        self.nextRevision = header.revision + 1
-        self.comparisonStart = header.revision
+        guard String(header.clusterID, radix: 16) == self.spool.observation?.clusterID else { return }
+        self.comparison.begin(after: header.revision)
     }
 
     /// Skips the revisions that the watch stream has not delivered. The comparison resumes at the cluster's current revision.
-    func restartComparison() {
-        self.nextRevision = 0
-        self.agreement = WatchAgreement()
-    }
+    func restartComparison() { self.comparison.restart() }
 
     /// Receives a response of the watch stream.
     /// - Returns: Whether the stream has sent all that there was when it began.
-    func receive(_ response: WatchResponse, at time: Timestamp) -> Bool {
-        if response.canceled {
-            // The history since was compacted, or etcd's users are on: it can no longer be compared.
-            self.restartComparison()
-            return true
-        }
-        // The stream belongs to the cluster before.
-        guard self.nextRevision > 0 else { return true }
-        if response.created {
-            self.goal = response.header.revision
-            self.events = []
-            if self.nextRevision > self.goal { self.lastWatch.skips = 30 }
-            return self.nextRevision > self.goal
-        }
-        self.events += response.events
-        guard !response.fragment else { return false }
-        self.agreement.add(self.events, at: time)
-        if let last = self.events.last { self.nextRevision = last.kv.modRevision + 1 }
-        self.events = []
-        return self.nextRevision > self.goal
-    }
+    func receive(_ response: WatchResponse, at time: Timestamp) -> Bool { self.comparison.receive(response, at: time) }
 
     // MARK: Key lists
 
@@ -376,19 +274,19 @@ actor LogArchiveFollower {
 
     /// See ``LogArchives/recentKeyLists(of:through:)``. Nil while that revision is still to arrive.
     func recentKeyLists(through revision: Int64) -> [KeyList]? {
-        guard let keyLists, let spooled else { return [] }
+        guard let keyLists, let spooled = self.spool.spooled else { return [] }
         if keyLists.revision ?? 0 >= revision { return self.marks(of: spooled.segment).map(keyLists.recentLists) ?? [] }
         // A comparison that has begun again skips the revisions up to its start.
-        return self.nextRevision > 0 && self.comparisonStart < revision ? nil : []
+        return self.comparison.covers(revision) ? nil : []
     }
 
     // MARK: Spool space
 
     /// Whether the archive is behind because the spool had no room.
-    var isPaused: Bool { self.spoolPause.isActive }
+    var isPaused: Bool { self.spool.pause.isActive }
 
     /// How far the spool is durable, whether or not the last round succeeded.
-    private var durableEnd: Spooled? { self.archiver.durableEnd(at: self.now) ?? self.closedEnd }
+    private var durableEnd: Spooled? { self.archiver.durableEnd(at: self.now) ?? self.spool.closedEnd }
 
     /// Pauses archiving while the spool is at its limit or its volume at the reserve. Nothing is discarded: later entries stay
     /// with the members, and the archive continues without a gap if they still have them when there is room again.
@@ -399,15 +297,14 @@ actor LogArchiveFollower {
         guard let usage else { return true }
         let shortage = usage.shortage(limit: self.source.spoolLimit, self.reserve)
         // A closed segment is uploaded whole, which replaces its damaged pieces. The next one does not depend on them.
-        let isBehindDamage = self.spooled.map { self.isDamaged($0.segment, of: $0.location) } ?? false
+        let isBehindDamage = self.spool.spooled.map { self.source.isDamaged($0.segment, of: $0.location) } ?? false
         self.archiver.closesEverySegment = shortage != nil || isBehindDamage
         guard let shortage else { return true }
         self.readClosedEnd()
         guard let end = self.durableEnd else { return true }
         // All that can be pruned is gone. The rest can go only after another segment is closed.
-        let isUploaded = self.stored?.location == end.location && self.stored?.index ?? 0 >= end.position.index
-        if isUploaded, usage.closedSegments[end.location, default: 0] <= 1 { return true }
-        self.spoolPause.extend(because: shortage, at: self.now)
+        if self.upload.hasUploaded(end), usage.closedSegments[end.location, default: 0] <= 1 { return true }
+        self.spool.pause.extend(because: shortage, at: self.now)
         return false
     }
 
@@ -416,20 +313,12 @@ actor LogArchiveFollower {
         guard self.durableEnd == nil, let clusterID = self.sourceClusterID,
             let end = try? Spooled.read(self.source.root, of: clusterID, disk: self.disk, now: self.now)
         else { return }
-        self.closedEnd = end
-        if self.local == nil {
-            self.spoolPause.archivedUntil = try? ArchiveRoot(self.source.root, disk: self.disk).directory(end.location)
+        if self.spool.observation == nil {
+            self.spool.pause.archivedUntil = try? ArchiveRoot(self.source.root, disk: self.disk).directory(end.location)
                 .lastMark()
         }
-        let id = String(end.location.clusterID, radix: 16)
-        var local =
-            self.local.flatMap { $0.clusterID == id ? $0 : nil }
-            ?? ArchiveObservation(
-                base: LogPosition(index: end.location.base, term: 0), position: end.position, clusterID: id, openedAt: self.now)
-        local.position = end.position
-        local.completeUntil = local.completeUntil ?? end.completeUntil
-        self.local = local
-        self.remote.add(local, at: local.completeUntil ?? self.now)
+        let local = self.spool.record(closedEnd: end, at: self.now)
+        self.upload.status.add(local, at: local.completeUntil ?? self.now)
     }
 
     /// The ID that the source's archives are named after; nil while there is no WAL to read it from.
@@ -441,7 +330,7 @@ actor LogArchiveFollower {
 
     /// What housekeeping works from; nil unless the store is known to have the archive that is being written.
     var housekeepingTask: (end: ArchiveEnd, kept: KeptSnapshots?)? {
-        guard let stored, self.isWriting(stored.location) else { return nil }
+        guard let stored = self.upload.stored, self.isWriting(stored.location) else { return nil }
         return (stored, self.source.kept)
     }
 
@@ -452,10 +341,10 @@ actor LogArchiveFollower {
         self.housekeeping.receive(report, at: now)
         // A removed segment takes its time marks with it, which may have dated the oldest snapshot.
         let hasRemoved = before != nil && before?.start != self.housekeeping.findings?.start
-        if hasRemoved || !report.news.isEmpty { self.remote.noteStoreChange() }
+        if hasRemoved || !report.news.isEmpty { self.upload.status.noteStoreChange() }
     }
 
-    func takeLostSegment() -> UInt64? { self.lostSegment.take() }
+    func takeLostSegment() -> UInt64? { self.upload.takeLostSegment() }
 
     // MARK: The bucket
 
@@ -471,8 +360,8 @@ actor LogArchiveFollower {
     /// - Returns: Nil where there is nothing.
     func errand(now: Timestamp, isLast: Bool = false) -> BucketTask? {
         guard !self.isClosed else { return nil }
-        guard self.awaitsBucket else {
-            return (self.durableEnd ?? (isLast ? self.spooled : nil)).map { .send($0) }
+        guard self.upload.phase == .preparing else {
+            return (self.durableEnd ?? (isLast ? self.spool.spooled : nil)).map { .send($0) }
         }
         // Without a log there is nothing to archive yet.
         guard let clusterID = self.sourceClusterID else { return nil }
@@ -480,70 +369,45 @@ actor LogArchiveFollower {
             let here = try ArchiveRoot(self.source.root, disk: self.disk).locations()
             return .prepare(clusterID, canGoOn: here.contains { $0.clusterID == clusterID })
         } catch {
-            self.remote.receive(ArchiveError(error.message), at: now)
+            self.upload.status.receive(ArchiveError(error.message), at: now)
             return nil
         }
     }
 
     /// Whether the bucket has all that is here.
-    var isSent: Bool { !self.awaitsBucket && self.local != nil && self.unsent == nil }
+    var isSent: Bool { self.upload.phase == .uploading && self.spool.observation != nil && self.unsent == nil }
 
     /// Whether the archiver may go on, and has nothing to send yet.
-    var needsRound: Bool { !self.awaitsBucket && self.spooled == nil && self.closedEnd == nil }
+    var needsRound: Bool { self.upload.phase == .uploading && self.spool.spooled == nil && self.spool.closedEnd == nil }
 
     /// What only this machine has of the log, for a person to read; nil where that is nothing.
-    var unsent: String? { self.remote.unsent(of: self.local) }
+    var unsent: String? { self.upload.status.unsent(of: self.spool.observation) }
 
     /// Lets the archiver go on though the bucket does not answer.
-    func goOn() {
-        self.awaitsBucket = false
-    }
+    func goOn() { self.upload.skipPreparation() }
 
     /// - Parameter result: What was done to the archive here.
     func prepare(with result: Result<String?, ArchiveError>, canGoOn: Bool, at now: Timestamp) {
         guard !self.isClosed else { return }
         self.now = now
-        switch result {
-        case .success(let news):
-            self.awaitsBucket = false
-            guard news != nil else { return }
-            // The archiver may not see again what the stream told of.
-            self.forgetStream()
-            self.remote.noteStoreChange()
-        case .failure(let error):
-            self.remote.receive(error, at: now)
-            // What can go on without the bucket does so until it is asked again.
-            if canGoOn { self.awaitsBucket = false }
-        }
+        // After a change, the archiver may not see the entries of the watched revisions again.
+        if self.upload.prepared(result, hasSpool: canGoOn, at: now) { self.comparison.reset() }
     }
 
     func receive(_ result: Result<ArchiveSender.Delivery, ArchiveError>, at now: Timestamp) {
         guard !self.isClosed else { return }
         self.now = now
-        do throws(ArchiveError) {
-            let delivery = try result.get()
-            self.remote.receive(delivery, at: now)
-            if let end = delivery.end, let closed = end.closed, closed != self.stored?.closed,
-                self.isDamaged(closed.name, of: end.location)
-            {
-                self.remote.noteStoreChange()
-            }
-            self.stored = delivery.end
-            // What has arrived need not be here any more.
-            if let (location, index) = delivery.safe { self.prune(location, through: index) }
-        } catch {
-            self.remote.receive(error, at: now)
-            if error.isRefused { self.stored = nil }
-            if error.isConflict { self.restart() }
+        let source = self.source
+        switch self.upload.uploaded(result, at: now, isDamaged: source.isDamaged) {
+        case .prune(let location, let index)?: self.prune(location, through: index)
+        case .closeArchiver?: self.closeArchiver()
+        case nil: break
         }
     }
 
     func receive(_ result: Result<ArchiveSender.Confirmation, ArchiveError>, at now: Timestamp) {
-        self.remote.receive(readBack: result.map(\.findings), at: now)
-        guard case .success(let confirmation) = result else { return }
-        self.lostSegment = confirmation.findings.lostSegment ?? self.lostSegment
-        self.growth.stored = confirmation.stored
-        if confirmation.findings.isTailInDoubt { self.stored = nil }
+        self.upload.readBack(result.map(\.findings), at: now)
+        if case .success(let confirmation) = result { self.growth.stored = confirmation.stored }
     }
 
     private func prune(_ location: ArchiveLocation, through index: UInt64) {
@@ -551,7 +415,7 @@ actor LogArchiveFollower {
         do throws(ArchiveError) {
             try self.archiver.pruneSpool(location, through: index, continuing: live)
         } catch {
-            self.local?.failure = error.message
+            self.spool.pruningFailed(error)
         }
     }
 
@@ -559,5 +423,12 @@ actor LogArchiveFollower {
     var sendingPause: Duration { max(self.pause, self.retryDelay) }
 
     /// Zero unless the last call failed.
-    var retryDelay: Duration { self.remote.retryDelay }
+    var retryDelay: Duration { self.upload.status.retryDelay }
+}
+
+extension LogArchives.Source {
+    /// Whether verification found a segment damaged in the store.
+    fileprivate func isDamaged(_ segment: String, of location: ArchiveLocation) -> Bool {
+        self.damagedSegments.contains("\(self.store.path)/\(SentArchive.folder(of: location))\(segment)")
+    }
 }
