@@ -107,7 +107,7 @@ extension Timeline {
         let next = range?.snapshots.first { $0.lastEntry > index }?.lastEntry
         // The segment with the snapshot's last entry is included: it has the time mark of that entry.
         let segments = range?.segments ?? []
-        // The segments of a range are in the order of both their first and their last entries.
+        // The segments of a range are in the order of their last entries, and each continues those before it.
         var (first, end) = (0, segments.count)
         while first < end {
             let middle = (first + end) / 2

@@ -192,9 +192,14 @@ public struct Timeline: Sendable, Hashable {
 
     private func makeRanges() -> [WALRange] {
         var ranges: [WALRange] = []
+        let overlap = ArchiveOverlap(self.segments, snapshots: self.allSnapshots)
         for segment in self.segments {
             guard let end = ranges.last?.last, segment.after <= end else {
                 ranges.append(WALRange(after: segment.after, last: segment.last, segments: [segment]))
+                continue
+            }
+            if let position = overlap.position(of: segment, in: ranges[ranges.count - 1].segments) {
+                ranges[ranges.count - 1].segments.insert(segment, at: position)
                 continue
             }
             // An empty segment has the time marks of an idle cluster, and may have entries that are not marked yet.
@@ -209,7 +214,7 @@ public struct Timeline: Sendable, Hashable {
         return ranges.map { range in
             var range = range
             range.snapshots = self.snapshots.filter { (range.after...range.last).contains($0.lastEntry) }
-            range.times = TrustedTimes(self.runs(of: range, copies: copies))
+            range.times = TrustedTimes(self.runs(of: range, copies: copies, overlap))
             let bases = range.snapshots.map { range.times.time(of: $0.lastEntry, recorded: self.recordedTime(of: $0)) }
             if let start = range.isFromStart ? range.times.periods.first?.first.time : bases.min() {
                 range.windows = range.times.periods.filter { $0.last.time >= start }
@@ -220,18 +225,25 @@ public struct Timeline: Sendable, Hashable {
     }
 
     /// - Parameter copies: All segments, by the entry before their first.
-    private func runs(of range: WALRange, copies: [UInt64: [SegmentSummary]]) -> [TimeRun] {
+    private func runs(of range: WALRange, copies: [UInt64: [SegmentSummary]], _ overlap: ArchiveOverlap) -> [TimeRun] {
         var (runs, isUnread): ([TimeRun], Bool) = ([], false)
-        for (previous, segment) in zip([nil] + range.segments, range.segments) {
-            if segment.name == previous?.name, segment.after == previous?.after, segment.last == previous?.last { continue }
+        let segments = overlap.datingSegments(of: range.segments)
+        for (previous, segment) in zip([nil] + segments, segments) {
+            func isCopy(_ other: SegmentSummary) -> Bool {
+                other.name == segment.name && other.after == segment.after && other.last == segment.last
+                    && !overlap.precedes(segment, other) && !overlap.precedes(other, segment)
+            }
+            if previous.map(isCopy) == true { continue }
             // Another copy may have later marks of the same entries.
-            let same = copies[segment.after, default: []].filter { $0.name == segment.name && $0.last == segment.last }
+            let same = copies[segment.after, default: []].filter(isCopy)
             let best = same.filter { !$0.runs.isEmpty }
                 .max {
                     ($0.runs.count, $0.runs[$0.runs.count - 1].duration) < ($1.runs.count, $1.runs[$1.runs.count - 1].duration)
                 }
-            var own = best?.runs ?? []
-            if let end = runs.last?.last, segment.after < previous?.last ?? 0 || segment.directory.isEmpty {
+            var own = best?.runs ?? overlap.resumption(in: segment, after: previous)
+            // A branch and its archive begin a segment with the same marks, even if it has no entries.
+            let isBranched = segment.name == previous?.name && segment.archiveName != previous?.archiveName
+            if let end = runs.last?.last, segment.after < previous?.last ?? 0 || segment.directory.isEmpty || isBranched {
                 // It overlaps another copy or archive, or is not listed yet. The marks that are known already come first.
                 own = Array(own.drop { $0.last.index < end.index })
                 if let first = own.first?.first, first.index <= end.index || own[0].link == .assumed {

@@ -284,14 +284,17 @@ public final class LogArchiver {
             }
             handover = try self.archives.handOver(last)
         }
-        guard let end = handover?.end else { return nil }
+        guard let handover else { return nil }
+        let end = handover.end
         guard let term = try self.term(of: end, in: log) else {
             self.began = "the WAL was purged beyond entry \(end), where the archive ends"
             return nil
         }
-        return try OpenArchive(
+        let archive = try OpenArchive(
             beginning: ArchiveLocation(clusterID: metadata.clusterID, base: end), after: WALSnapshot(index: end, term: term),
             metadata, of: self.cluster, in: self.root, self.disk, self.settings, now)
+        try archive.inheritMark(of: handover, now)
+        return archive
     }
 
     /// The term of an entry in a member's log; nil if it was purged.
@@ -369,6 +372,7 @@ extension LogArchiver {
         if let handover, location.map({ $0.base < handover.location.base }) ?? true {
             guard isContinued || handedOver != nil || handover.end == handover.location.base else { throw unknown }
             self.archive = try self.beginRevisions(of: timeline, after: handover.end, now)
+            try self.archive?.inheritMark(of: handover, now)
             self.tail = RevisionTail(revision: Int64(clamping: handover.end), event: handedOver)
             return self.tail
         }

@@ -37,13 +37,14 @@ package struct Retirement {
     ///   - live: The archive that is written to: it is never removed whole.
     ///   - mayRemove: Asked before each removal.
     func run(_ kept: KeptSnapshots, live: ArchiveLocation, mayRemove: () -> Bool = { true }) throws {
-        let archives = try self.root.locations()
+        let archives = try self.root.locationsWithBranches()
         for location in archives {
             let directory = self.root.directory(location)
             if let index = kept.oldest[location.clusterID] {
                 let next = archives.filter { $0.clusterID == location.clusterID && $0.base > location.base }.map(\.base).min()
+                let hasEnded = location.branch != nil || next.map { $0 <= index } == true
                 // Archives can overlap: one may have gone on after the next had begun.
-                if location != live, let next, next <= index, try directory.lastEntry(in: directory.endsCatalog()) <= index {
+                if location != live, hasEnded, try directory.lastEntry(in: directory.endsCatalog()) <= index {
                     if mayRemove() { try self.root.retire(location) }
                 } else {
                     try directory.prune(through: index, mayRemove: mayRemove)
@@ -58,9 +59,11 @@ package struct Retirement {
     /// Whether an archive is of an earlier life of this cluster, and ended before all that is kept.
     private func isOver(_ location: ArchiveLocation, _ kept: KeptSnapshots) throws -> Bool {
         let directory = self.root.directory(location)
+        // A branch may have no closed segment that names its cluster. It expires after the archives of its timeline.
+        let isOrphan = try location.branch != nil && !self.root.locations().contains { $0.clusterID == location.clusterID }
         // The newest one's mark counts: an archive is one cluster's, and older segments may bear none.
         let ends = try directory.catalog(.ends(1))
-        let isOwn = ends.closed.last?.cluster == self.cluster || kept.expiredAncestors.contains(location.clusterID)
+        let isOwn = ends.closed.last?.cluster == self.cluster || isOrphan || kept.expiredAncestors.contains(location.clusterID)
         guard ends.damaged.isEmpty, isOwn, let last = try directory.lastMark(), last < kept.since else { return false }
         return try directory.catalog().damaged.isEmpty
     }

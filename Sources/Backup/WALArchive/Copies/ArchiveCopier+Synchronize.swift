@@ -10,6 +10,7 @@ private struct ListedArchive {
     private(set) var files: [String: BackupFile] = [:]
     /// Those that have any file or piece, from the archive's recorded start on.
     private(set) var segments: Set<SegmentName> = []
+    private var pieceNames: [SegmentName: [String]] = [:]
     /// Nil if no start is recorded, or that record is damaged.
     private(set) var start: SegmentName?
 
@@ -17,12 +18,14 @@ private struct ListedArchive {
         self.location = location
         self.folder = SentArchive.folder(of: location)
         for file in try PiecedFiles(store).list(self.folder, after: "", firstPageOnly: false).files {
-            let name = String(file.name.dropFirst(self.folder.count))
-            self.files[name] = file
-            if let segment = SegmentName(String(name.prefix(CopyReadBack.segmentNameLength))) { self.segments.insert(segment) }
+            self.files[String(file.name.dropFirst(self.folder.count))] = file
+            guard let segment = ArchiveReadBack.segmentName(of: file.name, in: self.folder) else { continue }
+            self.segments.insert(segment)
+            if ArchiveReadBack.segment(ofPiece: file.name) != nil { self.pieceNames[segment, default: []].append(file.name) }
         }
         // Retention records the new start before it removes anything, so that is read after the names.
-        self.start = try CopyReadBack.start(of: self.folder, in: store)
+        let record = try store.readIfPresent(self.folder + ArchiveDirectory.startName, limit: 1 << 20)
+        self.start = record.flatMap { try? SegmentName(ArchiveStart(decoding: $0, of: location.name).first) }
         if let start = self.start { self.segments = self.segments.filter { $0 >= start } }
     }
 
@@ -31,15 +34,10 @@ private struct ListedArchive {
     func isWhole(_ segment: SegmentName) -> Bool { self.isClosed(segment) && self.size(of: segment) != nil }
 
     /// The names in the store of a segment's pieces, in order.
-    func pieces(of segment: SegmentName) -> [String] {
-        let prefix = "\(segment)\(ArchivePiece.folderSuffix)/"
-        return self.files.filter { $0.key.hasPrefix(prefix) }.map(\.value.name).sorted()
-    }
+    func pieces(of segment: SegmentName) -> [String] { self.pieceNames[segment, default: []].sorted() }
 }
 
 extension ArchiveCopier {
-    /// How many bytes of replacements are held in memory. Further segments are checked, and read again later.
-    private static let maxHeldBytes = 256 << 20
     private static let closedSuffixes = [
         "", ArchiveDirectory.storedSuffix, ArchiveDirectory.timesSuffix, ArchiveDirectory.manifestSuffix,
     ]
@@ -51,8 +49,8 @@ extension ArchiveCopier {
         let all = theirs.kept.union(own.kept).subtracting(own.retired).sorted {
             ($0.clusterID, $0.base) < ($1.clusterID, $1.base)
         }
-        let live = all.last { request.hasSpool && $0.clusterID == request.timeline }
-        for location in all {
+        let live = all.last { request.hasSpool && $0.branch == nil && $0.clusterID == request.timeline }
+        for location in all where location.branch == nil || theirs.kept.contains(location) {
             let isCurrent = location.clusterID == request.timeline
             guard let oldest = request.oldestEntries[location.clusterID] ?? (isCurrent ? 0 : nil) else { continue }
             let isSuperseded = all.contains {
@@ -77,12 +75,11 @@ extension ArchiveCopier {
     /// - Parameter isLive: Whether it is the archive that is being written.
     private func synchronize(_ location: ArchiveLocation, from entry: UInt64, isLive: Bool) throws(BackupError) {
         let theirs = try ListedArchive(location, in: self.source)
-        let (listed, resized) = try self.listCopy(location)
-        var own = listed
+        var (own, resized) = try self.listCopy(location)
         let isFollowing = self.writer.isFollowing(location)
         if !isFollowing, let fork = try self.fork(of: own, from: theirs) {
-            guard try self.abandon(own, from: fork) else { return }
-            own = try self.listCopy(location).archive
+            try self.writer.exclusively(in: location) { () throws(BackupError) in try self.branch(location, at: fork) }
+            (own, resized) = try self.listCopy(location)
         }
         let all = theirs.segments.union(own.segments).filter { name in own.start.map { name >= $0 } ?? true }.sorted()
         // An archive begins with a closed segment, whose manifest says what came before it.
@@ -90,22 +87,23 @@ extension ArchiveCopier {
         guard let first else { return }
         try self.recordStart(first, own)
         let lastClosed = all.last { own.isWhole($0) || theirs.isWhole($0) }
+        var whole = own.segments.filter(own.isWhole)
         for segment in all where segment >= first {
             let isTail = isLive && lastClosed.map { segment > $0 } ?? true
             if isTail, isFollowing { break }
             if try !self.synchronize(closed: segment, own, theirs, resized: resized) {
+                whole.remove(segment)
                 try self.synchronize(pieces: segment, own, theirs, isTail: isTail)
             } else if own.size(of: segment, KeyList.suffix) == nil, theirs.size(of: segment, KeyList.suffix) != nil {
                 try self.copyUnchecked("\(own.folder)\(segment)\(KeyList.suffix)", of: location)
             }
         }
-        try self.removeSpentPieces(own)
+        self.removeSpentPieces(of: whole, in: own)
     }
 
     private func listCopy(_ location: ArchiveLocation) throws(BackupError) -> (archive: ListedArchive, resized: Set<String>) {
         try self.writer.exclusively(in: location) { () throws(BackupError) in
-            let own = try ListedArchive(location, in: self.copy)
-            return (own, self.writer.readBack.replace(own.folder, with: Array(own.files.values)))
+            (try ListedArchive(location, in: self.copy), self.writer.readBack.resized)
         }
     }
 
@@ -126,9 +124,12 @@ extension ArchiveCopier {
         for segment in own.segments.intersection(theirs.segments).sorted(by: >) {
             let path = "\(own.folder)\(segment)"
             guard own.isClosed(segment) else {
-                guard theirs.isClosed(segment), !own.pieces(of: segment).isEmpty else { continue }
-                let (kept, found) = (try CheckedPieces(path, in: self.copy), try CheckedSegment(path, in: self.source))
-                if kept.exceeds(found) || kept.diverges(from: found.times ?? []) { fork = segment }
+                let kept = try CheckedPieces(path, in: self.copy)
+                let diverges =
+                    try theirs.isClosed(segment)
+                    ? kept.diverges(from: CheckedSegment(path, in: self.source))
+                    : kept.diverges(from: CheckedPieces(path, in: self.source).times)
+                if diverges { fork = segment }
                 continue
             }
             guard let manifest = try Self.manifest(of: path, in: self.copy) else { continue }
@@ -144,58 +145,28 @@ extension ArchiveCopier {
         return fork
     }
 
-    /// Moves the copy's segments from a fork on aside and replaces them, if the source has all their entries intact.
-    /// - Returns: Whether it has.
-    private func abandon(_ own: ListedArchive, from fork: SegmentName) throws(BackupError) -> Bool {
-        let segments = own.segments.filter { $0 >= fork }.sorted(by: >)
-        let last = "\(own.folder)\(segments[0])"
-        var needed = max(segments[0].entryBefore, try CheckedPieces(last, in: self.copy).lastEntry)
-        needed = max(needed, try Self.manifest(of: last, in: self.copy)?.last.index ?? 0)
-        guard let replacement = try self.replacement(in: own.folder, from: fork, through: needed) else { return false }
-        // From the end, and each manifest last, so that the fork is found again after an interruption.
+    /// Makes room for the source's segments by moving the copy's, from a fork on, to a branch. Restores read them there, so the
+    /// copy loses no entry and no point in time, whatever the source has. The writer must be locked.
+    private func branch(_ location: ArchiveLocation, at fork: SegmentName) throws(BackupError) {
+        let own = try ListedArchive(location, in: self.copy)
+        let path = "\(own.folder)\(fork)"
+        let manifest = try Self.manifest(of: path, in: self.copy)
+        // Named after its contents, so that an interrupted move continues in the same branch.
+        var branch = location
+        let contents = if let manifest { manifest.encoded() } else { try CheckedPieces(path, in: self.copy).times }
+        branch.branch = UInt32(sha256(contents).prefix(8), radix: 16)
+        let folder = SentArchive.folder(of: branch)
         let suffixes = [KeyList.suffix, ArchiveDirectory.jumpSuffix] + Self.closedSuffixes
-        let names = segments.flatMap { segment -> [String] in
-            own.pieces(of: segment).reversed() + suffixes.map { "\(own.folder)\(segment)\($0)" }
+        let segments = own.segments.filter { $0 >= fork }.sorted().map { segment in
+            (pieces: own.pieces(of: segment), files: suffixes.compactMap { own.files["\(segment)\($0)"]?.name })
         }
-        try self.writer.exclusively(in: own.location) { () throws(BackupError) in
-            try self.displace(names, in: own.folder)
-            for file in replacement { try self.put(file.name, file.bytes) }
+        if let manifest, fork.sequence > 0 { try self.put(folder + ArchiveDirectory.startName, manifest.start) }
+        for name in segments.flatMap({ $0.pieces + $0.files }) {
+            guard let bytes = try self.copy.readIfPresent(name, limit: CheckedSegment.maxFileSize) else { continue }
+            try self.put(folder + name.dropFirst(own.folder.count), bytes)
         }
-        return true
-    }
-
-    /// Reads the source's files from a fork on, in the order in which to write them.
-    /// - Returns: Nil unless they are intact through the entry.
-    private func replacement(
-        in folder: String, from fork: SegmentName, through entry: UInt64
-    ) throws(BackupError) -> [(name: String, bytes: [UInt8])]? {
-        var files: [(name: String, bytes: [UInt8])] = []
-        var size = 0
-        var next = fork
-        while next.entryBefore < entry {
-            let path = "\(folder)\(next)"
-            let found = try CheckedSegment(path, in: self.source)
-            guard found.isWhole, let manifest = found.manifest else {
-                let tail = try CheckedPieces(path, in: self.source)
-                guard tail.lastEntry >= entry else { return nil }
-                for (number, bytes) in tail.pieces.enumerated() where size < Self.maxHeldBytes {
-                    files.append((ArchivePiece.name(path, UInt64(number)), bytes))
-                }
-                break
-            }
-            next = manifest.successor
-            guard size < Self.maxHeldBytes else { continue }
-            let jump = path + ArchiveDirectory.jumpSuffix
-            if let bytes = try self.source.readIfPresent(jump, limit: CheckedSegment.maxFileSize) {
-                files.append((jump, bytes))
-            }
-            for suffix in Self.closedSuffixes {
-                guard let bytes = found.intact[suffix] else { continue }
-                files.append((path + suffix, bytes))
-                size += bytes.count
-            }
-        }
-        return files
+        // From the end, and each manifest last, so that the fork is found again after an interruption.
+        for segment in segments.reversed() { try self.remove(segment.pieces.reversed() + segment.files) }
     }
 
     /// Lets the copy's archive begin with the first segment that is needed, if it lacks any before that. Otherwise they would
@@ -229,9 +200,7 @@ extension ArchiveCopier {
         return try self.writer.exclusively(in: own.location) { () throws(BackupError) in
             let existing = try CheckedSegment(path, in: self.copy)
             // A whole file hides the segment's pieces.
-            if !existing.isWhole, !own.pieces(of: segment).isEmpty, try CheckedPieces(path, in: self.copy).exceeds(found) {
-                return false
-            }
+            if !existing.isWhole, try CheckedPieces(path, in: self.copy).diverges(from: found) { return false }
             let isWhole = try self.merge(found, into: existing, at: path)
             // Marks that were cut off at the end of a line look intact.
             let times = path + ArchiveDirectory.timesSuffix
@@ -259,16 +228,16 @@ extension ArchiveCopier {
         try self.writer.exclusively(in: own.location) { () throws(BackupError) in
             let kept = try CheckedPieces(path, in: self.copy)
             let common = zip(kept.pieces, offered.pieces).prefix { $0 == $1 }.count
-            let replaces =
-                offered.diverges(from: kept.times)
-                ? offered.lastEntry >= kept.lastEntry : !isTail && offered.times.count > kept.times.count
+            let replaces = !isTail && offered.times.count > kept.times.count && !offered.diverges(from: kept.times)
             guard common < offered.pieces.count, common == kept.pieces.count || replaces else { return }
             let present = try self.copy.list("\(path)\(ArchivePiece.folderSuffix)/").map(\.name)
             // From the end, so that the rest is a chain at every moment.
             let replaced = present.filter { $0 >= ArchivePiece.name(path, UInt64(common)) }.sorted(by: >)
-            // Only the copy may have another spool's time marks, or what follows a damaged piece.
-            let unique = ArchivePiece.name(path, UInt64(offered.diverges(from: kept.times) ? common : kept.pieces.count))
-            try self.displace(replaced.filter { $0 >= unique }, in: own.folder)
+            // Only the copy may have what follows a damaged piece.
+            let unique = ArchivePiece.name(path, UInt64(kept.pieces.count))
+            for name in replaced where name >= unique {
+                try self.moveAside(name, try self.copy.read(name, at: 0, count: Int(PieceChain.maximumPiece)))
+            }
             try self.remove(replaced.filter { $0 < unique })
             for number in common..<offered.pieces.count {
                 try self.put(ArchivePiece.name(path, UInt64(number)), offered.pieces[number])
@@ -277,19 +246,11 @@ extension ArchiveCopier {
     }
 
     /// Removes the pieces of whole segments. They stay for ten minutes, for a restore that listed the open segment.
-    private func removeSpentPieces(_ own: ListedArchive) throws(BackupError) {
+    private func removeSpentPieces(of whole: Set<SegmentName>, in own: ListedArchive) {
         guard let newest = own.files.values.map(\.modified).max() else { return }
-        let spent = try self.writer.exclusively(in: own.location) { () -> [String] in
-            let names = own.files.filter { name, _ in
-                let segment = String(name.prefix(CopyReadBack.segmentNameLength))
-                guard name.hasPrefix("\(segment)\(ArchivePiece.folderSuffix)/"), own.files[segment] != nil,
-                    let manifest = own.files[segment + ArchiveDirectory.manifestSuffix]
-                else { return false }
-                return newest - manifest.modified >= .seconds(600) && self.writer.readBack.expects(own.folder + segment)
-            }.map(\.value.name)
-            for name in names { self.writer.readBack.forget(name) }
-            return names
-        }
+        let spent = whole.filter {
+            newest - (own.files["\($0)\(ArchiveDirectory.manifestSuffix)"]?.modified ?? newest) >= .seconds(600)
+        }.flatMap(own.pieces)
         // Pieces only take space, so a copy that may not delete is still written.
         try? self.copy.removeInAnyOrder(spent.sorted())
     }

@@ -57,9 +57,6 @@ package final class ArchiveCopier {
         let isSame = own.isWhole && own.manifest == theirs.manifest ?? own.manifest
         if replacesLog || isSame, theirs.times?.count ?? 0 > own.times?.count ?? 0 {
             suffixes.append(ArchiveDirectory.timesSuffix)
-            if let times = own.times, theirs.times?.starts(with: times) != true {
-                try self.preserve(path + ArchiveDirectory.timesSuffix, times, in: FileName(path).folder)
-            }
         }
         for suffix in suffixes {
             if let bytes = theirs.intact[suffix] { try self.put(path + suffix, bytes) }
@@ -85,34 +82,18 @@ package final class ArchiveCopier {
         try self.remove([name])
     }
 
-    /// Moves files of an archive aside that the source's will replace, in this order. None is removed before all are saved.
-    func displace(_ names: [String], in folder: String) throws(BackupError) {
-        var saved: [String] = []
-        for name in names {
-            guard let bytes = try self.copy.readIfPresent(name, limit: CheckedSegment.maxFileSize) else { continue }
-            try self.preserve(name, bytes, in: folder)
-            saved.append(name)
-        }
-        try self.remove(saved)
-    }
-
-    /// Saves a file outside its folder of pieces, which is removed later. The hash keeps one version from overwriting another.
-    private func preserve(_ name: String, _ bytes: [UInt8], in folder: String) throws(BackupError) {
-        let leaf = name.dropFirst(folder.count).split(separator: "/").joined(separator: "-")
-        try self.copy.put("\(folder).\(leaf).\(sha256(bytes).prefix(8)).replaced", bytes, if: .always)
-    }
-
     func remove(_ names: [String]) throws(BackupError) {
         guard !names.isEmpty else { return }
         self.hasChanged = true
         defer { self.writer.onChange() }
         try self.copy.remove(names)
-        for name in names { self.writer.readBack.forget(name) }
+        self.writer.readBack.forget(names)
     }
 
     func put(_ name: String, _ bytes: [UInt8]) throws(BackupError) {
-        try self.copy.put(name, bytes, if: .always)
-        self.writer.readBack.expect(name, size: Int64(bytes.count))
+        let file = try self.copy.put(name, bytes, if: .always)
+        self.writer.readBack.forget([name])
+        self.writer.readBack.expect([file])
         if !name.hasSuffix(KeyList.suffix) { self.hasChanged = true }
     }
 }

@@ -17,8 +17,6 @@ struct CheckedSegment {
     var isWhole: Bool { self.intact[""] != nil }
     var times: [UInt8]? { self.intact[ArchiveDirectory.timesSuffix] }
 
-    init() {}
-
     /// Blocks.
     /// - Parameter path: The segment's name in the store, with its folder.
     init(_ path: String, in files: any BackupFiles) throws(BackupError) {
@@ -64,9 +62,6 @@ struct CheckedPieces {
     private(set) var pieces: [[UInt8]] = []
     private(set) var times: [UInt8] = []
 
-    /// The last entry that has a time mark; 0 if none has.
-    var lastEntry: UInt64 { TimeMarkText.lastIndex(in: self.times) ?? 0 }
-
     /// Blocks. A piece that only announces the segment's whole file is left out.
     /// - Parameter path: The segment's name in the store, with its folder.
     init(_ path: String, in files: any BackupFiles) throws(BackupError) {
@@ -82,8 +77,11 @@ struct CheckedPieces {
         }
     }
 
-    /// Whether they have entries after the end of a closed segment of the same name.
-    func exceeds(_ segment: CheckedSegment) -> Bool { self.lastEntry > segment.manifest?.last.index ?? .max }
+    /// Whether they have entries or time marks that a closed segment of the same name lacks.
+    func diverges(from segment: CheckedSegment) -> Bool {
+        TimeMarkText.lastIndex(in: self.times) ?? 0 > segment.manifest?.last.index ?? .max
+            || self.diverges(from: segment.times ?? [])
+    }
 
     /// Whether these time marks of the same segment come from another spool.
     func diverges(from times: [UInt8]) -> Bool { zip(self.times, times).contains { $0 != $1 } }

@@ -14,7 +14,7 @@ package final class CopyWriter: @unchecked Sendable {
     package struct Outcome: Sendable {
         /// Whether the copy has reached the requested end of the spool.
         package var isReached = false
-        /// Whether files of the copy are gone or have another size.
+        /// Whether files of the copy are gone or have another size. Retention causes that too.
         package var hasFoundLoss = false
     }
 
@@ -36,13 +36,12 @@ package final class CopyWriter: @unchecked Sendable {
         case waiting(until: Duration)
     }
 
-    private static let readBackInterval = Duration.seconds(60)
     private static let retryInterval = Duration.seconds(30)
 
     let files: any BackupFiles
     let onChange: @Sendable () -> Void
     /// Others use it only within ``exclusively(in:_:)``.
-    var readBack = CopyReadBack()
+    var readBack: ArchiveReadBack
     private let readsAtOnce: Int
     private let disk: any Disk
     private let mayContinue: @Sendable () -> Bool
@@ -51,7 +50,7 @@ package final class CopyWriter: @unchecked Sendable {
     private var state = State.unknown
     /// The archive that the last pass reached the end of; nil if the next upload may follow a gap.
     private var reached: ArchiveLocation?
-    private var readBackAt: Duration?
+    private var readBackDue = Duration.zero
 
     /// - Parameters:
     ///   - files: The copy, fenced for its writer.
@@ -63,6 +62,7 @@ package final class CopyWriter: @unchecked Sendable {
         onChange: @escaping @Sendable () -> Void
     ) {
         self.files = files
+        self.readBack = ArchiveReadBack(storePath: files.uri, spool: nil, disk: disk)
         self.readsAtOnce = readsAtOnce
         self.disk = disk
         self.mayContinue = mayContinue
@@ -78,25 +78,26 @@ package final class CopyWriter: @unchecked Sendable {
     ) throws(BackupError) -> Outcome {
         try self.locked { () throws(BackupError) in
             var outcome = Outcome()
-            let location = end.flatMap { ArchiveLocation($0.archive) }
-            self.readBackAt = self.readBackAt ?? uptime
-            if uptime - (self.readBackAt ?? uptime) >= Self.readBackInterval {
-                outcome.hasFoundLoss = try self.readBack.findsLoss(in: self.files, live: location, after: newestEntry)
-                self.readBackAt = uptime
+            if uptime >= self.readBackDue {
+                let live: SentArchive? = if case .following(let archive, _, _) = self.state { archive } else { nil }
+                let findings = try self.readBack.run(in: PiecedFiles(self.files), live: live, after: newestEntry)
+                outcome.hasFoundLoss = findings.hasChanged || findings.isTailInDoubt
+                self.readBackDue = uptime + ArchiveReadBack.interval
             }
             if outcome.hasFoundLoss {
                 self.state = .unknown
                 self.reached = nil
                 self.onChange()
             }
-            guard let end, let location else { return outcome }
+            guard let end, let location = ArchiveLocation(end.archive) else { return outcome }
             if case .waiting(let until) = self.state, uptime < until { return outcome }
             do {
                 outcome.isReached = try self.upload(location, through: end, encoding, now)
             } catch {
                 self.state = .unknown
                 // Other errors concern the spool, or files that differ from it. A catch-up repairs those.
-                if let error = error as? BackupError, error.code != .damaged { throw error }
+                // A loss is found only once, so it is returned even if the upload fails.
+                if let error = error as? BackupError, error.code != .damaged, !outcome.hasFoundLoss { throw error }
             }
             if !outcome.isReached { self.state = .waiting(until: uptime + Self.retryInterval) }
             if outcome.isReached, self.reached != location { self.onChange() }
@@ -118,18 +119,13 @@ package final class CopyWriter: @unchecked Sendable {
         archive.beforePiece = { [mayContinue = self.mayContinue] in
             guard mayContinue(), try identity.matches(spool) else { throw ArchiveError("\(spool.path): is no longer copied") }
         }
+        defer { self.readBack.expect(exchange(&archive.uploaded, with: [])) }
         // A catch-up may have gone further than the end that was observed.
         if archive.segment <= end.segment {
             var budget = Int64.max
-            defer { for file in archive.uploaded where file.size > 0 { self.readBack.expect(file.name, size: file.size) } }
             _ = try archive.sendClosed(before: end.segment, budget: &budget, now)
             try archive.send(end.segment, log: end.logBytes, times: end.timesBytes, manifest: [], now)
         }
-        for file in archive.uploaded where !encoding.isPlain && SegmentName(FileName(file.name).leaf) != nil {
-            guard let record = try self.files.stat(file.name + ArchiveDirectory.storedSuffix) else { continue }
-            self.readBack.expect(record.name, size: record.size)
-        }
-        archive.uploaded = []
         self.state = .following(archive, identity, encoding)
         return true
     }
@@ -155,10 +151,6 @@ package final class CopyWriter: @unchecked Sendable {
         // To begin in the middle would record that as the archive's start, and the earlier segments would never be copied.
         let hasStart = try spool.first().flatMap { SegmentName($0) }?.sequence == 0
         guard archive.closed != nil || hasStart, try archive.reconcile(found) == .continues else { return nil }
-        if !archive.segment.isEmpty {
-            let pieces = "\(archive.folder)\(archive.segment)\(ArchivePiece.folderSuffix)/"
-            _ = self.readBack.replace(pieces, with: try self.files.list(pieces))
-        }
         return archive
     }
 

@@ -14,6 +14,8 @@ struct ArchiveHandover: Equatable {
     var end: UInt64
     /// The data of that entry, if it could be read. An external cluster is compared with it before its archive continues.
     var lastRecord: [UInt8] = []
+    /// The last time mark of an archive without entries, which is removed. Its successor begins with that mark.
+    var idleUntil: Timestamp?
 }
 
 extension ArchiveRoot {
@@ -30,14 +32,18 @@ extension ArchiveRoot {
                 throw BackupError(.disk, "\(error)")
             }
         }
+        var handover = ArchiveHandover(location: location, end: end)
         if end == location.base {
             guard catalog.damaged.isEmpty, catalog.open.count <= 1 else {
                 throw BackupError(.damaged, "\(directory.path): is damaged and cannot be continued; move it out of the store")
             }
+            do { handover.idleUntil = try directory.lastMark() } catch {
+                guard error.code == .damaged else { throw error }
+            }
             try self.retire(location)
             try self.sweep()
         }
-        return ArchiveHandover(location: location, end: end)
+        return handover
     }
 
     /// The data of the last entry before a handover; empty if there is none, or it is damaged.
@@ -47,6 +53,13 @@ extension ArchiveRoot {
             guard error.code != .disk else { throw error }
             return []
         }
+    }
+}
+
+extension OpenArchive {
+    /// Keeps the idle period before a handover restorable. Called on a new archive.
+    func inheritMark(of handover: ArchiveHandover, _ now: Timestamp) throws {
+        if let time = handover.idleUntil { try self.complete(LogArchiver.Commit(index: handover.end, at: time), now) }
     }
 }
 

@@ -60,7 +60,7 @@ public struct ArchiveInventory {
         -> [SegmentSummary]
     {
         var segments: [SegmentSummary] = []
-        for location in try ArchiveRoot(root, disk: self.source).locations() {
+        for location in try ArchiveRoot(root, disk: self.source).locationsWithBranches() {
             guard clusterIDs?.contains(String(location.clusterID, radix: 16)) ?? true else { continue }
             let inventory = self.listingOnce(root)
             let listed = try inventory.list("\(root)/\(location.name)", location)

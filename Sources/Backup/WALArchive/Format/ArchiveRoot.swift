@@ -7,6 +7,9 @@ public struct ArchiveLocation: Hashable, Sendable {
     public var clusterID: UInt64
     /// The entry that the archive begins after.
     public var base: UInt64
+    /// Set for `CLUSTERID-INDEX-BRANCH`: segments that a copy received from a spool that was lost, and that the next spool wrote
+    /// differently. A branch is restored and expires like any archive, but is never continued.
+    package var branch: UInt32?
 
     public init(clusterID: UInt64, base: UInt64) {
         self.clusterID = clusterID
@@ -15,16 +18,18 @@ public struct ArchiveLocation: Hashable, Sendable {
 
     public init?(_ name: String) {
         let parts = name.split(separator: "-", omittingEmptySubsequences: false)
-        guard parts.count == 2, let clusterID = UInt64(parts[0], radix: 16), let base = UInt64(parts[1], radix: 16) else {
+        guard parts.count >= 2, let clusterID = UInt64(parts[0], radix: 16), let base = UInt64(parts[1], radix: 16) else {
             return nil
         }
         self.init(clusterID: clusterID, base: base)
+        if parts.count == 3 { self.branch = UInt32(parts[2], radix: 16) }
         guard self.name == name else { return nil }
     }
 
     public var name: String {
         let digits = String(self.base, radix: 16)
         return "\(String(self.clusterID, radix: 16))-\(String(repeating: "0", count: 16 - digits.count))\(digits)"
+            + (self.branch.map { "-\(String($0, radix: 16))" } ?? "")
     }
 }
 
@@ -64,11 +69,16 @@ public struct ArchiveRoot: Sendable {
         return root
     }
 
-    /// The archives, sorted, without those that are being removed; none where there is no such directory.
+    /// The archives, sorted, without branches and those that are being removed; none where there is no such directory.
     public func locations() throws(BackupError) -> [ArchiveLocation] {
+        try self.locationsWithBranches().filter { $0.branch == nil }
+    }
+
+    /// The same with branches, for those who read or remove archives.
+    package func locationsWithBranches() throws(BackupError) -> [ArchiveLocation] {
         do throws(DiskError) {
             return try self.names().compactMap { ArchiveLocation($0) }
-                .sorted { ($0.clusterID, $0.base) < ($1.clusterID, $1.base) }
+                .sorted { ($0.clusterID, $0.base, $0.name) < ($1.clusterID, $1.base, $1.name) }
         } catch {
             throw BackupError(wrapping: error)
         }

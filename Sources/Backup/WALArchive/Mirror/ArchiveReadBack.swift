@@ -39,19 +39,20 @@ struct ArchiveReadBack {
 
     private let storePath: String
     /// The file in the spool that remembers ``resized``. A listing alone cannot tell that a file was once longer.
-    private let recordPath: String
+    private let recordPath: String?
     private let disk: any Disk
     /// The files that the store must have, by name.
     private var expected: [String: Version] = [:]
-    private var resized: Set<String> = []
+    private(set) var resized: Set<String> = []
     /// The names after which the two listings continue; empty to begin again.
     private var cursors = (all: "", chain: "")
 
-    init(storePath: String, spool: String, disk: any Disk) {
+    /// - Parameter spool: Nil for a copy, whose resized files are repaired and need no record.
+    init(storePath: String, spool: String?, disk: any Disk) {
         self.storePath = storePath
-        self.recordPath = "\(spool)/.resized"
+        self.recordPath = spool.map { "\($0)/.resized" }
         self.disk = disk
-        let record = (try? disk.bytes(of: self.recordPath, limit: 1 << 20)) ?? []
+        let record = self.recordPath.flatMap { try? disk.bytes(of: $0, limit: 1 << 20) } ?? []
         for line in String(decoding: record, as: UTF8.self).split(separator: "\n") {
             let parts = line.split(separator: " ", maxSplits: 1)
             guard parts.count == 2, let size = Int64(parts[0]), parts[1].hasPrefix("\(storePath)/") else { continue }
@@ -63,17 +64,30 @@ struct ArchiveReadBack {
 
     /// Adds files that were just uploaded.
     mutating func expect(_ files: [BackupFile]) {
-        for file in files { self.expected[file.name] = Version(file) }
+        for file in files where Self.isImmutable(file.name) { self.expected[file.name] = Version(file) }
+    }
+
+    /// Forgets files that were removed or replaced on purpose.
+    mutating func forget(_ names: [String]) {
+        for name in names { self.expected[name] = nil }
+        self.resized.subtract(names)
     }
 
     /// Makes one pass.
     /// - Parameter snapshotEntry: The last entry of the newest snapshot; 0 if there is none.
     mutating func run(on archive: SentArchive, after snapshotEntry: UInt64) throws(BackupError) -> Findings {
+        try self.run(in: archive.files, live: archive, after: snapshotEntry)
+    }
+
+    /// - Parameter archive: The one that is being written; nil if there is none.
+    mutating func run(
+        in files: PiecedFiles, live archive: SentArchive?, after snapshotEntry: UInt64
+    ) throws(BackupError) -> Findings {
         var (expected, cursors) = (self.expected, self.cursors)
         var (changed, resized) = (Set<String>(), self.resized)
         /// - Returns: Where the listing continues.
         func comparePage(of prefix: String, after start: String) throws(BackupError) -> String {
-            let page = try archive.files.list(prefix, after: start, firstPageOnly: true)
+            let page = try files.list(prefix, after: start, firstPageOnly: true)
             let end = page.isLast ? "" : page.files.last?.name ?? ""
             var missing = Set(expected.keys.filter { $0.hasPrefix(prefix) && $0 > start && (page.isLast || $0 <= end) })
             for file in page.files where Self.isImmutable(file.name) {
@@ -96,7 +110,7 @@ struct ArchiveReadBack {
         }
         let isAtStart = cursors.all.isEmpty
         cursors.all = try comparePage(of: SnapshotDirectory.archiveName, after: cursors.all)
-        if !isAtStart || !cursors.all.isEmpty {
+        if let archive, !isAtStart || !cursors.all.isEmpty {
             if !cursors.chain.hasPrefix(archive.folder) { cursors.chain = self.chainStart(of: archive, after: snapshotEntry) }
             for _ in 0..<Self.chainPages where !cursors.chain.isEmpty {
                 cursors.chain = try comparePage(of: archive.folder, after: cursors.chain)
@@ -108,12 +122,15 @@ struct ArchiveReadBack {
         }
         changed = changed.filter { !isSpent($0) }
         var findings = Findings(hasChanged: !changed.isEmpty, resizedFiles: Set(resized.map { "\(self.storePath)/\($0)" }))
-        let open = archive.folder + archive.segment
-        findings.isTailInDoubt = try !archive.hasLastPiece() || changed.contains { Self.segment(ofPiece: $0) == open }
-        findings.lostSegment = changed.filter { expected[$0] == nil && Self.segment(ofPiece: $0) == nil }
-            .compactMap { Self.segmentName(of: $0, in: archive.folder)?.index }.max()
-        // Pieces that are in doubt may be uploaded again, with other contents.
-        self.expected = expected.filter { !isSpent($0.key) && !(findings.isTailInDoubt && $0.key.hasPrefix(open)) }
+        if let archive {
+            let open = archive.folder + archive.segment
+            findings.isTailInDoubt = try !archive.hasLastPiece() || changed.contains { Self.segment(ofPiece: $0) == open }
+            findings.lostSegment = changed.filter { expected[$0] == nil && Self.segment(ofPiece: $0) == nil }
+                .compactMap { Self.segmentName(of: $0, in: archive.folder)?.index }.max()
+            // Pieces that are in doubt may be uploaded again, with other contents.
+            if findings.isTailInDoubt { expected = expected.filter { !$0.key.hasPrefix(open) } }
+        }
+        self.expected = expected.filter { !isSpent($0.key) }
         self.cursors = cursors
         if resized != self.resized { self.record(resized) }
         return findings
@@ -140,10 +157,11 @@ struct ArchiveReadBack {
 
     private mutating func record(_ resized: Set<String>) {
         self.resized = resized
+        guard let recordPath else { return }
         let lines = resized.sorted().map { "\(self.expected[$0]?.size ?? 0) \(self.storePath)/\($0)\n" }
         // If this fails, the next controller relies on verification.
-        _ = try? DirectoryFiles(path: FileName(self.recordPath).folder, disk: self.disk)
-            .put(FileName(self.recordPath).leaf, Array(lines.joined().utf8), if: .always)
+        _ = try? DirectoryFiles(path: FileName(recordPath).folder, disk: self.disk)
+            .put(FileName(recordPath).leaf, Array(lines.joined().utf8), if: .always)
     }
 
     /// Whether a file belongs to a segment. Others, such as `start.json`, key lists and unfinished files, may change.
@@ -153,11 +171,11 @@ struct ArchiveReadBack {
             && ![KeyList.suffix, ArchiveDirectory.jumpSuffix].contains(where: name.hasSuffix)
     }
 
-    private static func segmentName(of file: String, in folder: String) -> SegmentName? {
+    static func segmentName(of file: String, in folder: String) -> SegmentName? {
         file.hasPrefix(folder) ? SegmentName(String(file.dropFirst(folder.count).prefix(37))) : nil
     }
 
-    private static func segment(ofPiece name: String) -> String? {
+    static func segment(ofPiece name: String) -> String? {
         let (folder, suffix) = (FileName(name).folder, "\(ArchivePiece.folderSuffix)/")
         return folder.hasSuffix(suffix) ? String(folder.dropLast(suffix.count)) : nil
     }

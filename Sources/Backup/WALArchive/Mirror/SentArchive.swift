@@ -364,7 +364,7 @@ final class SentArchive {
         }
         guard ContentFormat(of: stored) != nil else { return }
         let record = SealedText.write(StoredForm(of: stored).fields)
-        try self.files.put(self.folder + name + ArchiveDirectory.storedSuffix, record, if: .always)
+        self.uploaded.append(try self.files.put(self.folder + name + ArchiveDirectory.storedSuffix, record, if: .always))
     }
 
     private func unexpected(_ name: String) -> ArchiveError {

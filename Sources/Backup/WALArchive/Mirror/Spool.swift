@@ -38,7 +38,8 @@ public struct Spooled: Sendable, Hashable {
 }
 
 /// Notes in a spool which archives the bucket alone has, as hidden files. Another one that begins where one of them does would
-/// have its name. A file is empty, or has an ``ArchiveHandover``: a line with its end, and then its last record.
+/// have its name. A file is empty, or has an ``ArchiveHandover``: a line with its end and any idle time, and then its
+/// last record.
 struct ArchivesElsewhere {
     /// The spool.
     let root: String
@@ -53,7 +54,8 @@ struct ArchivesElsewhere {
 
     /// Notes where the spool's next archive begins.
     func add(_ handover: ArchiveHandover) throws(DiskError) {
-        try self.write(Array("\(handover.end)\n".utf8) + handover.lastRecord, for: handover.location)
+        let time = handover.idleUntil.map { " \($0.exact)" } ?? ""
+        try self.write(Array("\(handover.end)\(time)\n".utf8) + handover.lastRecord, for: handover.location)
     }
 
     private func write(_ bytes: [UInt8], for location: ArchiveLocation) throws(DiskError) {
@@ -71,8 +73,10 @@ struct ArchivesElsewhere {
         }
         let bytes = try self.disk.bytes(of: self.path(of: location))
         let line = bytes.prefix { $0 != UInt8(ascii: "\n") }
-        return UInt64(String(decoding: line, as: UTF8.self)).map {
-            ArchiveHandover(location: location, end: $0, lastRecord: Array(bytes.dropFirst(line.count + 1)))
+        let fields = String(decoding: line, as: UTF8.self).split(separator: " ")
+        let time = fields.dropFirst().first.flatMap { Timestamp(rfc3339: String($0)) }
+        return UInt64(fields.first ?? "").map {
+            ArchiveHandover(location: location, end: $0, lastRecord: Array(bytes.dropFirst(line.count + 1)), idleUntil: time)
         }
     }
 

@@ -35,7 +35,7 @@ extension LiveExecutor {
     private func timelinesWithoutSnapshot(
         after base: SnapshotManifest, known: [SnapshotManifest], _ places: ClusterPaths, _ disk: any Disk
     ) async throws -> [(clusterID: String, hasSegments: Bool)] {
-        let locations = try await blocking { try ArchiveRoot(places.archives, disk: disk).locations() }
+        let locations = try await blocking { try ArchiveRoot(places.archives, disk: disk).locationsWithBranches() }
         let archived = Set(locations.map { String($0.clusterID, radix: 16) })
         let unknown = archived.subtracting((known + [base]).map(\.labels.clusterID))
         guard !unknown.isEmpty else { return [] }

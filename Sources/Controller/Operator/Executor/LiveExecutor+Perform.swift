@@ -302,7 +302,7 @@ extension LiveExecutor {
                 guard let files = try buckets?.files(of: places.backups) else { return }
                 root = ArchiveRoot(of: files, disk: disk)
             }
-            for location in try root.locations() where ids.contains(String(location.clusterID, radix: 16)) {
+            for location in try root.locationsWithBranches() where ids.contains(String(location.clusterID, radix: 16)) {
                 try self.requireNoReader(of: places.backups)
                 try root.retire(location)
             }

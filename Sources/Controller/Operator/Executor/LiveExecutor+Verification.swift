@@ -90,7 +90,7 @@ extension LiveExecutor {
         _ places: ClusterPaths, _ disk: any Disk, _ progress: ProgressReport?, _ proof: inout SnapshotVerification
     ) {
         do {
-            guard try !ArchiveRoot(places.archives, disk: disk).locations().isEmpty else { return }
+            guard try !ArchiveRoot(places.archives, disk: disk).locationsWithBranches().isEmpty else { return }
             let store = try listing.get().snapshots
             let later = store.filter { $0.labels.clusterID == manifest.labels.clusterID && $0.name != manifest.name }
             var source = places.backupSource([manifest] + later, current: nil)
