@@ -10,6 +10,7 @@ import TestSupport
 import Testing
 import WriteAheadLog
 
+@testable import Operator
 @testable import WALArchive
 
 @Suite("A first store that hangs", .timeLimit(.minutes(2)))
