@@ -48,7 +48,7 @@ let sources: KeyValuePairs<String, [Module]> = [
             "Recovery",
             "Backups Bolt Digests Domain EtcdWire KineTable KubernetesStorage Platform Store WALArchive WriteAheadLog YAML"),
         Module(
-            "ExternalBackups", "Backups Codecs KubernetesStorage Platform YAML", isCore ? "" : "Crypto CryptoExtras"),
+            "ExternalBackups", "Backups Codecs Digests KubernetesStorage Platform YAML", isCore ? "" : "Crypto CryptoExtras"),
         Module("ObjectRecovery", "Domain EtcdAPI EtcdWire KubernetesStorage Platform Recovery YAML"),
     ],
     "Controller": [

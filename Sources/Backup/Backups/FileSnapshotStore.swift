@@ -40,23 +40,32 @@ public struct FileSnapshotStore: SnapshotStore {
     public func conflict(
         of owner: SnapshotOwner, among snapshots: [SnapshotManifest], claiming: Bool
     ) async throws(BackupError) -> OwnershipConflict? {
+        try await self.ownership(of: owner, among: snapshots, claiming: claiming).conflict
+    }
+
+    func ownership(
+        of owner: SnapshotOwner, among snapshots: [SnapshotManifest], claiming: Bool
+    ) async throws(BackupError) -> (conflict: OwnershipConflict?, storeID: String?) {
         let directory = self.directory
         return try await self.threads.store.run { () throws(BackupError) in
-            let conflict = try StoreOwners.conflict(of: owner, in: directory.files, among: snapshots, claiming: claiming)
+            let found = try StoreOwners.ownership(of: owner, in: directory.files, among: snapshots, claiming: claiming)
             // The index is kept by whoever owns the store. Without it, listings are only slower.
-            if claiming, conflict == nil, SnapshotLocation.isInBucket(directory.path),
+            if claiming, found.conflict == nil, SnapshotLocation.isInBucket(directory.path),
                 directory.known.takeIndexUpdate(at: directory.path)
             {
                 try? SnapshotIndex.update(in: directory.files)
             }
-            return conflict
+            return found
         }
     }
 
-    public func fenced(for writer: StoreWriter) -> any SnapshotStore {
+    public func fenced(for writer: StoreWriter) -> any SnapshotStore { self.fenced(for: writer, isClaimRequired: false) }
+
+    func fenced(for writer: StoreWriter, isClaimRequired: Bool) -> any SnapshotStore {
         let directory = self.directory
         return FileSnapshotStore(
-            files: FencedFiles(files: directory.files, writer: writer), path: directory.path, disk: directory.disk,
+            files: FencedFiles(files: directory.files, writer: writer, isClaimRequired: isClaimRequired), path: directory.path,
+            disk: directory.disk,
             known: directory.known, inspect: self.inspect)
     }
 

@@ -21,6 +21,10 @@ public struct SnapshotOwner: Sendable, Hashable {
     package var predecessorUID: String?
     /// Whether its last snapshot was written to this store, so that an empty one is not a new one.
     package var hasUsedStore = false
+    /// The ID that the store had then; nil if it is not known.
+    package var storeID: String?
+    /// Distinguishes the ID of a new store from those of the cluster's earlier stores at the same location.
+    package var storeIDSeed = ""
     /// The snapshots that ``SnapshotStore/tend(_:)`` pins (true) or unpins (false), by name.
     package var pinChanges: [String: Bool] = [:]
     /// What the store's ``RetentionRecord`` is to say, and the IDs of the changes that the user has approved.
@@ -76,6 +80,15 @@ extension SnapshotStore {
         owner.share(of: try await self.listAll(for: owner))
     }
 
+    private func addOwnership(of owner: SnapshotOwner, to all: inout SnapshotListing, claiming: Bool) async throws(BackupError)
+    {
+        if let store = self as? FileSnapshotStore {
+            (all.conflict, all.storeID) = try await store.ownership(of: owner, among: all.snapshots, claiming: claiming)
+        } else {
+            all.conflict = try await self.conflict(of: owner, among: all.snapshots, claiming: claiming)
+        }
+    }
+
     /// All snapshots, and whether the cluster may write.
     private func listAll(for owner: SnapshotOwner) async throws(BackupError) -> SnapshotListing {
         var all = try await self.list()
@@ -87,7 +100,7 @@ extension SnapshotStore {
             all.versionListingFailure = try await store.versionListingFailure(of: newest)
         }
         do throws(BackupError) {
-            all.conflict = try await self.conflict(of: owner, among: all.snapshots, claiming: false)
+            try await self.addOwnership(of: owner, to: &all, claiming: false)
         } catch {
             guard error.code != .unavailable else { throw error }
             // The snapshots can still be restored.
@@ -102,7 +115,7 @@ extension SnapshotStore {
         var all = try await self.listAll(for: owner)
         if all.conflict == nil, owner.claimsStore {
             // A read-only or full store can still be restored from. The next snapshot reports why it cannot be written.
-            all.conflict = try? await self.conflict(of: owner, among: all.snapshots, claiming: true)
+            try? await self.addOwnership(of: owner, to: &all, claiming: true)
         }
         // A mark that came before the claim would make the cluster pass for one that already shares the store.
         let mayMark = all.conflict == nil && (owner.claimsStore || owner.succession == .shares)
@@ -132,7 +145,7 @@ extension SnapshotStore {
         if let conflict = try await self.conflict(of: owner, among: try await self.list().snapshots, claiming: true) {
             throw BackupError(.refused, "the backup store is not written to, because \(conflict)")
         }
-        return self.fenced(for: owner.writer)
+        return (self as? FileSnapshotStore)?.fenced(for: owner.writer, isClaimRequired: true) ?? self.fenced(for: owner.writer)
     }
 
     /// Leaves the snapshots of a deleted cluster to the next one of its name, and removes its record and its ownership. Does

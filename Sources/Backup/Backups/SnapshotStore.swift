@@ -69,6 +69,8 @@ public struct SnapshotListing: Sendable, Hashable {
     public var others: [SnapshotManifest] = []
     /// Why the cluster that was asked for may not write to the store; nil if it may.
     public var conflict: OwnershipConflict?
+    /// The ID in the store's `.owners.json`; nil if it has none, or no cluster was asked for.
+    package var storeID: String?
     /// See ``BackupFiles/limitation``.
     public var limitation: String?
     /// The names of the snapshots that the store has a pin for.

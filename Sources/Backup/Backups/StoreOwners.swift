@@ -1,4 +1,5 @@
-internal import YAML
+internal import Digests
+package import YAML
 
 /// Identifies who writes to a backup store: a cluster, and the term of its controller.
 public struct StoreWriter: Sendable, Hashable {
@@ -10,6 +11,8 @@ public struct StoreWriter: Sendable, Hashable {
     /// Whether it may take the store from an earlier term of the same cluster. False for a cluster that was recovered from a
     /// copy, in every store except that copy: the original cluster may still be running.
     public var replacesEarlierTerm: Bool
+    /// If set, it may not write to a store with another ID, even if that lists it.
+    package var requiredStoreID: String?
 
     public init(cluster: String, uid: String, term: Int64 = 0, replacesEarlierTerm: Bool = true) {
         self.cluster = cluster
@@ -31,7 +34,7 @@ public enum OwnershipConflict: Sendable, Hashable, CustomStringConvertible {
     case original
     /// The store's owners cannot be read, for this reason.
     case unknown(String)
-    /// The cluster has written snapshots here, and no trace of them is left: the volume may not be mounted.
+    /// The cluster has written snapshots here, and finds an empty store or one with another ID: the volume may not be mounted.
     case missing
 
     public var description: String {
@@ -42,7 +45,7 @@ public enum OwnershipConflict: Sendable, Hashable, CustomStringConvertible {
             "the backup store has the backups of another cluster of the same name (uid \(uid)), which was never deleted"
         case .original: "this cluster was recovered from a copy, and the backup store belongs to the original cluster"
         case .unknown(let reason): "the owner of the backup store is unknown: \(reason)"
-        case .missing: "the backup store has lost all that this cluster wrote to it"
+        case .missing: "the backup store has lost all that this cluster wrote to it, or another store is in its place"
         }
     }
 }
@@ -73,6 +76,15 @@ public struct StoreOwners: Sendable, Hashable {
     static let fileName = ".owners.json"
 
     public private(set) var entries: [Entry] = []
+    /// Assigned when the store is first claimed. It moves with the files, so it does not depend on where they are.
+    package private(set) var storeID: String?
+    /// The IDs that clusters remember from before this file was lost and written again.
+    private var formerStoreIDs: [String] = []
+    /// The lease, identity and restores of each external cluster, by name. The module `ExternalBackups` interprets them.
+    package var externalClusters = Mapping()
+    /// Whether the file exists, and cannot be decoded.
+    package private(set) var isDamaged = false
+    private var isStored = false
 
     public subscript(uid: String) -> Entry? { self.entries.first { $0.uid == uid } }
 
@@ -81,6 +93,7 @@ public struct StoreOwners: Sendable, Hashable {
     ///   - snapshots: All snapshots in the store, oldest first.
     func verdict(for owner: SnapshotOwner, records: [Entry], snapshots: [SnapshotManifest]) -> Verdict {
         let writer = owner.writer
+        if owner.hasUsedStore, !self.isStore(of: owner, snapshots: snapshots) { return .conflict(.missing) }
         let unrecorded = snapshots.contains(where: owner.took) ? Entry(cluster: owner.key, uid: owner.uid, term: 0) : nil
         if let known = self[owner.uid] ?? records.first(where: { $0.uid == owner.uid }) ?? unrecorded {
             if let conflict = known.conflict(with: writer) { return .conflict(conflict) }
@@ -89,10 +102,6 @@ public struct StoreOwners: Sendable, Hashable {
             return .claim(self.claimed(by: writer, superseding: known.supersededBy == nil ? [] : self.entries))
         }
         let predecessors = self.predecessors(of: owner, records: records, snapshots: snapshots)
-        // A cluster that has released its store still finds its snapshots there.
-        if owner.hasUsedStore, predecessors.isEmpty, !snapshots.contains(where: { $0.labels.cluster == owner.name }) {
-            return .conflict(.missing)
-        }
         switch owner.succession {
         case .shares: return .claim(self.claimed(by: writer, superseding: []))
         case .supersedesAny: break
@@ -103,6 +112,32 @@ public struct StoreOwners: Sendable, Hashable {
         }
         return .claim(self.claimed(by: writer, superseding: self.entries + predecessors))
     }
+
+    /// Whether this is the store that the cluster has used before.
+    private func isStore(of owner: SnapshotOwner, snapshots: [SnapshotManifest]) -> Bool {
+        guard let expected = owner.storeID, let storeID else {
+            // Earlier versions write no ID. A cluster that has released its store still finds its snapshots there.
+            return self[owner.uid] != nil || snapshots.contains { owner.took($0) || $0.labels.cluster == owner.name }
+        }
+        if storeID == expected || self.formerStoreIDs.contains(expected) { return true }
+        // Another cluster has replaced a lost file. A store that lists this cluster under another ID is one of its others.
+        return self[owner.uid] == nil && snapshots.contains(where: owner.took)
+    }
+
+    /// Gives the store an ID, or the one back that the cluster remembers.
+    private mutating func identify(for owner: SnapshotOwner, at uri: String) {
+        let remembered = owner.hasUsedStore ? owner.storeID : nil
+        if self.storeID == nil {
+            // The uid is random already, and simulations stay reproducible.
+            let hash = SHA256.hash(Array("\(owner.uid) \(uri) \(owner.storeIDSeed)".utf8))
+            self.storeID = remembered ?? String(hash.prefix(8).reduce(UInt64(0)) { $0 << 8 | UInt64($1) }, radix: 16)
+        } else if let remembered, remembered != self.storeID, !self.formerStoreIDs.contains(remembered) {
+            self.formerStoreIDs.append(remembered)
+        }
+    }
+
+    /// Lists an elected writer, which fences those of earlier terms.
+    package mutating func setWriter(_ writer: StoreWriter) { self.set(Entry(writer)) }
 
     /// The other clusters of the owner's name that have backups here, and were neither deleted nor replaced. The one with the
     /// newest snapshot is last.
@@ -178,8 +213,14 @@ extension StoreOwners {
     }
 
     private init(decoding bytes: [UInt8]) {
-        let listed = (try? Node.read(json: bytes))?["owners"]?.sequence ?? []
-        self = StoreOwners(entries: listed.compactMap { Entry($0) })
+        let node = try? Node.read(json: bytes)
+        self.init()
+        self.entries = node?["owners"]?.sequence?.compactMap { Entry($0) } ?? []
+        self.storeID = node?["storeID"]?.string
+        self.formerStoreIDs = node?["formerStoreIDs"]?.sequence?.compactMap(\.string) ?? []
+        self.externalClusters = node?["externalClusters"]?.mapping ?? Mapping()
+        self.isStored = true
+        self.isDamaged = node?["owners"]?.sequence == nil
     }
 
     private static func read(_ files: any BackupFiles) throws(BackupError) -> (owners: StoreOwners, unchanged: PutCondition) {
@@ -193,39 +234,81 @@ extension StoreOwners {
             fields["supersededBy"] = entry.supersededBy.map { .string($0) }
             return Node.mapping(fields)
         }
-        return Node.mapping(["owners": .sequence(entries)]).json() + [UInt8(ascii: "\n")]
+        var fields: Mapping = ["owners": .sequence(entries)]
+        fields["storeID"] = self.storeID.map { .string($0) }
+        if !self.formerStoreIDs.isEmpty { fields["formerStoreIDs"] = .sequence(self.formerStoreIDs.map { .string($0) }) }
+        if !self.externalClusters.isEmpty { fields["externalClusters"] = .mapping(self.externalClusters) }
+        return Node.mapping(fields).json() + [UInt8(ascii: "\n")]
     }
 
-    /// Finds out whether a cluster may write to a store. Blocks.
-    /// - Parameter claiming: Whether to record its ownership if it may, by compare-and-swap.
-    /// - Returns: Nil if it may write.
-    static func conflict(
-        of owner: SnapshotOwner, in files: any BackupFiles, among snapshots: [SnapshotManifest], claiming: Bool
-    ) throws(BackupError) -> OwnershipConflict? {
-        var attempt = 1
-        while true {
-            let (owners, unchanged) = try self.read(files)
-            let records = try owners[owner.uid] == nil ? RecordFile.all(in: files).compactMap(\.entry) : []
-            switch owners.verdict(for: owner, records: records, snapshots: snapshots) {
-            case .owned: return nil
-            case .conflict(let conflict): return conflict
-            case .claim(let claimed):
-                do throws(BackupError) {
-                    if claiming { try files.put(self.fileName, claimed.bytes, if: unchanged) }
-                    return nil
-                } catch {
-                    guard error.code == .conflict, attempt < SnapshotDirectory.attempts else { throw error }
-                    attempt += 1
-                }
+    /// Changes the file by compare-and-swap. Blocks.
+    /// - Parameter change: Returns whether to write. It is called again if another writer was quicker.
+    package static func update(
+        in files: any BackupFiles, _ change: (inout StoreOwners) throws(BackupError) -> Bool
+    ) throws(BackupError) {
+        for attempt in 1... {
+            var (owners, unchanged) = try self.read(files)
+            guard try change(&owners) else { return }
+            do throws(BackupError) {
+                try files.put(self.fileName, owners.bytes, if: unchanged)
+                return
+            } catch {
+                guard error.code == .conflict, attempt < SnapshotDirectory.attempts else { throw error }
             }
         }
     }
 
+    /// Finds out whether a cluster may write to a store. Blocks.
+    /// - Parameter claiming: Whether to record its ownership if it may.
+    /// - Returns: No conflict if it may write.
+    static func ownership(
+        of owner: SnapshotOwner, in files: any BackupFiles, among snapshots: [SnapshotManifest], claiming: Bool
+    ) throws(BackupError) -> (conflict: OwnershipConflict?, storeID: String?) {
+        var (verdict, storeID) = (Verdict?.none, String?.none)
+        do throws(BackupError) {
+            try self.update(in: files) { (owners) throws(BackupError) in
+                verdict = try owners.verdict(for: owner, in: files, among: snapshots)
+                storeID = owners.storeID
+                guard claiming else { return false }
+                if case .claim(let claimed)? = verdict {
+                    owners = claimed
+                } else if verdict != .owned || storeID != nil {
+                    return false
+                }
+                owners.identify(for: owner, at: files.uri)
+                storeID = owners.storeID
+                return true
+            }
+        } catch {
+            // A store that is too full to get its ID must still be pruned.
+            guard verdict == .owned else { throw error }
+            return (nil, nil)
+        }
+        if case .conflict(let conflict)? = verdict { return (conflict, storeID) }
+        return (nil, storeID)
+    }
+
+    private func verdict(
+        for owner: SnapshotOwner, in files: any BackupFiles, among snapshots: [SnapshotManifest]
+    ) throws(BackupError) -> Verdict {
+        guard self[owner.uid] == nil else { return self.verdict(for: owner, records: [], snapshots: snapshots) }
+        var snapshots = snapshots
+        if owner.hasUsedStore, !snapshots.isEmpty {
+            // The volume may have gone since the snapshots were listed. They show that only this file was lost if one listing
+            // has them, and lacks the file.
+            let names = Set(try files.entries("").map(\.name))
+            if !self.isStored, names.contains(Self.fileName) { return .conflict(.unknown("it changed while it was read")) }
+            snapshots.removeAll { !names.contains(SnapshotDirectory.manifest($0.name)) }
+        }
+        return self.verdict(for: owner, records: try RecordFile.all(in: files).compactMap(\.entry), snapshots: snapshots)
+    }
+
     /// Removes the entry of a deleted cluster. Blocks.
     static func remove(_ uid: String, from files: any BackupFiles) throws(BackupError) {
-        let (found, unchanged) = try self.read(files)
-        guard found[uid] != nil else { return }
-        let owners = StoreOwners(entries: found.entries.filter { $0.uid != uid })
-        try files.put(self.fileName, owners.bytes, if: unchanged)
+        try self.update(in: files) { owners in
+            guard owners[uid] != nil else { return false }
+            owners.entries.removeAll { $0.uid == uid }
+            return true
+        }
     }
 }

@@ -2,9 +2,11 @@ package import Backups
 
 /// One controller's part in electing the writer of an external cluster's backups. It is stepped every few seconds.
 ///
-/// For example, A writes as owner U in term 0, and renews the lease. B and C see it change, and stand by. A's host is lost.
-/// When the lease has not changed for ``leaseDuration``, both try to replace it with their own in term 1, and the store lets
-/// one of them. That one then claims term 1 in `.owners.json`, which fences A if it was only cut off.
+/// For example, A writes as owner U in term 0. Alone, it only reads the ``StoreRecord``. B and C join, and request renewals
+/// there. They see the lease change, and stand by. A's host is lost. When the lease has not changed for ``leaseDuration``, both
+/// try to replace it with their own in term 1, and the store lets one of them. The same write fences A if it was only cut off.
+///
+/// The store's current cluster changes only together with the lease, so the holder always belongs to it.
 ///
 /// A controller whose uid the store does not list yet claims the store as any cluster does, and creates the lease afterwards.
 /// So nothing is written into a store that is missing, or that belongs to another cluster.
@@ -18,6 +20,10 @@ package struct WriterElection: Sendable {
     private static let maxPause = Duration.seconds(20)
     /// A controller that has not seen the writer at work for this long cannot tell what happened to the cluster since.
     private static let maxSilence = Duration.seconds(600)
+    /// The time between renewals that nobody has requested. They show that the writer can still write.
+    private static let idleInterval = Duration.seconds(3600)
+    /// How many renewals a standby requests: those of an hour. It asks again when half are left.
+    private static let renewalsPerRequest = 360
 
     package enum Role: Sendable, Hashable {
         case writer, standby
@@ -31,6 +37,8 @@ package struct WriterElection: Sendable {
         package var role: Role?
         /// `spec.backup.supersedes`.
         package var supersedes: String?
+        /// The cluster at its endpoints; nil if that could not be read.
+        package var cluster: ClusterFingerprint?
 
         package init(_ lease: WriterLease, role: Role?, supersedes: String? = nil) {
             self.lease = lease
@@ -58,6 +66,20 @@ package struct WriterElection: Sendable {
         case noLease
         case writer(WriterLease, Continuity)
         case standby(WriterLease, Liveness)
+        /// The controller has taken part before, but the cluster at its endpoints is not the store's current one.
+        case excluded(WriterLease, current: ClusterFingerprint)
+    }
+
+    /// On which terms a controller may hold the lease, given the cluster that it sees.
+    private enum Admission {
+        case member
+        /// Its cluster was restored from the current one, and replaces it once no writer serves that.
+        case successor
+        /// The same, even while a writer serves the current one.
+        case approvedSuccessor
+        /// `spec.backup.supersedes` has the lease's token.
+        case forced
+        case refused
     }
 
     /// A standby's view of another controller's lease. Times are uptimes.
@@ -76,7 +98,15 @@ package struct WriterElection: Sendable {
     /// The previous writer's last position, until it has been compared with the cluster.
     private var inherited: WriterLease.Position?
     private var continuity = Continuity.unknown
+    /// A standby writes at least once, and would otherwise find out that it may not when it has to take over.
     private var hasCheckedWriteAccess = false
+    /// The uptime of this controller's last renewal.
+    private var wroteAt: Duration?
+    /// The last record that named a current cluster. It replaces one that is damaged, or that an earlier version has dropped.
+    private var remembered: StoreRecord?
+    /// The cluster that was last seen at the endpoints, and the ID of the last one there that was the store's current cluster.
+    private var seen: ClusterFingerprint?
+    private var followedClusterID: String?
     /// The result of the last step that succeeded.
     package private(set) var outcome: Outcome?
 
@@ -85,104 +115,204 @@ package struct WriterElection: Sendable {
     /// How long to wait before the next step.
     package var interval: Duration { if case .writer = self.outcome { Self.renewInterval } else { Self.pollInterval } }
 
+    /// The last outcome for a controller that sees this cluster now. A writer must not back up a cluster that has taken the
+    /// place and the ID of its own while the next step waits for the store.
+    package func outcome(seeing cluster: ClusterFingerprint?) -> Outcome? {
+        guard case .writer(let lease, _)? = self.outcome, let cluster, let current = self.remembered?.current,
+            current.clusterID == cluster.clusterID, !current.matches(cluster.ignoringAuthorities)
+        else { return self.outcome }
+        return .excluded(lease, current: current)
+    }
+
     /// Reads the lease, and renews it or takes it over if that is due. Blocks.
     ///
     /// After an error, the wait for a takeover begins again: the writer may not have reached the store either, and only its
     /// spool has what was written meanwhile.
     package mutating func step(_ candidate: Candidate, in files: any BackupFiles, at uptime: Duration) throws(BackupError) {
-        let (watch, own) = (self.watch.take(), candidate.lease)
-        let (stored, unchanged) = try WriterLease.readForUpdate(of: own.owner.cluster, in: files)
-        let owners = try StoreOwners(reading: files)
-        guard let (lease, term) = Self.current(stored, candidate, owners, files),
-            try Self.concerns(lease, candidate, files)
-        else {
-            self.outcome = .noLease
-            return
-        }
-        var next: WriterLease
-        if lease.holder == own.holder, term <= lease.owner.term {
-            next = Self.renewed(lease, by: candidate)
-        } else {
-            if let watch, watch.renewals != lease.renewals || watch.holder != lease.holder { self.renewedAt = uptime }
-            let watch = Self.follow(lease, after: watch, access: own.access, at: uptime)
-            let silence = self.renewedAt.map { uptime - $0 } ?? Self.maxSilence
-            let isExpired =
-                own.access > .unreachable && (lease.isReleased || uptime - watch.eligibleSince >= Self.leaseDuration)
-            guard isExpired, lease.supportsFailover || candidate.supersedes == lease.holder else {
-                let isRenewing = silence < Self.leaseDuration
-                self.watch = watch
-                self.outcome = .standby(lease, isExpired ? .expired : isRenewing ? .renewing : .notSeen)
-                return try self.checkWriteAccess(as: own, in: files)
+        self.seen = candidate.cluster ?? self.seen
+        let (before, limitation) = (self, files.limitation)
+        var next = self
+        self.watch = nil
+        do throws(BackupError) {
+            try StoreOwners.update(in: files) { (owners) throws(BackupError) in
+                next = before
+                return try next.decide(candidate, &owners, files, at: uptime)
             }
-            next = lease
-            next.owner.term = max(lease.owner.term, term) + 1
-            self.inherited = silence < Self.maxSilence ? lease.position : nil
-            self.continuity = self.inherited == nil ? .unknown : .pending
+        } catch {
+            if case .standby? = next.outcome { self.outcome = next.outcome }
+            // A takeover may have been stored although its response was lost.
+            self.inherited = next.inherited
+            self.continuity = next.continuity
+            throw error
         }
-        next.holder = own.holder
-        next.host = own.host
-        next.access = own.access
-        next.isReleased = false
-        do throws(BackupError) { try Self.write(&next, to: files, if: unchanged) } catch {
-            // Another controller was quicker. The next step reads its lease.
-            guard error.code == .conflict else { throw error }
-            return
-        }
-        if let position = own.position, let inherited = self.inherited.take() {
-            self.continuity = position.continues(inherited) ? .confirmed : .unknown
-        }
-        self.outcome = .writer(next, self.continuity)
-    }
-
-    /// A standby only reads, and would otherwise find out that it may not write when it has to take over.
-    private mutating func checkWriteAccess(as own: WriterLease, in files: any BackupFiles) throws(BackupError) {
-        guard !self.hasCheckedWriteAccess else { return }
-        let name = "\(WriterLease.fileName(of: own.owner.cluster)).check-\(own.holder)"
-        try files.put(name, [UInt8(ascii: "\n")], if: .always)
-        self.hasCheckedWriteAccess = true
-        // A takeover does not need the permission to delete.
-        try? files.remove([name])
+        self = next
+        // Only a conditional write shows whether the store supports them, and the lease must say so.
+        if limitation == nil, files.limitation != nil { try self.step(candidate, in: files, at: uptime) }
     }
 
     /// Lets a standby take over at once. Call it after the last upload. Blocks.
     package func release(in files: any BackupFiles) throws(BackupError) {
         guard case .writer(let held, _)? = self.outcome else { return }
-        let (stored, unchanged) = try WriterLease.readForUpdate(of: held.owner.cluster, in: files)
-        guard var lease = stored, lease.holder == held.holder else { return }
-        lease.isReleased = true
-        try Self.write(&lease, to: files, if: unchanged)
+        try StoreOwners.update(in: files) { (owners) throws(BackupError) in
+            var record = try StoreRecord(of: held.owner.cluster, in: owners, files)
+            guard !record.isLegacy, var lease = record.lease, lease.holder == held.holder else { return false }
+            if lease.renewals == held.renewals { lease.position = held.position }
+            lease.isReleased = true
+            lease.renewals &+= 1
+            record.lease = lease
+            record.store(of: held.owner.cluster, in: &owners)
+            return true
+        }
     }
 
-    /// The lease in force, and its owner's term in `.owners.json`. If the file is missing or void, and the candidate's owner
-    /// still has the store, a lease is made up that only that term's writer holds.
-    private static func current(
-        _ stored: WriterLease?, _ candidate: Candidate, _ owners: StoreOwners, _ files: any BackupFiles
-    ) -> (WriterLease, term: Int64)? {
+    /// Sets the outcome that holds once `owners` are stored. Only reads from `files`.
+    /// - Returns: Whether they must be stored.
+    private mutating func decide(
+        _ candidate: Candidate, _ owners: inout StoreOwners, _ files: any BackupFiles, at uptime: Duration
+    ) throws(BackupError) -> Bool {
+        let (last, own, previous) = (self.watch.take(), candidate.lease, self.outcome)
+        let stored = try StoreRecord(of: own.owner.cluster, in: owners, files)
+        self.outcome = .noLease
+        guard case (var record, let term)? = self.repaired(stored, candidate, owners, files), var lease = record.lease,
+            lease.owner.cluster == own.owner.cluster
+        else { return false }
+        let isHolder = lease.holder == own.holder && term <= lease.owner.term
+        let admission = self.admission(of: candidate, to: record, lease, isHolder: isHolder)
+        defer { if record.current != nil, !record.isLegacy { self.remembered = record } }
+        if admission == .refused {
+            if lease.owner.uid == own.owner.uid, let current = record.current {
+                self.outcome = .excluded(lease, current: current)
+            }
+            return false
+        }
+        if admission == .member { self.followedClusterID = record.current?.clusterID }
+        if isHolder, admission != .forced {
+            if case .writer(let held, _)? = previous, held.renewals == lease.renewals { lease.position = held.position }
+            lease = Self.renewed(lease, by: candidate)
+        } else if let liveness = self.standBy(for: lease, candidate, admission, after: last, at: uptime) {
+            self.outcome = .standby(lease, liveness)
+            // An earlier version's writer renews without a request, and any writer replaces a lease that is missing.
+            let isDue = !stored.isLegacy && stored.lease == lease && lease.requestedRenewals < Self.renewalsPerRequest / 2
+            guard isDue || !self.hasCheckedWriteAccess && !owners.isDamaged else { return false }
+            if isDue {
+                record.lease?.requestedRenewals = Self.renewalsPerRequest
+                record.store(of: own.owner.cluster, in: &owners)
+            }
+            self.hasCheckedWriteAccess = true
+            return true
+        } else {
+            // Standbys of an earlier version compete for the next term in their own file, so that term is left to them.
+            let legacy = try WriterLease.readLegacy(of: own.owner.cluster, in: files)
+            lease.owner.term = max(lease.owner.term, term, legacy?.owner.term ?? 0) + (legacy == nil ? 1 : 2)
+        }
+        lease.holder = own.holder
+        lease.host = own.host
+        lease.access = own.access
+        lease.isReleased = false
+        lease.supportsFailover = files.limitation == nil
+        if let position = own.position, let inherited = self.inherited.take() {
+            self.continuity = position.continues(inherited) ? .confirmed : .unknown
+        }
+        if let cluster = candidate.cluster, own.access == .quorum || record.current == nil {
+            record.makeCurrent(cluster, on: own.host)
+            // That restore assumed that this cluster was lost.
+            if record.pendingRestore?.replacesRunningCluster == false { record.endPendingRestore(as: .abandoned) }
+        }
+        record.isLegacy = false
+        record.lease = lease
+        record.lease?.position = stored.lease?.position
+        let isIdle = lease.requestedRenewals == 0 && self.wroteAt.map { uptime - $0 < Self.idleInterval } == true
+        let isDue = !isIdle || record != stored
+        if isDue {
+            lease.renewals &+= 1
+            lease.requestedRenewals = max(0, min(lease.requestedRenewals, Self.renewalsPerRequest) - 1)
+            record.lease = lease
+            record.store(of: own.owner.cluster, in: &owners)
+            owners.setWriter(lease.owner)
+            self.wroteAt = uptime
+        }
+        self.outcome = .writer(lease, self.continuity)
+        return isDue
+    }
+
+    /// Watches another controller's lease.
+    /// - Returns: Nil if the candidate takes it over now.
+    private mutating func standBy(
+        for lease: WriterLease, _ candidate: Candidate, _ admission: Admission, after last: Watch?, at uptime: Duration
+    ) -> Liveness? {
+        if let last, last.renewals != lease.renewals || last.holder != lease.holder {
+            self.renewedAt = uptime
+            // The current cluster is running, so the one at this controller's endpoints has not replaced it.
+            if admission == .successor, lease.access == .quorum { self.followedClusterID = nil }
+        }
+        var (rival, access) = (lease, candidate.lease.access)
+        if admission == .approvedSuccessor { rival.access = .unreachable }
+        if admission != .member, access < .quorum { access = .unreachable }
+        let watch = Self.follow(rival, after: last, access: access, at: uptime)
+        let silence = self.renewedAt.map { uptime - $0 } ?? Self.maxSilence
+        // A writer that has shut down may only be restarting.
+        let isFree = admission == .forced || lease.isReleased && admission != .successor
+        let isExpired =
+            access > .unreachable && candidate.cluster != nil && (isFree || uptime - watch.eligibleSince >= Self.leaseDuration)
+        guard isExpired, lease.supportsFailover || candidate.supersedes == lease.holder || admission == .forced else {
+            self.watch = watch
+            return isExpired ? .expired : silence < Self.leaseDuration && admission == .member ? .renewing : .notSeen
+        }
+        self.inherited = silence < Self.maxSilence && admission == .member ? lease.position : nil
+        self.continuity = self.inherited == nil ? .unknown : .pending
+        return nil
+    }
+
+    /// The record in force, and its owner's term. If the lease is missing or void, and the candidate's owner still has the
+    /// store, a lease is made up that only that term's writer holds.
+    private func repaired(
+        _ stored: StoreRecord, _ candidate: Candidate, _ owners: StoreOwners, _ files: any BackupFiles
+    ) -> (StoreRecord, term: Int64)? {
         func term(of owner: StoreWriter) -> Int64? {
             owners[owner.uid].flatMap { $0.supersededBy == nil && (0..<1 << 62).contains($0.term) ? $0.term : nil }
         }
-        if let stored, let term = term(of: stored.owner) { return (stored, term) }
-        var lease = candidate.lease
-        guard let term = term(of: lease.owner) else { return nil }
+        var (record, lease) = (stored, candidate.lease)
+        let remembered = self.remembered.flatMap { $0.lease?.owner.uid == lease.owner.uid ? $0 : nil }
+        if record.restores.isEmpty { record.restores = remembered?.restores ?? [] }
+        if let owner = stored.lease?.owner, let term = term(of: owner) {
+            if stored.isLegacy, let known = remembered?.current, known.clusterID == stored.current?.clusterID {
+                record.current = known
+            }
+            // Without conditional writes, a slow writer can undo a takeover.
+            let isUndone = candidate.role == .writer && owner.uid == lease.owner.uid && owner.term < lease.owner.term
+            if !isUndone { return (record, term) }
+        }
+        // A damaged file shows that the store is there, which a missing one does not.
+        guard let term = term(of: lease.owner) ?? (owners.isDamaged && candidate.role != nil ? lease.owner.term : nil) else {
+            return nil
+        }
         lease.supportsFailover = files.limitation == nil
         if candidate.role == .standby || term > lease.owner.term {
             lease.holder = ""
             lease.host = ""
             lease.position = nil
         }
-        return (lease, term)
+        let isNewOwner = stored.lease.map { $0.owner.uid != lease.owner.uid } ?? false
+        return (StoreRecord(current: remembered?.current, lease: lease, restores: isNewOwner ? [] : record.restores), term)
     }
 
-    /// Whether the lease is for the candidate's cluster, and not for another one of the same name.
-    private static func concerns(
-        _ lease: WriterLease, _ candidate: Candidate, _ files: any BackupFiles
-    ) throws(BackupError) -> Bool {
-        let own = candidate.lease
-        guard lease.owner.cluster == own.owner.cluster else { return false }
-        if lease.owner.uid == own.owner.uid { return true }
-        guard let id = own.clusterID, candidate.role != nil || candidate.supersedes != lease.owner.uid else { return false }
-        if id == lease.clusterID { return true }
-        return try RestoredClusters(of: own.owner.cluster, in: files).contains(id)
+    private func admission(of candidate: Candidate, to record: StoreRecord, _ lease: WriterLease, isHolder: Bool) -> Admission {
+        let hasJoined = lease.owner.uid == candidate.lease.owner.uid
+        // A new cluster that supersedes the owner claims the store under its own uid.
+        if !hasJoined, candidate.role == nil, candidate.supersedes == lease.owner.uid { return .refused }
+        guard let seen else { return hasJoined ? .member : .refused }
+        let standing = record.standing(of: hasJoined ? seen.ignoringAuthorities : seen)
+        if standing == .current { return .member }
+        if standing == .unclaimed { return hasJoined || seen.clusterID == lease.clusterID ? .member : .refused }
+        // A controller observes another cluster ID only if its spec names it, or if that cluster descends from the current one
+        // and has taken its place at the endpoints.
+        let hasMoved = hasJoined && seen.clusterID != record.current?.clusterID
+        if hasMoved, isHolder { return .member }
+        if candidate.supersedes == lease.takeoverToken { return .forced }
+        if standing == .restored {
+            return record.pendingRestore?.replacesRunningCluster == true ? .approvedSuccessor : .successor
+        }
+        return hasMoved && self.followedClusterID == record.current?.clusterID ? .successor : .refused
     }
 
     private static func renewed(_ lease: WriterLease, by candidate: Candidate) -> WriterLease {
@@ -190,7 +320,7 @@ package struct WriterElection: Sendable {
         guard candidate.role != .standby, candidate.lease.owner == lease.owner else { return lease }
         var next = candidate.lease
         next.renewals = lease.renewals
-        next.supportsFailover = lease.supportsFailover
+        next.requestedRenewals = lease.requestedRenewals
         if next.members.isEmpty { next.members = lease.members }
         // The cluster may have been restored a moment ago, and the next timeline has not begun yet.
         if next.timelineID == lease.timelineID, let known = lease.position, next.position?.continues(known) != true {
@@ -210,17 +340,5 @@ package struct WriterElection: Sendable {
         let isServed = isRenewed && lease.access >= access
         if !isServed, access > .unreachable, access <= last.access { watch.eligibleSince = last.eligibleSince }
         return watch
-    }
-
-    private static func write(
-        _ lease: inout WriterLease, to files: any BackupFiles, if condition: PutCondition
-    ) throws(BackupError) {
-        let name = WriterLease.fileName(of: lease.owner.cluster)
-        lease.renewals &+= 1
-        let written = try files.put(name, lease.bytes, if: condition)
-        // Only a conditional write shows whether the store supports them.
-        guard lease.supportsFailover != (files.limitation == nil) else { return }
-        lease.supportsFailover.toggle()
-        try files.put(name, lease.bytes, if: .unchanged(written.tag))
     }
 }

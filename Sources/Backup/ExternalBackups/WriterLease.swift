@@ -1,11 +1,11 @@
 package import Backups
 internal import YAML
 
-/// The contents of `.lease.NAME.json`: which of an external cluster's controllers writes its backups, and what the next one
-/// needs to continue them.
+/// Which of an external cluster's controllers writes its backups, and what the next one needs to continue them. It is part of
+/// the ``StoreRecord``.
 ///
-/// The lease only elects. Writes are fenced by the term in `.owners.json`, so a lease whose owner is no longer listed there is
-/// void. It holds no time: a standby measures on its own clock for how long the file has not changed.
+/// A lease whose owner the store no longer lists is void. It holds no time: a standby measures on its own clock for how long a
+/// renewal that it has requested does not come.
 package struct WriterLease: Sendable, Hashable {
     /// How much of the cluster a controller can read.
     package enum Access: Int, Sendable, Hashable, Comparable {
@@ -43,8 +43,10 @@ package struct WriterLease: Sendable, Hashable {
     /// The name of the writer's host.
     package var host: String
     package var access = Access.unreachable
-    /// Counts the writes, so that each one changes the file.
+    /// Counts the writer's writes.
     var renewals: UInt64 = 0
+    /// For how many more steps the writer must renew. Standbys and commands raise it, and each renewal lowers it.
+    var requestedRenewals = 0
     /// Whether the writer has shut down, so that a standby need not wait.
     package internal(set) var isReleased = false
     /// False if the store has no conditional writes: two standbys could then both win.
@@ -54,12 +56,16 @@ package struct WriterLease: Sendable, Hashable {
     package var clusterID: String?
     package var timelineID: String?
     package var rollbackID: String?
-    /// The last position that is known to belong to that timeline.
+    /// The last position that is known to belong to that timeline. It is up to an hour old unless renewals are requested.
     package var position: Position?
     /// The voters, as etcd's `--initial-cluster`.
     package var members = ""
     /// The age public keys that new backups are encrypted for.
     package var recipients: [String] = []
+
+    /// The value of `spec.backup.supersedes` that gives the store to another cluster. It is valid for this term only, so one
+    /// that stays in a spec does not approve the next takeover.
+    package var takeoverToken: String { "\(self.owner.uid)-\(self.owner.term)" }
 
     package init(owner: StoreWriter, holder: String, host: String) {
         self.owner = owner
@@ -68,35 +74,32 @@ package struct WriterLease: Sendable, Hashable {
     }
 }
 
-// MARK: The file
+// MARK: Encoding
 
 extension WriterLease {
     private static let maxBytes = 1 << 16
 
-    /// - Parameter cluster: `NAMESPACE/NAME`, or the name alone.
-    static func fileName(of cluster: String) -> String { ".lease.\(FileName(cluster).leaf).json" }
-
     /// The lease of a cluster; nil if there is none, or it is damaged. Blocks.
+    /// - Parameter cluster: `NAMESPACE/NAME`, or the name alone.
     package static func read(of cluster: String, in files: any BackupFiles) throws(BackupError) -> WriterLease? {
-        try self.readForUpdate(of: cluster, in: files).lease
+        try StoreRecord.read(of: cluster, in: files).lease
     }
 
-    static func readForUpdate(
-        of cluster: String, in files: any BackupFiles
-    ) throws(BackupError) -> (lease: WriterLease?, unchanged: PutCondition) {
-        // If the file changes between the two calls, the tag is the older one, and a write fails.
-        guard let file = try files.stat(self.fileName(of: cluster)) else { return (nil, .absent) }
-        return (WriterLease(decoding: try files.read(file.name, at: 0, count: self.maxBytes)), .unchanged(file.tag))
+    /// Reads `.lease.NAME.json`, which only earlier versions write. Blocks.
+    static func readLegacy(of cluster: String, in files: any BackupFiles) throws(BackupError) -> WriterLease? {
+        let bytes = try files.readIfPresent(".lease.\(FileName(cluster).leaf).json", limit: self.maxBytes)
+        return bytes.flatMap { try? Node.read(json: $0) }.flatMap { WriterLease($0) }
     }
 
-    private init?(decoding bytes: [UInt8]) {
-        guard let node = try? Node.read(json: bytes), let cluster = node["cluster"]?.string, let uid = node["uid"]?.string,
+    init?(_ node: Node) {
+        guard let cluster = node["cluster"]?.string, let uid = node["uid"]?.string,
             let term = node["term"]?.int, (0..<1 << 62).contains(term), let holder = node["holder"]?.string
         else { return nil }
         self.init(
             owner: StoreWriter(cluster: cluster, uid: uid, term: Int64(term)), holder: holder, host: node["host"]?.string ?? "")
         self.access = Access(rawValue: Int(clamping: node["access"]?.int ?? 0)) ?? .unreachable
         self.renewals = UInt64(clamping: node["renewals"]?.int ?? 0)
+        self.requestedRenewals = max(0, Int(clamping: node["requestedRenewals"]?.int ?? 0))
         self.isReleased = node["released"]?.bool ?? false
         self.supportsFailover = node["failover"]?.bool ?? false
         func id(_ key: String) -> String? { node[key]?.string.flatMap { UInt64($0, radix: 16) == nil ? nil : $0 } }
@@ -111,7 +114,7 @@ extension WriterLease {
         self.recipients = node["recipients"]?.sequence?.compactMap(\.string) ?? []
     }
 
-    var bytes: [UInt8] {
+    var node: Node {
         var fields = Mapping()
         fields["cluster"] = .string(self.owner.cluster)
         fields["uid"] = .string(self.owner.uid)
@@ -120,6 +123,7 @@ extension WriterLease {
         fields["host"] = .string(self.host)
         fields["access"] = .int(self.access.rawValue)
         fields["renewals"] = .int(self.renewals)
+        fields["requestedRenewals"] = .int(self.requestedRenewals)
         fields["released"] = .bool(self.isReleased)
         fields["failover"] = .bool(self.supportsFailover)
         fields["clusterID"] = self.clusterID.map { .string($0) }
@@ -130,6 +134,6 @@ extension WriterLease {
         fields["raftTerm"] = self.position.map { .int($0.raftTerm) }
         fields["members"] = .string(self.members)
         fields["recipients"] = .sequence(self.recipients.map { .string($0) })
-        return Node.mapping(fields).json() + [UInt8(ascii: "\n")]
+        return .mapping(fields)
     }
 }

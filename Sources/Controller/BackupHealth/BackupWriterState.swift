@@ -128,6 +128,7 @@ package struct BackupWriterState {
 
     /// What a standby leaves to the writer, or why the writer cannot renew its lease.
     private var election: BackupFinding? {
+        guard self.observed.external?.election?.lease?.exclusion == nil else { return nil }
         guard let writer = self.status.backup.writer else { return nil }
         if writer.isStandby {
             return BackupFinding(
@@ -142,6 +143,9 @@ package struct BackupWriterState {
 
     /// Why a standby could not take over. The writer reports on the backups.
     private var standbyFailure: BackupFinding? {
+        if let message = self.observed.external?.election?.lease?.exclusionMessage {
+            return BackupFinding(.critical, "StoreNotOwned", message)
+        }
         let external = self.observed.external
         if let problem = self.storeProblem {
             return BackupFinding(.unknown, problem.reason, problem.message)

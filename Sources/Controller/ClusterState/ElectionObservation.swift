@@ -8,6 +8,19 @@ package enum ElectionObservation: Sendable, Hashable {
     case noLease
     case elected(Lease)
 
+    /// Says that the store's current cluster is not the one at this controller's endpoints.
+    package struct Exclusion: Sendable, Hashable {
+        /// For messages.
+        package var currentCluster: String
+        /// The value of `spec.backup.supersedes` that takes the store over.
+        package var token: String
+
+        package init(currentCluster: String, token: String) {
+            self.currentCluster = currentCluster
+            self.token = token
+        }
+    }
+
     package struct Lease: Sendable, Hashable {
         /// What a standby has seen of the writer.
         package enum Liveness: Sendable, Hashable {
@@ -19,6 +32,7 @@ package enum ElectionObservation: Sendable, Hashable {
         package var holder = ""
         package var liveness = Liveness.renewing
         package var supportsFailover = true
+        package var exclusion: Exclusion?
         /// Where the writer's backups stand, all hexadecimal.
         package var clusterID: String?
         package var timelineID: String?
@@ -26,6 +40,15 @@ package enum ElectionObservation: Sendable, Hashable {
 
         package init(_ writer: BackupWriter) {
             self.writer = writer
+        }
+
+        /// Says that the cluster at the endpoints is not the store's current one, and what to do; nil if it is.
+        package var exclusionMessage: String? {
+            guard let exclusion else { return nil }
+            let host = self.writer.host.isEmpty ? "" : ", last written from \(self.writer.host)"
+            return "This cluster is not backed up: its store has the backups of another cluster, "
+                + "\(exclusion.currentCluster)\(host). Restore those, or give this cluster its own store in spec.backup.store; "
+                + "or, to end that cluster's backups and take the store over, set spec.backup.supersedes: \(exclusion.token)"
         }
 
         /// Whether the lease describes another controller's work, which a cluster with this status is to follow.

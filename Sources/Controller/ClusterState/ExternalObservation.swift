@@ -12,6 +12,8 @@ package struct ExternalObservation: Sendable, Hashable {
     package var hiddenMembers: Set<UInt64> = []
     /// Whether the endpoint is a proxy that lists only itself, so that the one member stands for the whole cluster.
     package var isProxied = false
+    /// Nil if it could not be read.
+    package var identity: Identity?
     /// Nil if no election is held, or it has had no result.
     package var election: ElectionObservation?
     /// Why the lease keeps failing to be read or written.
@@ -21,6 +23,18 @@ package struct ExternalObservation: Sendable, Hashable {
     /// Sentences about values that are encrypted at rest: that their keys are in no backup, and what to keep for a KMS.
     package var missingEncryptionKeys: String?
     package var kmsAdvice: String?
+
+    /// What tells the cluster from others with its cluster ID.
+    package struct Identity: Sendable, Hashable {
+        package var kubeSystemUID: String?
+        /// The digests of its CA certificates.
+        package var authorities: [String]
+
+        package init(kubeSystemUID: String?, authorities: [String]) {
+            self.kubeSystemUID = kubeSystemUID
+            self.authorities = authorities
+        }
+    }
 
     /// Whether `spec.external.hostFiles` are in the backup store.
     package enum HostFileBackup: Sendable, Hashable {

@@ -23,6 +23,8 @@ package struct BackupCopyStatus: Sendable, Hashable {
     package var name: String
     /// Its path or URI, as `--from` takes it.
     package var store: String
+    /// The ID of the store that was found there.
+    package var storeID: String?
     package var ready = Condition.Status.unknown
     package var reason = ""
     package var message = ""

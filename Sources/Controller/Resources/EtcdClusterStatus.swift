@@ -168,6 +168,8 @@ public struct BackupStatus: Sendable, Hashable {
     package var divergences: [DivergenceStatus] = []
     /// Nil unless the cluster is external, and its backup store has a lease.
     package var writer: BackupWriter?
+    /// The ID of the store that has the last snapshot.
+    package var storeID: String?
     /// Nil unless the cluster is external.
     @Indirect package var policy: BackupPolicyStatus? = nil
     /// The most severe first.

@@ -55,6 +55,34 @@ struct StoreOwnersTests {
         #expect(try await self.conflict(owner) == nil)
     }
 
+    @Test("A volume that goes away after it was listed or claimed gets nothing below its mount point")
+    func unmountedMeanwhile() async throws {
+        var owner = Self.owner("u1")
+        try await self.take(1, as: owner)
+        owner.hasUsedStore = true
+        let (listed, claimed) = (try await self.store.list().snapshots, try await self.store.claimed(by: owner))
+        try self.disk.rename("/backups", to: "/unmounted")
+        #expect(try await self.store.conflict(of: owner, among: listed, claiming: true) == .missing)
+        await #expect(throws: BackupError.self) { _ = try await claimed.begin("s2") }
+        #expect(try self.disk.stat("/backups") == nil)
+    }
+
+    @Test("A store keeps its ID when the file is lost, and one with another ID is refused", arguments: [false, true])
+    func storeID(isRepairedByOther: Bool) async throws {
+        var owner = Self.owner("u1")
+        try await self.take(1, as: owner)
+        let id = try #require(try await self.store.tend(owner).storeID)
+        owner.hasUsedStore = true
+        owner.storeID = id
+        try self.disk.remove("/backups/.owners.json")
+        if isRepairedByOther { try await self.take(2, as: Self.owner("u2", name: "bills")) }
+        try await self.take(3, as: owner)
+        let listing = try await self.store.tend(owner)
+        #expect(listing.conflict == nil && (listing.storeID == id) != isRepairedByOther)
+        owner.storeID = "another"
+        #expect(try await self.conflict(owner) == .missing)
+    }
+
     @Test("A later term takes the store, and the earlier one changes nothing more, not even what it had begun")
     func terms() async throws {
         let (former, next) = (Self.owner("u1"), Self.owner("u1", term: 7))

@@ -19,6 +19,8 @@ private struct Controller: Sendable {
         lease.timelineID = name == "a" ? "71" : nil
         lease.position = WriterLease.Position(revision: 10, raftIndex: 20, raftTerm: 2)
         self.candidate = WriterElection.Candidate(lease, role: nil)
+        self.candidate.cluster = ClusterFingerprint(clusterID: "c1")
+        self.candidate.cluster?.kubeSystemUID = "production"
         self.bootedAt = bootedAt
     }
 
@@ -27,10 +29,8 @@ private struct Controller: Sendable {
     mutating func step(in files: any BackupFiles, at time: Duration) throws(BackupError) {
         try self.election.step(self.candidate, in: files, at: time - self.bootedAt)
         switch self.election.outcome {
-        case .writer(let lease, _)?:
-            self.follow(lease, as: .writer)
-            try Self.claim(lease.owner, in: files)
-        case .standby(let lease, _)?: self.follow(lease, as: .standby)
+        case .writer(let lease, _)?: self.follow(lease, as: .writer)
+        case .standby(let lease, _)?, .excluded(let lease, _)?: self.follow(lease, as: .standby)
         case .noLease?, nil: break
         }
     }
@@ -93,7 +93,7 @@ struct WriterElectionTests {
         #expect(throws: BackupError.self) { try self.all[1].step(in: self.files, at: self.now) }
         self.memory.fail(nil)
         try self.all[1].step(in: self.files, at: self.now)
-        #expect(try self.files.list("").map(\.name) == [".lease.cp.json", ".owners.json"])
+        #expect(try self.files.list("").map(\.name) == [".owners.json"])
     }
 
     @Test("A released lease is taken over at once")
@@ -151,9 +151,8 @@ struct WriterElectionTests {
     @Test("Another cluster of the same name takes no part, unless a restore produced it", arguments: [false, true])
     mutating func otherCluster(isRestored: Bool) throws {
         self.run([0], seconds: 20)
-        self.all[1].candidate.lease.clusterID = "c2"
-        if isRestored { try RestoredClusters(of: "default/cp", in: self.files).add("c2") }
-        #expect(try (self.files.stat(".cluster-id.cp.c2") != nil) == isRestored)
+        self.all[1].candidate.cluster?.clusterID = "c2"
+        if isRestored { try self.recordRestore(to: "c2") }
         self.run([1], seconds: 60)
         #expect(isRestored ? self.all[1].term == 1 : self.all[1].election.outcome == .noLease)
     }
@@ -168,7 +167,7 @@ struct WriterElectionTests {
     @Test("A damaged lease is written again by the writer")
     mutating func damagedLease() throws {
         self.run([0, 1], seconds: 20)
-        try self.files.put(".lease.cp.json", Array("{\"term\": -1".utf8), if: .always)
+        try self.files.put(".owners.json", Array("{\"term\": -1".utf8), if: .always)
         self.run([1, 0], seconds: 60)
         #expect(self.all.map(\.term) == [0, nil, nil])
         #expect(try WriterLease.read(of: "default/cp", in: self.files)?.holder == "a")
@@ -227,6 +226,147 @@ struct WriterElectionTests {
         self.memory.fail(nil)
         self.run([0, 1, 2], seconds: 45)
         #expect(self.all.compactMap(\.term).count == 1 && writers.count > 1)
+    }
+}
+
+// MARK: Identity, cost and earlier versions
+
+extension WriterElectionTests {
+    private var record: StoreRecord { get throws { try StoreRecord.read(of: "cp", in: self.files) } }
+
+    private func recordRestore(to id: String, isApproved: Bool = false, after seen: StoreRecord? = nil) throws {
+        var restore = RecordedRestore(clusterID: id, replacedClusterID: nil, host: "spare", time: Timestamp(seconds: 7))
+        restore.replacesRunningCluster = isApproved
+        restore.parameters = ["token": "t"]
+        try StoreRecord.record(restore, of: "cp", after: try seen ?? self.record, in: self.files)
+    }
+
+    /// Writes as a controller of an earlier version does: its lease file, and only the owners when its term is new.
+    private func renewLegacyLease(term: Int64, count: Int, holder: String = "old") throws {
+        let text = """
+            {"cluster": "default/cp", "uid": "a", "term": \(term), "holder": "\(holder)", "renewals": \(count), "access": 2,
+             "failover": true, "clusterID": "c1", "timelineID": "71"}
+            """
+        try self.files.put(".lease.cp.json", Array(text.utf8), if: .always)
+        try Controller.claim(StoreWriter(cluster: "default/cp", uid: "a", term: term), in: self.files)
+    }
+
+    @Test("A writer without a standby writes once an hour, and a standby that joins later takes over as quickly as ever")
+    mutating func idleWriter() throws {
+        self.run([0, 1], seconds: 10)
+        self.run([0], seconds: 1800)
+        var tags: Set<String?> = []
+        for index: UInt64 in 0..<720 {
+            self.all[0].candidate.lease.position = WriterLease.Position(revision: 10, raftIndex: 20 + index, raftTerm: 2)
+            self.run([0], seconds: 5)
+            tags.insert(try self.files.stat(".owners.json")?.tag)
+        }
+        #expect(tags.count == 2)
+        self.run([2, 0], seconds: 60)
+        #expect(try self.record.lease?.position == self.all[0].candidate.lease.position && self.all[2].term == nil)
+        self.run([2], seconds: 35)
+        #expect(self.all[2].term == 1)
+    }
+
+    @Test("A command learns whether an idle writer is alive, unless it may not write")
+    mutating func liveness() throws {
+        self.run([0], seconds: 20)
+        let files = self.files
+        #expect(try StoreRecord.writerLiveness(of: "cp", in: files, mayWrite: false) { _ in } == .unknown)
+        let found = try StoreRecord.writerLiveness(of: "cp", in: files, mayWrite: true) { _ in self.run([0], seconds: 5) }
+        #expect(try found == self.record.lease.map { .alive($0) })
+        #expect(try StoreRecord.writerLiveness(of: "cp", in: files, mayWrite: true) { _ in } == .stopped)
+    }
+
+    @Test("A cluster with the same cluster ID and another UID takes no part")
+    mutating func twin() {
+        self.run([0], seconds: 20)
+        self.all[1].candidate.cluster?.kubeSystemUID = "staging"
+        self.run([1], seconds: 60)
+        #expect(self.all[1].election.outcome == .noLease)
+    }
+
+    @Test("A cluster that is created again on the writer's host is not backed up until the user says so, each time")
+    mutating func recreated() throws {
+        self.run([0], seconds: 20)
+        for uid in ["second", "third"] {
+            self.all[0].candidate.cluster?.kubeSystemUID = uid
+            self.run([0], seconds: 60)
+            #expect(self.all[0].term == nil)
+            let token = try self.record.lease?.takeoverToken
+            self.all[0].candidate.supersedes = token
+            self.run([0], seconds: 10)
+            #expect(try self.record.current?.kubeSystemUID == uid && self.all[0].term != nil)
+        }
+    }
+
+    @Test("Plain etcd is told apart by its CAs, and survives their rotation")
+    mutating func authorities() {
+        func cluster(_ body: String) -> ClusterFingerprint {
+            ClusterFingerprint(
+                clusterID: "c1", authorities: "-----BEGIN CERTIFICATE-----\n\(body)\n-----END CERTIFICATE-----\n")
+        }
+        for (index, body) in ["AAAA", "BBBB", "CCCC"].enumerated() { self.all[index].candidate.cluster = cluster(body) }
+        self.run([0], seconds: 10)
+        self.all[0].candidate.cluster = cluster("BBBB")
+        self.run([0, 1, 2], seconds: 10)
+        #expect(self.all.map(\.candidate.role) == [.writer, .standby, nil])
+    }
+
+    @Test("A restored copy replaces a running cluster only with approval", arguments: [false, true])
+    mutating func rehearsal(isApproved: Bool) throws {
+        self.run([0], seconds: 20)
+        try self.recordRestore(to: "c2", isApproved: isApproved)
+        self.all[1].candidate.cluster?.clusterID = "c2"
+        self.run([1, 0], seconds: 60)
+        for index in [0, 1] { try self.all[index].election.release(in: self.files) }
+        self.run([isApproved ? 0 : 1], seconds: 120)
+        self.run([0, 1], seconds: 10)
+        #expect(self.all.map(\.term) == (isApproved ? [nil, 1, nil] : [0, nil, nil]))
+        #expect(try self.record.restores.map(\.state) == [isApproved ? .completed : .abandoned])
+    }
+
+    @Test("Of two hosts that begin a restore, the second finds that of the first")
+    mutating func concurrentRestores() throws {
+        self.run([0], seconds: 10)
+        let seen = try self.record
+        for _ in 0..<2 { try self.recordRestore(to: "c2", after: seen) }
+        #expect(throws: BackupError.self) { try self.recordRestore(to: "c3", after: seen) }
+        #expect(try self.record.restores.map(\.parameters) == [["token": "t"]])
+    }
+
+    @Test("A restore that the store was not told of is recorded by the writer, or by a standby", arguments: [0, 1])
+    mutating func restoreFromCopy(survivor: Int) throws {
+        self.run([0, 1], seconds: 20)
+        self.all[survivor].candidate.cluster?.clusterID = "c2"
+        self.run([survivor], seconds: 40)
+        let copy = MemoryFiles()
+        try StoreRecord.copyLineage(of: "cp", from: self.files, to: copy)
+        let record = try StoreRecord.read(of: "cp", in: copy)
+        #expect(record.current?.clusterID == "c2" && record.restores.map(\.replacedClusterID) == ["c1"] && record.lease == nil)
+    }
+
+    @Test("A standby repairs a damaged record if the writer is lost too")
+    mutating func damagedWithoutWriter() throws {
+        self.run([0, 1], seconds: 20)
+        try self.files.put(".owners.json", [0], if: .always)
+        self.run([1], seconds: 40)
+        #expect(try StoreOwners(reading: self.files)["a"]?.term == 1 && self.all[1].term == 1)
+    }
+
+    @Test("In a rolling upgrade, an earlier version may take over, and never shares a term with this one")
+    mutating func rollingUpgrade() throws {
+        try self.renewLegacyLease(term: 0, count: 1, holder: "a")
+        self.run([0, 1], seconds: 30)
+        #expect(self.all.map(\.term) == [0, nil, nil])
+        for count in 2...20 {
+            try self.renewLegacyLease(term: 1, count: count)
+            self.run([0, 1], seconds: 10)
+            #expect(self.all.map(\.term) == [nil, nil, nil])
+        }
+        self.run([0, 1], seconds: 60)
+        #expect(self.all.map(\.term) == [3, nil, nil])
+        #expect(try self.record.lease?.timelineID == "71" && self.record.current?.kubeSystemUID == "production")
     }
 }
 

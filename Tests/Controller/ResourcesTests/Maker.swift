@@ -58,6 +58,7 @@ struct Maker {
     }
     private mutating func copyStatus() -> BackupCopyStatus {
         var copy = BackupCopyStatus(name: self.text(), store: self.text())
+        copy.storeID = self.maybe { $0.text() }
         copy.ready = self.pick([.true, .false, .unknown])
         copy.reason = self.text()
         copy.message = self.text()
@@ -421,6 +422,7 @@ struct Maker {
         status.rollbackID = self.maybe { $0.text() }
         status.replacedClusterID = self.maybe { $0.text() }
         status.backup.policy = self.maybe { $0.backupPolicy() }
+        status.backup.storeID = self.maybe { $0.text() }
         status.backup.writer = self.maybe {
             BackupWriter(uid: $0.text(), term: $0.int(), host: $0.text(), isStandby: $0.pick([true, false]))
         }

@@ -9,7 +9,11 @@ extension StoreWriter {
 
     /// - Parameter isClaimRequired: Whether to refuse a store that does not list this writer, such as an empty mount point.
     package func requireOwnership(of files: any BackupFiles, isClaimRequired: Bool) throws(BackupError) {
-        guard let entry = try StoreOwners(reading: files)[self.uid] else {
+        let owners = try StoreOwners(reading: files)
+        if let requiredStoreID, owners.storeID != requiredStoreID {
+            throw BackupError(OwnershipConflict.missing, in: files.uri)
+        }
+        guard let entry = owners[self.uid] else {
             guard isClaimRequired else { return }
             let cause = "it is missing or was replaced: no \(StoreOwners.fileName) there lists this cluster"
             throw BackupError(.refused, "\(files.uri): not written, because \(cause)")

@@ -59,6 +59,8 @@ struct CopyJob: Sendable {
         owner.hasUsedStore = status.backup.copies.contains {
             $0.name == location.name && $0.store == location.store.path && $0.lastSnapshotTime != nil
         }
+        owner.storeID = owner.hasUsedStore ? status.backup.copies.first { $0.name == location.name }?.storeID : nil
+        owner.storeIDSeed = location.name
         // A pin follows its snapshot. An unpin applies to the copy only by the annotation, like any other removal.
         for name in listing?.pinned ?? [] where owner.pinChanges[name] == nil { owner.pinChanges[name] = true }
         self.owner = owner

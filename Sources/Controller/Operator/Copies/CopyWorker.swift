@@ -418,6 +418,9 @@ final class CopyWorker: Sendable {
         let writer = job.owner.writer
         let record = try await blocking {
             let source = try self.openFiles(self.source)
+            if job.cluster.spec.external != nil {
+                try StoreRecord.copyLineage(of: writer.cluster, from: source, to: try self.fencedFiles(job))
+            }
             if job.cluster.spec.external?.hostFiles.isEmpty == false {
                 try HostFileStore(of: writer.cluster, in: try self.fencedFiles(job))
                     .copyVersions(from: HostFileStore(of: writer.cluster, in: source))

@@ -29,12 +29,14 @@ extension ExternalTasks {
         let own = candidate.lease
         let input = [
             store.path, "\(own.owner.term) \(own.access)", candidate.role.map { "\($0)" }, own.clusterID, own.timelineID,
-            own.rollbackID, candidate.supersedes,
+            own.rollbackID, candidate.supersedes, candidate.cluster?.description,
         ]
         let state = await self.elections.result(for: cluster.metadata.uid, input: input.map { $0 ?? "" }) { last in
             let before = last.flatMap { $0.store == store ? $0 : nil } ?? ElectionState(store: store)
             let state = (try? await blocking { self.step(before, candidate) }) ?? before
-            return (state, state.election.interval)
+            // The lease must follow the claim at once: without it, other hosts take the backups for another cluster's.
+            let isUnclaimed = state.election.outcome == .noLease && state.failure == nil
+            return (state, isUnclaimed ? .zero : state.election.interval)
         }
         guard let state, state.store == store else {
             observed.external?.election = .pending
@@ -43,13 +45,18 @@ extension ExternalTasks {
         if let failure = state.failure, failure.count >= Self.reportedFailures {
             observed.external?.electionFailure = failure.message
         }
-        switch state.election.outcome {
+        switch state.election.outcome(seeing: candidate.cluster) {
         case nil: break
         case .noLease: observed.external?.election = .noLease
         case .standby(let lease, let liveness):
             var seen = ElectionObservation.Lease(lease, isStandby: true)
             seen.liveness =
                 state.failure != nil || liveness == .notSeen ? .notSeen : liveness == .expired ? .expired : .renewing
+            observed.external?.election = .elected(seen)
+        case .excluded(let lease, let current):
+            var seen = ElectionObservation.Lease(lease, isStandby: true)
+            seen.liveness = .notSeen
+            seen.exclusion = ElectionObservation.Exclusion(currentCluster: current.description, token: lease.takeoverToken)
             observed.external?.election = .elected(seen)
         case .writer(let lease, let continuity):
             observed.external?.election = .elected(ElectionObservation.Lease(lease, isStandby: false))
@@ -89,23 +96,25 @@ extension ExternalTasks {
         let voters = (observed.membership?.members ?? []).filter { !$0.isLearner && !$0.name.isEmpty }
         lease.members = voters.flatMap { member in member.peerURLs.map { "\(member.name)=\($0)" } }.joined(separator: ",")
         lease.recipients = paths.encoding.recipients.map(\.description)
-        return WriterElection.Candidate(
+        var candidate = WriterElection.Candidate(
             lease, role: status.backup.writer.map { $0.isStandby ? .standby : .writer },
             supersedes: cluster.spec.backup?.supersedes)
+        candidate.cluster = observed.fingerprint
+        return candidate
     }
 
-    /// Whether the backup store says that a restore of this cluster has produced, or replaced, the one with an ID.
-    func isRestored(_ clusterID: UInt64, of cluster: EtcdCluster) async -> Bool {
+    /// Whether another cluster at the endpoints belongs to the lineage of the one whose backups the store has.
+    func isInLineage(_ other: ClusterFingerprint, of cluster: EtcdCluster) async -> Bool {
         guard cluster.spec.backup != nil else { return false }
-        let (paths, id) = (ClusterPaths(cluster), String(clusterID, radix: 16))
-        let known = await self.restoredClusters.result(for: cluster.metadata.uid, input: [paths.backups.path, id]) { last in
-            if last?[id] == true { return ([id: true], .seconds(3600)) }
-            let isListed = try? await blocking {
-                try RestoredClusters(of: paths.snapshotOwner.key, in: try self.files(of: paths.backups)).contains(id)
+        let paths = ClusterPaths(cluster)
+        let input = [paths.backups.path, other.description]
+        let record = await self.records.result(for: cluster.metadata.uid, input: input) { _ in
+            let record = try? await blocking {
+                try StoreRecord.read(of: paths.snapshotOwner.key, in: try self.files(of: paths.backups))
             }
-            return ([id: isListed == true], .seconds(5))
+            return (record ?? StoreRecord(), .seconds(5))
         }
-        return known?[id] == true
+        return record.map { ![.unclaimed, .foreign].contains($0.standing(of: other)) } ?? false
     }
 }
 

@@ -1,4 +1,5 @@
 internal import Backups
+internal import ExternalBackups
 internal import Platform
 
 /// The background work for external clusters that a running controller does, and a plan does not: it elects the writer of their
@@ -9,8 +10,8 @@ struct ExternalTasks: Sendable {
     let disk: any Disk
     let buckets: (any BackupStores)?
     let elections: PeriodicTasks<ElectionState>
-    /// Whether a restore has produced the cluster with an ID.
-    let restoredClusters: PeriodicTasks<[String: Bool]>
+    /// Read only while another cluster responds at the endpoints.
+    let records: PeriodicTasks<StoreRecord>
     let hostFiles: PeriodicTasks<HostFileState>
     /// The exchange of the policy with the first store, and with the copies, which must not delay that.
     let policies: PeriodicTasks<PolicyResult>
@@ -23,7 +24,7 @@ struct ExternalTasks: Sendable {
 
     func forget(_ uid: String) {
         self.elections.forget(uid)
-        self.restoredClusters.forget(uid)
+        self.records.forget(uid)
         self.hostFiles.forget(uid)
         self.policies.forget(uid)
         self.copiedPolicies.forget(uid)
@@ -37,7 +38,7 @@ extension LiveExecutor {
         var executor = self
         executor.externalTasks = ExternalTasks(
             host: host, clock: self.clock, disk: self.disk, buckets: self.buckets, elections: PeriodicTasks(self.clock),
-            restoredClusters: PeriodicTasks(self.clock), hostFiles: PeriodicTasks(self.clock),
+            records: PeriodicTasks(self.clock), hostFiles: PeriodicTasks(self.clock),
             policies: PeriodicTasks(self.clock), copiedPolicies: PeriodicTasks(self.clock))
         return executor
     }

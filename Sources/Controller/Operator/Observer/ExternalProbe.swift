@@ -124,6 +124,7 @@ package struct ExternalProbe: Sendable {
             guard list.header.clusterID == clusterID else { return }
             observed.membership = ObservedMembership(
                 clusterID: list.header.clusterID, members: list.members.sorted { $0.id < $1.id })
+            external.identity = try await self.identity(of: list.header.clusterID, over: connection)
             guard member.status?.leader != 0 else { return }
             let read = try await connection.range(RangeRequest(key: Self.compactionKey, keysOnly: true))
             guard read.header.clusterID == clusterID else { return }
@@ -137,6 +138,22 @@ package struct ExternalProbe: Sendable {
         }
         // Listing the alarms takes a Raft entry.
         observed.alarms = member.status?.errors.contains { $0.contains("alarm:") } == true ? try? await connection.alarms() : []
+    }
+
+    /// Needs no quorum. Nil if another cluster responds.
+    private func identity(of id: UInt64, over connection: MemberReader) async throws(EtcdError) -> ExternalObservation.Identity?
+    {
+        var value: [UInt8]?
+        do throws(EtcdError) {
+            let read = try await connection.range(RangeRequest(key: ClusterFingerprint.kubeSystemKey, serializable: true))
+            guard read.header.clusterID == id else { return nil }
+            value = read.kvs.first?.value
+        } catch {
+            guard error.code == .permissionDenied else { throw error }
+        }
+        let found = ClusterFingerprint(
+            clusterID: String(id, radix: 16), kubeSystem: value, authorities: self.credentials?.authorities)
+        return ExternalObservation.Identity(kubeSystemUID: found.kubeSystemUID, authorities: found.authorities)
     }
 
     /// The leader, or else a voter that has one, or else any voter.
@@ -200,6 +217,17 @@ package struct ExternalProbe: Sendable {
             probe.name = isUnique ? member.name : "member-\(String(member.id, radix: 16))"
             return probe
         }
+    }
+}
+
+extension ObservedCluster {
+    /// What identifies the cluster that an ``ExternalProbe`` has observed; nil if no member could be read.
+    package var fingerprint: ClusterFingerprint? {
+        guard let id = self.membership?.clusterID, let identity = self.external?.identity else { return nil }
+        var fingerprint = ClusterFingerprint(clusterID: String(id, radix: 16))
+        fingerprint.kubeSystemUID = identity.kubeSystemUID
+        fingerprint.authorities = identity.authorities
+        return fingerprint
     }
 }
 

@@ -24,12 +24,15 @@ extension LiveObserver {
             let probe = ExternalProbe(
                 connector: self.connector, credentials: access?.credentials, timeout: max(self.adoptionTimeout, .seconds(3)))
             var observed = await probe.observe(spec, cluster.status)
-            if observed.external?.revision == nil, let other = observed.external?.otherClusters.values.min(),
-                await self.externalTasks?.isRestored(other, of: cluster) == true
+            if observed.external?.revision == nil, let other = observed.external?.otherClusters.values.min(), let externalTasks
             {
                 let restored = await probe.observe(spec, cluster.status, as: other)
                 // While hosts are restored one by one, both clusters have members, and at most one has a quorum.
-                if restored.external?.revision != nil { observed = restored }
+                if restored.external?.revision != nil, let fingerprint = restored.fingerprint,
+                    await externalTasks.isInLineage(fingerprint, of: cluster)
+                {
+                    observed = restored
+                }
             }
             // On Kubernetes, a directory store may be lost with the operator's pod.
             if let mounts = await self.runtime.volumes(of: ClusterPaths(cluster).cluster)?.controllerMounts {

@@ -30,6 +30,7 @@ extension BackupCopyStatus: Fielded {
     package mutating func fields(_ list: inout Fields) {
         list.field("name", &self.name, .text, "The name of the copy in the spec.", .required)
         list.field("store", &self.store, .text, "The copy's path or URI, as a restore takes it.")
+        list.field("storeID", &self.storeID, .text, "The ID of the store that was found there.")
         list.field("ready", &self.ready, .choice(unknown: .unknown), "Whether it is up to date: True, False or Unknown.")
         list.field("reason", &self.reason, .text, "Why, in one word.")
         list.field("message", &self.message, .text, "What is wrong with the copy.", isOmitted: self.message.isEmpty)

@@ -44,6 +44,7 @@ final class Story {
             "restart the controller": self.restartController,
             "report ignored requests": self.reportIgnoredRequests,
             "unmount the store": self.unmountStore,
+            "mount another store": self.swapStore,
             "drill": self.drill,
             "restore to a time": self.restoreToTime,
             "restore to the end of the archive": self.restoreToEnd,
@@ -66,7 +67,7 @@ final class Story {
     private static let sharedSteps: [String: StoryConfiguration.Runtime] = [
         "compact and defragment": .pods, "compact and defragment on request": .processes,
         "shorten the compaction retention, and revert": .pods, "replace a member": .pods, "restart the members": .processes,
-        "report ignored requests": .pods, "unmount the store": .pods, "drill": .processes,
+        "report ignored requests": .pods, "unmount the store": .pods, "mount another store": .pods, "drill": .processes,
         "restore to the end of the archive": .processes, "edit a restore in a repository": .pods, "undelete": .processes,
         "recover Kubernetes objects": .pods, "dashboard": .pods, "delete many keys": .pods,
         "pin and remove a snapshot": .processes, "check and heartbeat": .processes, "lose the site and its store": .processes,

@@ -13,6 +13,7 @@ extension BackupRules {
     mutating func reportSnapshots() {
         guard self.input.observed.snapshots != nil else { return }
         let snapshots = self.catalog.usableSnapshots
+        if let last = snapshots.last { self.rememberStore(of: last) }
         self.state.backup.lastSnapshot = snapshots.last?.artifact ?? self.status.backup.lastSnapshot
         self.state.backup.oldestSnapshot = snapshots.first?.labels.takenAt
         // A restore may have read another cluster's.

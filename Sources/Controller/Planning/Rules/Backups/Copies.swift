@@ -30,6 +30,7 @@ extension BackupRules {
             // The old time shows that the store was used, so that an empty one is not taken for a new one.
             status.lastSnapshotTime =
                 catalog.usableSnapshots.last?.labels.takenAt ?? (listing.conflict == .missing ? old.lastSnapshotTime : nil)
+            if listing.conflict != .missing { status.storeID = listing.storeID ?? old.storeID }
             status.recoveryWindow = copy.archives.isCurrent ? self.window(of: copy, catalog, old) : nil
             problem = problem ?? self.contentProblem(of: copy, catalog, spec, status)
         } else {
@@ -86,7 +87,8 @@ extension BackupRules {
         case .missing?:
             return (
                 .false, EmptyStoreAcceptance.reason,
-                "It has lost all its files. Mount its volume again, or give the copy another name to fill it again."
+                "It has lost all its files, or another store is in its place. Mount its volume again, or "
+                    + "give the copy another name to fill it again."
             )
         case let conflict?:
             let remedy = if case .otherCluster(let uid) = conflict { ", or set spec.backup.supersedes: \(uid)" } else { "" }

@@ -25,6 +25,7 @@ extension BackupRules {
         if self.cluster.metadata.deletionTimestamp != nil {
             return (.deleted, "\(self.name) was deleted before the snapshot was taken.")
         }
+        if let message = self.exclusionMessage { return (.standby, message) }
         if let refusal = self.standbyRefusal { return (.standby, "\(refusal). Run quorate snapshot \(self.name) there.") }
         guard snapshot.status.phase == .pending else { return nil }
         let again = "to request another, run quorate snapshot \(self.name)"

@@ -15,6 +15,14 @@ extension BackupRules {
         return self.wait("\(self.name) will not start empty: \(wait.why).", for: Self.steadyInterval)
     }
 
+    /// Remembers the store's ID together with the last snapshot, whose URI says at which location that ID is expected.
+    mutating func rememberStore(of snapshot: SnapshotManifest) {
+        guard let listing = self.input.observed.snapshots, listing.conflict != .missing,
+            listing.storeID != nil || snapshot.uri != self.status.backup.lastSnapshot?.uri
+        else { return }
+        self.state.backup.storeID = listing.storeID
+    }
+
     /// Records an event when the cluster finds that it may not write to its store, and tells waiting requests why.
     mutating func reportStoreOwnership() {
         guard self.cluster.metadata.deletionTimestamp == nil, let problem = self.ownershipProblem else { return }
@@ -142,7 +150,7 @@ extension RuleContext {
             let cause = self.storePath.hasPrefix("/") ? "Mount its volume again" : "Check the endpoint, or put the files back"
             return (
                 EmptyStoreAcceptance.reason,
-                "\(stopped) \(cause), and backups resume. To begin again in the empty store: quorate backups \(self.name) "
+                "\(stopped) \(cause), and backups resume. To go on in the store that is there now: quorate backups \(self.name) "
                     + "--accept-empty-store, or set the annotation \(EmptyStoreAcceptance.annotation) to "
                     + "\"\(EmptyStoreAcceptance.value(for: self.status.backup.lastSnapshot))\"\(self.copyRemedy)."
             )

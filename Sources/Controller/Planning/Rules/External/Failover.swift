@@ -16,7 +16,10 @@ extension BackupRules {
             self.state.backup.writer = election.writer(after: before)
         }
         guard let writer = self.status.backup.writer else { return }
-        if writer.isStandby, before?.isStandby != true || before?.host != writer.host {
+        if let message = self.exclusionMessage {
+            let isReported = self.cluster.status.conditions.contains { $0.reason == "StoreNotOwned" }
+            if !isReported { self.event("StoreNotOwned", message, .warning) }
+        } else if writer.isStandby, before?.isStandby != true || before?.host != writer.host {
             self.event("Standby", "\(self.writerName) writes the backups, and this controller stands by.")
         } else if !writer.isStandby, writer.term != before?.term ?? 0 {
             self.event("BackupsTakenOver", "This controller writes the backups now, in term \(writer.term).", .warning)
@@ -73,6 +76,9 @@ extension MembershipRules {
 extension RuleContext {
     var writerName: String { self.status.backup.writerName }
 
+    /// Says that the cluster at the endpoints is not the store's current one, and what to do; nil if it is.
+    var exclusionMessage: String? { self.input.observed.external?.election?.lease?.exclusionMessage }
+
     /// Why a standby refuses a request that only the writer can serve; nil if this controller writes, or soon may.
     var standbyRefusal: String? {
         guard self.status.isStandby, let lease = self.input.observed.external?.election?.lease,
@@ -87,6 +93,7 @@ extension Conditions {
         guard self.status.isStandby else { return nil }
         let (type, writer) = (BackupWriter.standbyCondition, self.builder.writerName)
         let lease = self.builder.input.observed.external?.election?.lease
+        if let message = self.builder.exclusionMessage { return self.make(type, .false, "StoreNotOwned", message) }
         if lease?.supportsFailover == false {
             return self.make(
                 type, .true, "NoConditionalWrites",
