@@ -174,7 +174,7 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module(
             "RecoveryTests",
             "Backups Bolt Codecs Digests Domain EtcdWire FakeBackupStore Mutations Platform Recovery Store TestSupport",
-            "WALArchive WriteAheadLog YAML"),
+            "BackupHealth ClusterState ExternalBackups Planning Resources WALArchive WriteAheadLog YAML"),
         Module(
             "ExternalArchiveTests",
             "Backups Bolt Domain EtcdAPI EtcdClient EtcdWire Platform Recovery Store TestSupport WALArchive"),
@@ -187,6 +187,7 @@ let tests: KeyValuePairs<String, [Module]> = [
             "APIServerTests",
             "APIServer ClusterState ControllerRuntime ControllerTestSupport Domain EmbeddedStore EtcdAPI EtcdWire Operator",
             "Platform Resources TestSupport YAML AsyncHTTPClient Logging NIOCore NIOHTTP1 ServiceLifecycle"),
+        Module("BackupHealthTests", "BackupHealth Backups ClusterState Domain Planning Platform Resources"),
         Module("ControllerRuntimeTests", "ControllerRuntime EmbeddedStore EtcdAPI EtcdWire Platform TestSupport Logging"),
         Module("EmbeddedStoreTests", "Bolt EmbeddedStore EtcdAPI EtcdWire Platform Store TestSupport"),
         Module("MonitoringTests", "Monitoring Operator Planning Platform Resources TestSupport YAML", exclude: ["Rules"]),

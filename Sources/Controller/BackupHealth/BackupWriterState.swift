@@ -10,7 +10,7 @@ package struct BackupWriterState {
     package typealias Problem = (reason: String, message: String)
 
     private let cluster: EtcdCluster
-    private let spec: EtcdClusterSpec
+    private var spec: EtcdClusterSpec { self.cluster.spec }
     private let status: EtcdClusterStatus
     private let observed: ObservedCluster
     private let now: Timestamp
@@ -26,10 +26,9 @@ package struct BackupWriterState {
     package var lacksBase = false
 
     package init(
-        _ cluster: EtcdCluster, spec: EtcdClusterSpec, _ status: EtcdClusterStatus, _ observed: ObservedCluster, now: Timestamp
+        _ cluster: EtcdCluster, _ status: EtcdClusterStatus, _ observed: ObservedCluster, now: Timestamp
     ) {
         self.cluster = cluster
-        self.spec = spec
         self.status = status
         self.observed = observed
         self.now = now

@@ -425,6 +425,9 @@ final class CopyWorker: Sendable {
                 try HostFileStore(of: writer.cluster, in: try self.fencedFiles(job))
                     .copyVersions(from: HostFileStore(of: writer.cluster, in: source))
             }
+            if job.cluster.spec.external != nil, let hosts = try? HostFilesRecord(of: writer.cluster, in: source) {
+                try hosts.write(of: writer.cluster, to: try self.fencedFiles(job))
+            }
             return try RecordFile.record(of: writer.uid, in: source)
         }
         if let record { try await self.openStore(self.location.store).keep(record.bytes, of: writer) }

@@ -21,6 +21,8 @@ struct HostFileState: Sendable {
     /// The newest snapshot when that version was last seen in the store.
     var confirmedAt: String?
     var failure: String?
+    /// What the store was last told, with its destination and newest snapshot at that time.
+    var recorded: (record: HostFilesRecord, store: [String])?
     /// With the uptime at which the values were sampled.
     var encryption: (found: EncryptionAtRest, at: Duration)?
 }
@@ -49,6 +51,8 @@ extension ExternalTasks {
             if state.encryption.map({ now - $0.at >= Self.sampleInterval }) ?? true, let found = await sample() {
                 state.encryption = (found, now)
             }
+            let assessed = state
+            state = (try? await blocking { try self.record(assessed, cluster, listing) }) ?? assessed
             return (state, Self.hostFileInterval)
         }
         guard let state else { return }
@@ -57,6 +61,29 @@ extension ExternalTasks {
         }
         observed.external?.missingEncryptionKeys = state.encryption?.found.missingKeys(in: state.stored?.files)
         observed.external?.kmsAdvice = state.encryption?.found.kmsAdvice
+    }
+
+    /// Leaves the state in the store for `quorate check`. Blocks.
+    private func record(_ before: HostFileState, _ cluster: EtcdCluster, _ listing: SnapshotListing) throws -> HostFileState {
+        var record = HostFilesRecord()
+        record.isRequired = cluster.spec.external?.hostFiles.isEmpty == false
+        record.failure = before.failure
+        record.missingKeys = before.encryption?.found.missingKeys(in: before.stored?.files)
+        record.kmsAdvice = before.encryption?.found.kmsAdvice
+        let paths = ClusterPaths(cluster)
+        let store = Self.destination(paths) + listing.snapshots.suffix(1).map(\.name)
+        guard before.recorded?.record != record || before.recorded?.store != store else { return before }
+        let writer = paths.snapshotOwner.writer
+        let files = FencedFiles(files: try self.files(of: paths.backups), writer: writer, isClaimRequired: true)
+        // What an earlier writer found about the keys holds until the cluster responds.
+        if before.encryption == nil, let earlier = try? HostFilesRecord(of: writer.cluster, in: files) {
+            record.missingKeys = earlier.missingKeys
+            record.kmsAdvice = earlier.kmsAdvice
+        }
+        try record.write(of: writer.cluster, to: files)
+        var state = before
+        state.recorded = (record, store)
+        return state
     }
 
     private static func destination(_ paths: ClusterPaths) -> [String] {

@@ -7,7 +7,7 @@ internal import Resources
 extension DecisionBuilder {
     /// - Parameter status: The status of this turn, except for its conditions.
     func backupFindings(_ status: EtcdClusterStatus) -> [BackupFinding] {
-        var writer = BackupWriterState(self.cluster, spec: self.spec, status, self.input.observed, now: self.now)
+        var writer = BackupWriterState(self.cluster, status, self.input.observed, now: self.now)
         writer.ownershipProblem = self.ownershipProblem
         writer.storeProblem = self.storeProblem
         // A snapshot is tried for ten minutes before it counts as failed: nobody should wait so long to hear why.

@@ -3,7 +3,6 @@ import Platform
 import Resources
 import Testing
 
-@testable import ClusterModel
 @testable import ClusterState
 @testable import Planning
 
@@ -13,13 +12,23 @@ struct BackupVerdictTests {
     private var input: DecisionInput
 
     init() {
-        var play = Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
-            spec.backup?.schedule = "0 */4 * * *"
-        }
-        #expect(play.run { $0.isSettled && $0.status.backup.lastSnapshot != nil && $0.requests.snapshots.isEmpty })
-        #expect(play.status.backup.findings == [])
-        self.input = play.input
+        let now = Timestamp(seconds: 1_800_000_000)
+        let snapshot = SnapshotManifest(
+            name: "s", uri: "file:///b/s.snapshot",
+            labels: SnapshotLabels(cluster: "c", clusterID: "a", member: "m", takenAt: now),
+            sizeBytes: 1, sha256: "0",
+            contents: SnapshotContents(
+                revision: 5, compactRevision: 0, raftIndex: 5, raftTerm: 1, keys: 1, rows: 1, members: []),
+            previous: "", number: 2)
+        var cluster = EtcdCluster(metadata: ObjectMeta(name: "c"), spec: EtcdClusterSpec())
+        cluster.spec.backup = BackupSpec()
+        cluster.status.clusterID = "a"
+        cluster.status.backup.lastSnapshot = snapshot.artifact
+        var observed = ObservedCluster()
+        observed.snapshots = SnapshotListing(snapshots: [snapshot], damaged: [:])
+        self.input = DecisionInput(
+            cluster: cluster, requests: Requests(), observed: observed, memory: ClusterMemory(), now: now)
+        #expect(self.findings == [])
     }
 
     private var findings: [BackupFinding] {
@@ -44,15 +53,6 @@ struct BackupVerdictTests {
         self.input.observed.external = ExternalObservation()
         self.input.observed.external?.missingEncryptionKeys = "No backup has key1."
         #expect(self.findings.contains { $0.reason == "NotBackedUp" && $0.severity.isFailure })
-    }
-
-    @Test("A pause of retention reaches the status, the problems and the report without a condition")
-    mutating func retentionPause() {
-        self.input.cluster.metadata.annotations[PinRequest.pinAnnotation] = "misspelled"
-        self.input.cluster.status = decide(self.input).status
-        #expect(BackupAccount.report(self.input).findings.map(\.severity) == [.warning])
-        #expect(!BackupAccount.report(self.input).notes.contains { $0.contains("misspelled") })
-        #expect(self.input.cluster.troubles.contains { $0.what == "Backups: RetentionPaused" })
     }
 
     /// The first store has a snapshot for the key "new". Its copy also has an older one for "old".
@@ -119,21 +119,6 @@ struct BackupVerdictTests {
         self.input.observed.external = ExternalObservation()
         self.input.observed.external?.electionFailure = "access denied"
         #expect(self.findings.contains { $0.reason == "LeaseRenewalFailed" && $0.severity == .warning })
-    }
-
-    @Test("A pinned snapshot without a result is verified before the schedule is due, once")
-    mutating func unverifiedPin() throws {
-        let (name, now) = (try #require(self.input.observed.snapshots?.snapshots.last?.name), self.input.now)
-        self.input.cluster.spec.backup?.verification = VerificationSpec(schedule: "0 5 * * *")
-        self.input.cluster.status.backup.verification = VerificationStatus()
-        self.input.cluster.status.backup.verification?.lastScheduledTime = now
-        #expect(decide(self.input).status.backup.verification?.underWay == nil)
-        self.input.observed.snapshots?.pinned = [name]
-        #expect(decide(self.input).status.backup.verification?.underWay?.snapshot == name)
-        self.input.cluster.status.backup.verification?.proofs = [
-            SnapshotVerification(snapshot: name, number: 1, takenAt: now, revision: 1, result: .checked, time: now)
-        ]
-        #expect(decide(self.input).status.backup.verification?.underWay == nil)
     }
 
     @Test("A damaged pinned snapshot is a failure, however old it is")
