@@ -20,7 +20,7 @@ struct StoreComparison {
                 source.select(cluster: cluster)
                 let reader = CatalogReader(source, disk: access.disk)
                 if let error = reader.unreadableRoots.first { throw error }
-                if let end = BackupEnd(StoreVerdict(reader.contents, reader.results).catalog) { self = .ends(end) }
+                if let end = BackupEnd(reader.catalog.distrusting(reader.contents.snapshots.divergences)) { self = .ends(end) }
             } catch {
                 self = .unreadable("\(error)")
             }

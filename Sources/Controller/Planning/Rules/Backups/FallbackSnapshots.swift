@@ -55,7 +55,7 @@ extension RuleContext {
         guard let backup = self.spec.backup, let listing = copy.snapshots, let id = self.status.currentTimeline else {
             return nil
         }
-        let timeline = copy.catalog(self.status, skipped: self.distrusted(among: listing.snapshots))[id]
+        let timeline = copy.catalog(self.status).distrusting(self.divergences)[id]
         // Damaged ones count, so that a copy that damages every snapshot is not sent one after the other.
         let times = listing.snapshots.filter { $0.labels.clusterID == id }.map(\.labels.takenAt).filter { $0 <= self.now }
         var due = self.input.requests.snapshots.filter { !$0.isScheduled }.compactMap(\.metadata.creationTimestamp)
