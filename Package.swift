@@ -73,8 +73,8 @@ let sources: KeyValuePairs<String, [Module]> = [
             "Runtimes"),
         Module(
             "APIServer",
-            "Certificates ClusterState ControllerRuntime Domain EtcdAPI EtcdWire HTTPServer ObjectRecovery Operator Planning",
-            "Platform Resources Runtimes YAML Logging NIOCore NIOHTTP1 NIOPosix ServiceLifecycle"),
+            "Certificates ClusterState ControllerRuntime Domain EtcdAPI EtcdWire ExternalBackups HTTPServer ObjectRecovery",
+            "Operator Planning Platform Resources Runtimes YAML Logging NIOCore NIOHTTP1 NIOPosix ServiceLifecycle"),
     ],
     "Runtimes": [
         Module("Runtimes", "Backups CPlatform Domain MemberCore Platform"),
@@ -107,7 +107,7 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("Drills", "Domain EtcdAPI EtcdWire Linearizability Platform Resources YAML"),
         Module("Rendering", "Backups Domain Drills EtcdWire ObjectRecovery Platform Recovery Resources YAML ArgumentParser"),
         Module("Adoption", "ClusterState Domain EtcdAPI EtcdWire Operator Planning Platform Rendering Resources Runtimes YAML"),
-        Module("ControlPlane", "Backups Domain ExternalBackups HelperPrograms Platform YAML"),
+        Module("ControlPlane", "Backups ClusterState Codecs Domain ExternalBackups HelperPrograms Platform Resources YAML"),
         Module(
             "ControllerService",
             "APIServer Agents BackupClients Backups CMalloc Certificates ControllerRuntime DisasterRecovery Domain",
@@ -230,7 +230,8 @@ let tests: KeyValuePairs<String, [Module]> = [
             "FakeBackupStore FakeKubernetes HTTPClients HTTPServer KubernetesClient KubernetesOperator ManifestGenerator",
             "Operator PKI Platform Recovery Rendering Resources Runtimes S3 TestSupport YAML ArgumentParser Logging NIOCore",
             "NIOHTTP1 NIOPosix"),
-        Module("ControlPlaneTests", "Backups ControlPlane Domain ExternalBackups Platform YAML"),
+        Module(
+            "ControlPlaneTests", "Backups Codecs ControlPlane Domain ExternalBackups FakeBackupStore Platform Resources YAML"),
         Module("DrillsTests", "Domain Drills EtcdAPI EtcdWire Linearizability Platform Resources TestSupport YAML"),
         Module("PagesTests", "Drills Pages Platform Resources TestSupport YAML"),
     ],

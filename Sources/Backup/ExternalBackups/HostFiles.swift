@@ -39,12 +39,19 @@ package struct HostFiles: Sendable, Hashable {
 
     /// Reads files, and directories with all that is in them. Blocks.
     /// - Returns: What could be read, and why the rest could not: a sentence each, without its full stop.
-    package static func read(_ paths: [String], host: String, on disk: any Disk) -> (files: HostFiles, problems: [String]) {
+    package static func read(
+        _ paths: [String], host: String, on disk: any Disk, hidden: HiddenPaths = .current
+    ) -> (files: HostFiles, problems: [String]) {
         var (files, problems) = (HostFiles(host: host), [String]())
         var pending = paths.reversed().map { (path: absolutePath($0, from: "/"), depth: 0) }
         var (bytes, visited) = (0, 0)
         while let (path, depth) = pending.popLast() {
             visited += 1
+            // A hidden file would be stored as empty, and a link to one would be skipped.
+            if let problem = hidden.problem(with: path) {
+                problems.append(problem)
+                continue
+            }
             do throws(DiskError) {
                 guard let info = try disk.stat(path) else {
                     if depth == 0 { problems.append("\(path) does not exist") }

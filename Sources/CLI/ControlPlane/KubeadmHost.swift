@@ -142,13 +142,4 @@ package struct KubeadmHost: Sendable {
         }
         throw CommandError(.unsafe, "\(database) is in use by another process; no data was changed")
     }
-
-    /// The files and directories that a control plane cannot be rebuilt without, as far as this host has them.
-    package static func hostFiles(on system: any HostSystem) throws(CommandError) -> [String] {
-        var paths = [NewControlPlane.pki, StaticPod.directory]
-        for path in try StaticPod.read("kube-apiserver", on: system)?.configurationFiles ?? [] {
-            if !paths.contains(where: { "\(path)/".hasPrefix("\($0)/") }) { paths.append(path) }
-        }
-        return try system.existing(paths)
-    }
 }

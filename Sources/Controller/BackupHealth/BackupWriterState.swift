@@ -285,7 +285,7 @@ package struct BackupWriterState {
         if let problem = policy.problem { parts.append((problem.rawValue, policy.message)) }
         if !policy.missingFiles.isEmpty {
             let names = policy.missingFiles.joined(separator: ", ")
-            let remedy = "Copy them from another host, and let the service read them."
+            let remedy = "Copy them from another host, and let the service read them, as sudo quorate protect --approve does."
             parts.append(("FilesMissing", "The shared policy needs files that this host lacks: \(names). \(remedy)"))
         }
         if case let differences = cluster.policyDifferences, !differences.isEmpty {

@@ -14,32 +14,45 @@ struct Protect: AsyncParsableCommand {
         discussion: """
             Without --approve, it shows what it would do, and changes nothing.
 
-            It finds the distribution, writes a spec to /etc/quorate, and starts quorate.service. It ends by restoring the \
-            first backup from the store, and says what you must keep elsewhere. It never changes the cluster, and keeps a \
-            spec that exists.
+            It finds the distribution, writes a spec to /etc/quorate, and starts quorate.service in a sandbox. It then restores \
+            the backups as a test, decrypts their Secrets, and says what you must keep elsewhere. If a step fails, the host is \
+            put back as it was. It never changes the cluster, and refuses a store that has another cluster's backups.
 
-            Run the same command on every control-plane host. One of them writes the backups, and another takes over within a \
-            minute if it stops.
+            Run the same command on every control-plane host, in turn or at once. One of them writes the backups, and another \
+            takes over within a minute if it stops.
 
-            Backups are encrypted. The first host creates an age identity, unless you give a --recipient or an --identity. The \
-            others take the public keys from the store.
+            Backups are encrypted. The first host creates an age identity, unless you give a --recipient or an --identity. A \
+            further host that has the identity inherits the retention, schedules, copies and recipients from the store.
+
+            A later run keeps your edits of the spec. It installs an --identity, and gives the service access to the paths \
+            that the spec names.
 
             Examples:
               sudo quorate protect --store s3://backups --s3-credentials credentials
               sudo quorate protect --store s3://backups/prod --identity key.txt \\
                 --s3-endpoint https://s3.example.com --s3-credentials keys --approve
+              sudo quorate protect --identity control-plane.agekey --approve
             """)
 
     @Option(
-        name: .long, help: ArgumentHelp("s3://BUCKET, s3://BUCKET/PREFIX, or a directory on a file server.", valueName: "store")
+        name: .long,
+        help: ArgumentHelp(
+            "s3://BUCKET, s3://BUCKET/PREFIX, or a directory on a file server. Required unless the host has a spec.",
+            valueName: "store")
     )
-    var store: String
+    var store: String?
 
     @Option(name: .long, help: "The cluster's name in Quorate.")
     var name = Self.defaultName
 
     @Option(name: .long, help: ArgumentHelp("An age public key to encrypt for. Can be repeated.", valueName: "key"))
     var recipient: [String] = []
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "Take the store over from the cluster that this is a copy of. The refusal prints the token.", valueName: "token"))
+    var supersedes: String?
 
     @Flag(name: .long, help: "Carry it out.")
     var approve = false
@@ -61,16 +74,18 @@ struct Protect: AsyncParsableCommand {
 
     func run() async throws {
         guard getuid() == 0 else { throw CommandError(.usage, "protect needs root: run it with sudo") }
-        let (output, system) = (Output.standard(), LocalHost())
-        let plan = try await ProtectionPlan(self, on: system)
-        let service = try await offThread { try plan.service(on: system) }
-        output.print(plan.lines + RestoreView.field(self.approve ? "Steps" : "Would", service.steps) + [""])
+        let live = try await LiveProtection(self, on: LocalHost())
+        let protection = try Protection(live.request, host: live.host, system: LocalHost(), environment: live)
         guard self.approve else {
+            try await protection.preview()
             throw CommandError.preview("Nothing was changed. To carry it out, run the same command with --approve.")
         }
-        try await offThread { try service.install() }
-        let cluster = try await plan.waitForBackups()
-        output.print(try await offThread { try plan.check(cluster) })
-        output.print(plan.advice(cluster))
+        // A lost SSH connection must not leave the installation half done.
+        signal(SIGHUP, SIG_IGN)
+        try await RequestCancellation.onSignal {
+            let outcome = try await protection.run()
+            let rebuildsHost = try await offThread { NewControlPlane.missingFiles(in: live.localFiles()).isEmpty }
+            Output.standard().print([""] + outcome.checks + outcome.plan.advice(outcome.cluster, rebuildsHost: rebuildsHost))
+        }
     }
 }

@@ -1,3 +1,4 @@
+internal import ControlPlane
 internal import ObjectRecovery
 internal import Planning
 internal import Platform
@@ -85,27 +86,6 @@ enum DiagnosisView {
         return .mapping(result)
     }
 
-    private static let schedules = """
-            schedule: "0 */6 * * *"
-            archive: {}
-            verification: {schedule: "30 3 * * *"}
-            retention: {keepLast: 8, daily: 3}
-
-        """
-
-    /// The spec of `quorate protect`: a cluster's access, store and encryption, with the usual schedules.
-    static func spec(_ cluster: EtcdCluster) -> String {
-        let spec = cluster.document["spec"]
-        var backup = Mapping()
-        for field in ["store", "encryption"] { backup[field] = spec?["backup"]?[field] }
-        let document: Mapping = [
-            "apiVersion": .string(apiVersion), "kind": .string(EtcdCluster.kind),
-            "metadata": .mapping(["name": .string(cluster.metadata.name)]),
-            "spec": .mapping(["external": spec?["external"] ?? .null, "backup": .mapping(backup)]),
-        ]
-        return Node.mapping(document).yaml() + self.schedules
-    }
-
     /// The spec that backs the cluster up, and changes nothing in it.
     static func spec(named name: String, _ external: ExternalSpec) -> String {
         var spec = EtcdClusterSpec()
@@ -122,6 +102,6 @@ enum DiagnosisView {
                 # encryption: {recipients: [AGE_PUBLIC_KEY]}
                 # New hosts need the control plane's CAs and encryption keys too: see quorate protect.
 
-            """ + self.schedules
+            """ + ProtectionPlan.defaultPolicy
     }
 }

@@ -1,5 +1,6 @@
 internal import ClusterState
 internal import ControllerRuntime
+internal import ExternalBackups
 internal import Operator
 internal import Resources
 
@@ -20,6 +21,11 @@ extension ObjectReader {
         if let refusal = try await IdentityCheck.refusal(of: new, was: old as? EtcdCluster, base: here) {
             throw AdmissionError.invalid(SpecErrors(errors: [SpecError(refusal.field, refusal.message)]))
         }
+        let known = (old as? EtcdCluster)?.hostPaths(base: here) ?? []
+        let hidden = new.hostPaths(base: here).filter { !known.contains($0) }.compactMap { named in
+            HiddenPaths.current.problem(with: named.path).map { SpecError(named.field, $0) }
+        }
+        if !hidden.isEmpty { throw AdmissionError.invalid(SpecErrors(errors: hidden)) }
         let places = ClusterPaths(new, base: here)
         if let collision = places.copyCollision {
             throw AdmissionError.invalid(SpecErrors(errors: [SpecError(collision.field, collision.message)]))

@@ -2,6 +2,7 @@ public import Backups
 public import ClusterState
 public import EtcdAPI
 internal import EtcdWire
+internal import ExternalBackups
 internal import Planning
 public import Platform
 public import Resources
@@ -78,6 +79,8 @@ extension LiveExecutor {
 extension BackupLocation {
     /// Blocks.
     func files(on disk: any Disk, buckets: (any BackupStores)?) throws(BackupError) -> any BackupFiles {
+        // A copy may come from the stored policy, which admission does not see.
+        if !self.isInBucket, let problem = HiddenPaths.current.problem(with: self.path) { throw BackupError(.refused, problem) }
         guard self.isInBucket else { return DirectoryFiles(path: self.path, disk: disk) }
         guard let buckets else { throw BackupError(.refused, "\(self.path): buckets are not supported here") }
         return try buckets.files(of: self)
