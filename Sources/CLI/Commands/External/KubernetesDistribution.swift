@@ -58,7 +58,9 @@ enum KubernetesDistribution: String, CaseIterable, ExpressibleByArgument {
             case .kubespray:
                 ["/etc/ssl/etcd/ssl", "/etc/kubernetes/ssl", "/etc/kubernetes/kubeadm-config.yaml", StaticPod.directory]
             case .k3s, .rke2:
-                ["token", "cred", "tls"].map { "/var/lib/rancher/\(self)/server/\($0)" } + ["/etc/rancher/\(self)"]
+                ["token", "cred", "tls"].map { "/var/lib/rancher/\(self)/server/\($0)" } + [
+                    "/etc/rancher/\(self)", "/etc/rancher/node/password",
+                ]
             case .k0s: ["/var/lib/k0s/pki", "/etc/k0s"]
             // Its secrets are in the machine configuration, which is kept outside of the nodes.
             case .talos: []
@@ -73,7 +75,10 @@ enum KubernetesDistribution: String, CaseIterable, ExpressibleByArgument {
             case .kubeadm:
                 "the CAs and sa.key of /etc/kubernetes/pki, and the encryption configuration if Secrets are encrypted"
             case .kubespray: "/etc/kubernetes/ssl and /etc/ssl/etcd/ssl, with the key for encryption at rest"
-            case .k3s, .rke2: "the token in /var/lib/rancher/\(self)/server/token, which unlocks the CAs and encryption keys"
+            case .k3s, .rke2:
+                "/etc/rancher/\(self), /var/lib/rancher/\(self)/server/token and, to keep a node's name, its "
+                    + "/etc/rancher/node/password. Do not copy tls or cred back: \(self) restores them from the snapshot, and "
+                    + "may refuse to start with newer files"
             case .talos: "the machine configuration, with its CAs and the key for encryption at rest"
             case .k0s: "/var/lib/k0s/pki, and any configuration for encryption at rest"
             }
@@ -101,12 +106,23 @@ enum KubernetesDistribution: String, CaseIterable, ExpressibleByArgument {
                 "ansible-playbook recover-control-plane.yml --limit etcd,kube_control_plane -e etcd_snapshot=\(file)",
             ]
         case .k3s, .rke2:
+            let (service, server) = (self == .k3s ? "k3s" : "rke2-server", "/var/lib/rancher/\(self)/server")
+            let stop =
+                self == .k3s
+                ? "On every server: systemctl stop k3s"
+                : "On every server, stop RKE2 and its pods, because etcd's pod outlives the service: "
+                    + "systemctl stop rke2-server && rke2-killall.sh"
             return [
-                "Stop \(self) on all servers.",
-                "On one: \(self) server --cluster-reset --cluster-reset-restore-path=\(file) --etcd-s3=false "
-                    + "--token ORIGINAL_TOKEN",
-                "Start \(self) on that server.",
-                "On each other server, move /var/lib/rancher/\(self)/server/db aside, and start \(self).",
+                stop,
+                "On one server, remove the server: setting from /etc/rancher/\(self)/config.yaml and config.yaml.d. "
+                    + "--cluster-reset is refused while it is set.",
+                "There, with the original token in place: \(self) server --cluster-reset --cluster-reset-restore-path=\(file) "
+                    + "--etcd-s3=false --token \"$(cat \(server)/token)\"",
+                "Start that server: systemctl start \(service)",
+                "On each other server, with server: set to the restored one: "
+                    + "mv \(server)/db \(server)/db.before-$(date -u +%Y%m%dt%H%M%Sz) && systemctl start \(service)",
+                "The reset changes etcd's cluster ID. For backups to resume, set spec.external.clusterID on every server to "
+                    + "the ID that quorate describe reports.",
             ]
         case .talos:
             return [
