@@ -107,7 +107,9 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("Drills", "Domain EtcdAPI EtcdWire Linearizability Platform Resources YAML"),
         Module("Rendering", "Backups Domain Drills EtcdWire ObjectRecovery Platform Recovery Resources YAML ArgumentParser"),
         Module("Adoption", "ClusterState Domain EtcdAPI EtcdWire Operator Planning Platform Rendering Resources Runtimes YAML"),
-        Module("ControlPlane", "Backups ClusterState Codecs Domain ExternalBackups HelperPrograms Platform Resources YAML"),
+        Module(
+            "ControlPlane",
+            "Backups ClusterState Codecs Domain ExternalBackups HelperPrograms KubernetesStorage Platform Resources YAML"),
         Module(
             "ControllerService",
             "APIServer Agents BackupClients Backups CMalloc Certificates ControllerRuntime DisasterRecovery Domain",

@@ -83,6 +83,7 @@ struct IdentityOptions: ParsableArguments {
         let identities = try files.map { path throws(CommandError) in try BackupAccess.identities(at: path) }.flatMap(\.self)
         var access = BackupAccess(identities: identities, identityFiles: files, store: paths?.backups.path)
         access.copies = self.copy == nil ? paths?.copies ?? [] : []
+        access.bucketSettings = bucket
         access.clusterName = paths?.cluster.name
         return access
     }
@@ -109,6 +110,8 @@ struct BackupAccess: Sendable {
     var copies: [CopyLocation] = []
     /// The name of the spec's cluster.
     var clusterName: String?
+    /// The endpoint, CA and credentials that the flags and the spec result in.
+    var bucketSettings: S3Location?
     /// This host's disk, with the buckets, on which compressed and encrypted files read as their content.
     let disk: any Disk
 

@@ -26,7 +26,7 @@ struct RestoreFileOptions: ParsableArguments {
     @Option(
         name: .long,
         help:
-            "With --snapshot-file, the distribution whose restore steps to print. The default is this host's, or else kubeadm.")
+            "With --snapshot-file, the distribution whose steps to print. The default is the store's, this host's, or kubeadm.")
     var distribution: KubernetesDistribution?
 
     @Option(
@@ -229,7 +229,9 @@ struct RestoreFileOptions: ParsableArguments {
         if let format = self.json ? .json : self.format {
             output.write(format.text(of: report.node))
         } else {
-            output.print(RestoreReportView.lines(report, style: output.terminal.style) + self.nextSteps(on: disk))
+            output.print(
+                RestoreReportView.lines(report, style: output.terminal.style)
+                    + self.nextSteps(after: report, identities, on: disk))
         }
         if let hostFiles { try self.unpackHostFiles(of: report, into: hostFiles, identities, output) }
     }
@@ -237,17 +239,22 @@ struct RestoreFileOptions: ParsableArguments {
     private func unpackHostFiles(
         of report: RestoreReport, into directory: String, _ identities: [AgeIdentity], _ output: Output
     ) throws(CommandError) {
-        guard let snapshot = report.snapshot,
-            let files = try OfflineStore(String(FileName(try Files.local(snapshot.uri)).folder.dropLast()))
-                .hostFiles(of: snapshot.labels.cluster, at: report.writtenBy, identities)
+        guard let files = try Self.hostFiles(of: report, identities)
         else { throw CommandError(.failed, "the data was restored, but the sources have no host files for --host-files") }
         try inStore { () throws(BackupError) in try files.unpack(into: absolutePath(directory), on: RealDisk()) }
         output.note("Unpacked \(Human.count(files.contents.count, "file")) of \(files.host) into \(directory).\n")
     }
 
-    private func nextSteps(on disk: any Disk) -> [String] {
+    private static func hostFiles(of report: RestoreReport, _ identities: [AgeIdentity]) throws(CommandError) -> HostFiles? {
+        guard let snapshot = report.snapshot else { return nil }
+        return try OfflineStore(String(FileName(try Files.local(snapshot.uri)).folder.dropLast()))
+            .hostFiles(of: snapshot.labels.cluster, at: report.writtenBy, identities)
+    }
+
+    private func nextSteps(after report: RestoreReport, _ identities: [AgeIdentity], on disk: any Disk) -> [String] {
         guard let snapshotFile else { return [] }
-        let known = self.distribution ?? .detect(on: disk)
+        let stored = identities.isEmpty ? nil : (try? Self.hostFiles(of: report, identities))?.distribution
+        let known = self.distribution ?? stored.flatMap { KubernetesDistribution(rawValue: $0) } ?? .detect(on: disk)
         let distribution = known ?? .kubeadm
         let steps = distribution.restoreSteps(from: absolutePath(snapshotFile))
         let remarks = [

@@ -1,6 +1,7 @@
 internal import APIClient
 internal import APIServer
 internal import ArgumentParser
+internal import BackupClients
 internal import Backups
 internal import ClusterState
 internal import ControlPlane
@@ -17,15 +18,22 @@ struct RestoreHost: AsyncParsableCommand {
             Without --approve, it restores the data into a scratch directory, shows what it would do, and changes nothing.
 
             On a control-plane host, it builds the member's data, stops the kubelet and the control plane's pods, moves the \
-            old data aside, and starts them again. Other pods keep running. The first host prints the command for the others. \
-            --undo, on every host, puts the old files back.
+            old data aside, and starts them again. Other pods keep running. --undo, on every host, puts the old files back.
 
-            On a new host, it unpacks the CAs and keys, writes the data directory, and prints the `kubeadm init` command.
+            Run the same command on every host, in any order or at once. The first records the restore in the backup store, and \
+            the others join it.
+
+            Before anything is stopped, it checks that the backups are this cluster's and that the restored Secrets decrypt. \
+            Keys that were removed from the encryption configuration since are added again.
+
+            On a new host, it unpacks the CAs and keys, writes the data directory, and prints the `kubeadm init` command. It \
+            refuses while another host still writes the backups. To test a recovery, use `quorate rehearse`.
 
             The backup store is that of the spec in /etc/quorate, unless --from or --spec names one.
 
             Examples:
               sudo quorate restore-host --to-time 2026-11-22T14:03:22Z
+              sudo quorate restore-host --to-time 10m --approve
               sudo quorate restore-host --members cp-1 --approve
               sudo quorate restore-host --undo
               sudo quorate restore-host --from s3://backups/default/control-plane \\
@@ -51,6 +59,18 @@ struct RestoreHost: AsyncParsableCommand {
     @Flag(name: .long, help: "Bring back the data that the last restore on this host replaced.")
     var undo = false
 
+    @Flag(name: .long, help: "Begin another restore instead of joining the one that the store records. Use it on one host.")
+    var newRestore = false
+
+    @Flag(name: .long, help: "Take the backups over from a cluster that is still running on other hosts.")
+    var replaceRunning = false
+
+    @Flag(name: .long, help: "Replace this host's cluster even if the backups are of another one.")
+    var allowOtherCluster = false
+
+    @Flag(name: .long, help: "Restore even if no available key decrypts some of the Secrets.")
+    var allowUnreadableSecrets = false
+
     @Flag(name: .long, help: "Carry it out.")
     var approve = false
 
@@ -61,6 +81,9 @@ struct RestoreHost: AsyncParsableCommand {
     func validate() throws {
         if self.undo, self.from != nil || self.members != nil || self.moment.target != .latest || self.pins.snapshot != nil {
             throw ValidationError("--undo takes no source, target or members.")
+        }
+        if self.newRestore, self.undo || self.pins.clusterID != nil {
+            throw ValidationError("--new-restore cannot be combined with --undo or --cluster-id.")
         }
         if self.members != nil, self.pins.initialCluster != nil {
             throw ValidationError("--members and --initial-cluster cannot be combined.")
@@ -82,12 +105,49 @@ struct RestoreHost: AsyncParsableCommand {
         let lock = try system.disk.open("/run/quorate-restore-host.lock", .create)
         guard try lock.tryLock() else { throw CommandError(.unsafe, "another quorate restore-host is running on this host") }
         defer { try? lock.close() }
-        if self.undo {
-            guard let host else { throw CommandError(.failed, "this host has no \(StaticPod.directory)/etcd.yaml") }
-            return try await HostRestore.undo(on: host, to: self.pins.clusterID, isApproved: self.approve)
+        try await offThread {
+            let protected = SpecFiles.clusters(in: [ProtectionService.directory], disk: system.disk)
+                .filter { $0.spec.external != nil && $0.spec.backup != nil }
+                .map { ClusterPaths($0, base: ProtectionService.workingDirectory) }
+            let only = protected.count == 1 ? protected[0] : nil
+            if self.undo { return try HostRestore.undo(self.options, destination: only.map(Self.store), io: LocalRestoreIO()) }
+            let source = try self.open(protected)
+            let named = protected.filter { $0.cluster.name == source.store.cluster }
+            let own = named.first { $0.backups.path == source.store.path } ?? named.first ?? only
+            try HostRestore(self.options, from: source, destination: own.map(Self.store), io: LocalRestoreIO()).run()
         }
-        let restore = try await offThread { try self.open(system) }
-        if let host { try await restore.runInPlace(on: host) } else { try await restore.runOnNewHost(system) }
+    }
+
+    private var options: HostRestoreOptions {
+        var options = HostRestoreOptions()
+        options.selection.target = self.moment.target
+        options.selection.timeline = self.moment.timeline
+        options.selection.allowsDamagedLog = self.moment.allowDamagedLog
+        options.selection.snapshot = self.pins.snapshot
+        options.selection.bump = self.pins.bumpRevision
+        options.selection.initialCluster = self.pins.initialCluster
+        options.selection.token = self.pins.initialClusterToken
+        options.ago = self.moment.toTime?.ago?.duration
+        options.members = self.members?.split(separator: ",").map(String.init)
+        options.clusterID = self.pins.clusterID
+        options.advertiseAddress = self.advertiseAddress
+        options.nodeName = self.nodeName
+        options.isApproved = self.approve
+        options.beginsNewRestore = self.newRestore
+        options.replacesRunningCluster = self.replaceRunning
+        options.allowsOtherCluster = self.allowOtherCluster
+        options.allowsUnreadableSecrets = self.allowUnreadableSecrets
+        return options
+    }
+
+    /// A spec's first store, with the spec's own endpoint and credentials.
+    private static func store(of paths: ClusterPaths) -> LineageStore {
+        let location = paths.backups
+        return LineageStore(path: location.path, cluster: paths.cluster.name) { () throws(BackupError) in
+            guard location.isInBucket else { return DirectoryFiles(path: location.path, disk: RealDisk()) }
+            return try BackupStoreCache.shared.reading(bucketOf: BackupAccess.bucket(of: location)).files(at: location.path)
+                .files
+        }
     }
 
     /// The command that continues the backups in the store that was restored from.
@@ -101,21 +161,49 @@ struct RestoreHost: AsyncParsableCommand {
     }
 
     /// Blocks.
-    private func open(_ system: LocalHost) throws(CommandError) -> HostRestore {
+    /// - Parameter protected: The clusters in `/etc/quorate`.
+    private func open(_ protected: [ClusterPaths]) throws(CommandError) -> StoredControlPlane {
         let given = try self.from.map(Files.local)
-        let protected = SpecFiles.clusters(in: [ProtectionService.directory], disk: system.disk)
-            .filter { $0.spec.external != nil && $0.spec.backup != nil }
-            .map { ClusterPaths($0, base: ProtectionService.workingDirectory) }
-            .filter { given == nil || $0.backups.path == given }
-        let access = try self.keyring.open(fallback: protected.count == 1 ? protected[0] : nil)
+        let matching = protected.filter { given == nil || $0.backups.path == given }
+        let access = try self.keyring.open(fallback: matching.count == 1 ? matching[0] : nil)
         guard let path = given ?? access.store else {
             throw CommandError(
                 .usage, "\(ProtectionService.directory) does not name one backup store: add --from s3://BUCKET/PREFIX")
         }
-        do throws(CommandError) { return try HostRestore(self, store: path, access: access) } catch {
+        do throws(CommandError) {
+            var source = try StoredControlPlane(at: path, access: access, timeline: self.moment.timeline)
+            source.commands = self.commands(for: source.store, access)
+            return source
+        } catch {
             guard error.status == .failed else { throw error }
             throw CommandError(.failed, ([error.message] + access.alternatives(to: path)).joined(separator: "\n"))
         }
+    }
+
+    func commands(for store: LineageStore, _ access: BackupAccess) -> HostRestoreCommands {
+        var (commands, explicit) = (HostRestoreCommands(), self)
+        // Not every host has the identity in its spec.
+        explicit.keyring.identity = access.identityFiles
+        commands.restoreHost += (self.from.map { ["--from", $0] } ?? []) + explicit.keyring.words
+        commands.files =
+            access.identityFiles + [self.keyring.spec, self.keyring.s3Cacert, self.keyring.s3Credentials].compactMap(\.self)
+        // The other commands do not take the bucket's settings from a spec in /etc/quorate.
+        if self.keyring.spec == nil { explicit.keyring.copy = nil }
+        explicit.keyring.s3Endpoint = access.bucketSettings?.endpoint
+        explicit.keyring.s3Cacert = self.keyring.s3Cacert ?? access.bucketSettings?.caFile
+        explicit.keyring.s3Credentials = self.keyring.s3Credentials ?? access.bucketSettings?.credentialsFile
+        let path = SnapshotLocation.isInBucket(store.path) ? store.path : absolutePath(store.path)
+        var target = self.moment.timeline.map { ["--timeline", $0] } ?? []
+        switch self.moment.target {
+        case .latest: break
+        case .revision(let revision): target += ["--to-revision", "\(revision)"]
+        case .time(let time): target += ["--to-time", time.rfc3339]
+        case .beforeDelete(let key): target += ["--before-delete", key]
+        }
+        commands.rehearse += [path] + explicit.keyring.words + target
+        commands.restoreFiles += ["--from", path] + explicit.keyring.words + target
+        commands.protect = explicit.protectCommand(store: path, name: store.cluster)
+        return commands
     }
 }
 
@@ -134,7 +222,8 @@ struct RestorePins: ParsableArguments {
     var initialClusterToken: String?
 
     @Option(
-        name: .customLong("cluster-id"), help: ArgumentHelp("The cluster ID that the data must have.", valueName: "id"))
+        name: .customLong("cluster-id"),
+        help: ArgumentHelp("The restored cluster to join or, with --undo, the one to go back to.", valueName: "id"))
     var clusterID: String?
 
     func validate() throws {

@@ -1,0 +1,192 @@
+internal import Backups
+internal import ControlPlane
+internal import Domain
+internal import ExternalBackups
+internal import FakeBackupStore
+internal import Platform
+internal import Testing
+
+@Suite("The decisions of restore-host")
+struct HostRestoreTests {
+    /// A Secret that libsodium has encrypted with the model's `key1`.
+    private static let sealed = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXQl1P1R0vFXBUJ35S+hQXHYjezVEmXZz4dNSxDONmuFJ8iQ=="
+    private static let secret = Array("k8s:enc:secretbox:v1:key1:".utf8) + (Base64.decode(Self.sealed.utf8) ?? [])
+    private static let secretKey = "/registry/secrets/default/db"
+
+    private let files: MemoryFiles
+
+    init() throws { self.files = try RestoreModel.renewLease(in: MemoryFiles()) }
+
+    private func restores() throws -> [RecordedRestore] { try StoreRecord.read(of: "cp", in: self.files).restores }
+
+    /// The message of a command that must change neither the host nor the lineage.
+    private func refusal(on model: RestoreModel, _ change: (inout HostRestoreOptions) -> Void = { _ in }) throws -> String {
+        let (data, keys, restores) = (model.data, model.host.text(at: RestoreModel.keysPath), try self.restores())
+        let error = #expect(throws: CommandError.self) { try model.restore(change) }
+        #expect(model.data == data && !model.wasStopped && model.host.text(at: RestoreModel.keysPath) == keys)
+        #expect(try self.restores() == restores)
+        return error?.message ?? ""
+    }
+
+    @Test("The same command with a relative time restores one cluster", arguments: [false, true])
+    func sameCommand(isSimultaneous: Bool) throws {
+        let hosts = try (1...3).map { try RestoreModel($0, self.files) }
+        func run(_ model: RestoreModel) throws {
+            try model.restore { options in
+                options.ago = .seconds(600)
+                options.selection.target = .time(model.now - Duration.seconds(600))
+            }
+        }
+        if isSimultaneous { hosts[1].duringBuild = { try run(hosts[0]) } } else { try run(hosts[0]) }
+        for index in [1, 2, 0] { try run(hosts[index]) }
+        let restores = try self.restores()
+        #expect(restores.map(\.host) == ["cp-1"] && restores.first?.replacesRunningCluster == true)
+        #expect(hosts.allSatisfy { $0.data == restores.first?.clusterID })
+    }
+
+    @Test("A host with another target, or a day later, is told how to join", arguments: [false, true])
+    func otherRequest(isLate: Bool) throws {
+        let (first, second) = (try RestoreModel(1, self.files), try RestoreModel(2, self.files))
+        try first.restore()
+        let id = try #require(first.data)
+        if isLate { second.now = second.now + .seconds(86_400) }
+        let message = try self.refusal(on: second) { $0.selection.target = isLate ? .latest : .revision(5) }
+        let command = "sudo quorate restore-host --cluster-id \(id) --approve"
+        #expect(message.contains(command) && first.output.contains(command))
+        try second.restore { $0.clusterID = id }
+        #expect(second.data == id)
+    }
+
+    @Test("A restore that was superseded or undone cannot be joined", arguments: [false, true])
+    func superseded(isUndone: Bool) throws {
+        let first = try RestoreModel(1, self.files)
+        try first.restore()
+        let id = first.data
+        if isUndone {
+            var options = HostRestoreOptions()
+            options.isApproved = true
+            try HostRestore.undo(options, destination: first.destination, io: first)
+            #expect(first.data == RestoreModel.original)
+        } else {
+            try RestoreModel(2, self.files).restore { $0.beginsNewRestore = true }
+        }
+        let message = try self.refusal(on: try RestoreModel(3, self.files)) { $0.clusterID = id }
+        #expect(message.contains("undone or superseded"))
+    }
+
+    @Test("The long command joins without a record of the restore")
+    func longCommand() throws {
+        let (first, second) = (try RestoreModel(1, self.files), try RestoreModel(2, MemoryFiles()))
+        try first.restore()
+        let words = try #require(first.output.split(separator: "\n").last).split(separator: " ").map(String.init)
+        let flags = Dictionary(zip(words, words.dropFirst())) { first, _ in first }
+        try second.restore { options in
+            options.selection.snapshot = flags["--snapshot"]
+            options.selection.target = .revision(Int64(flags["--to-revision"] ?? "") ?? 0)
+            options.selection.bump = Int64(flags["--bump-revision"] ?? "")
+            options.selection.initialCluster = flags["--initial-cluster"]
+            options.selection.token = flags["--initial-cluster-token"]
+            options.clusterID = flags["--cluster-id"]
+        }
+        #expect(second.data == first.data)
+    }
+
+    @Test("Members that would keep their quorum cannot be left out")
+    func minority() throws {
+        let message = try self.refusal(on: try RestoreModel(1, self.files)) { $0.members = ["cp-1"] }
+        #expect(message.contains("cp-2, cp-3 would keep their quorum"))
+    }
+
+    @Test("A spare host replaces a running cluster only on request", arguments: [false, true])
+    func livingWriter(isNew: Bool) throws {
+        let spare = try RestoreModel(2, self.files, isNew: isNew)
+        if !isNew { try spare.host.put("c0", at: "/mnt/etcd/member/snap/db") }
+        spare.tick = { [files] in _ = try? RestoreModel.renewLease(in: files, renewals: 2) }
+        #expect(try self.refusal(on: spare).contains("sudo quorate rehearse"))
+        try spare.restore { $0.replacesRunningCluster = true }
+        #expect(try self.restores().map(\.replacesRunningCluster) == [true])
+    }
+
+    @Test("After a total loss, only one new host begins a cluster")
+    func totalLoss() throws {
+        try RestoreModel(4, self.files, isNew: true).restore()
+        #expect(try self.restores().map(\.replacesRunningCluster) == [false])
+        #expect(try self.refusal(on: try RestoreModel(5, self.files, isNew: true)).contains("kubeadm join"))
+    }
+
+    @Test("Another cluster with the same etcd cluster ID is replaced only on request", arguments: [false, true])
+    func otherCluster(hasUID: Bool) throws {
+        let model = try RestoreModel(1, self.files)
+        model.liveUID = hasUID ? RestoreModel.uid.replacing("1", with: "2") : ""
+        try model.host.put("other", at: "/etc/kubernetes/pki/sa.pub")
+        #expect(try self.refusal(on: model).contains("of another cluster"))
+        try model.restore { $0.allowsOtherCluster = true }
+        #expect(model.data != RestoreModel.original)
+    }
+
+    @Test("A restore from a copy is recorded in the host's store, at once or when that is back", arguments: [false, true])
+    func fromCopy(isMounted: Bool) throws {
+        let (model, copy, mountPoint) = (try RestoreModel(1, self.files), MemoryFiles(), MemoryFiles())
+        let store = model.store
+        model.store = LineageStore(path: "/copy", cluster: "cp") { copy }
+        if !isMounted { model.destination = LineageStore(path: store.path, cluster: "cp") { mountPoint } }
+        try model.restore()
+        let id = try #require(model.data)
+        #expect(model.output.contains("resume by themselves") == isMounted)
+        if !isMounted {
+            #expect(try mountPoint.list("").isEmpty)
+            #expect(model.output.contains("sudo quorate restore-host --cluster-id \(id) --approve"))
+            model.store = store
+            model.destination = store
+            try model.restore { $0.clusterID = id }
+        }
+        #expect(try self.restores().map(\.clusterID) == [id])
+    }
+
+    @Test("A key that was rotated out is added after the current one, and the old file is kept", arguments: [false, true])
+    func rotatedKey(isNew: Bool) throws {
+        let model = try RestoreModel(1, self.files, isNew: isNew)
+        model.values[Self.secretKey] = Self.secret
+        // The name alone does not make it the right key.
+        model.addVersion(with: RestoreModel.keys("key3").replacing("key3", with: "key1"), at: RestoreModel.keysPath)
+        #expect(try self.refusal(on: model).contains("lacks secretbox:v1:key1"))
+        model.addVersion(with: RestoreModel.keys("key1"), at: RestoreModel.keysPath)
+        let preview = try self.refusal(on: model) { $0.isApproved = false }
+        #expect(preview.hasPrefix("Nothing was changed") && model.output.contains("Would: add secretbox:v1:key1"))
+        try model.restore()
+        let merged = try EncryptionConfiguration(try model.host.read(RestoreModel.keysPath) ?? [], path: "")
+        #expect(merged.description == "secretbox:v1:key2, secretbox:v1:key1")
+        let all = HostFiles.read(["/etc/kubernetes"], host: "", on: model.host.disk).files.contents
+        #expect(all.first { $0.key.contains("keys.yaml.before-") }?.value == Array(RestoreModel.keys("key2").utf8))
+    }
+
+    @Test("A rollback to before encryption was enabled adds the identity provider")
+    func plaintext() throws {
+        let model = try RestoreModel(1, self.files)
+        model.values[Self.secretKey] = Array("k8s\0\n\u{c}\n\u{2}v1\u{12}\u{6}Secret".utf8)
+        try model.restore()
+        let merged = try EncryptionConfiguration(try model.host.read(RestoreModel.keysPath) ?? [], path: "")
+        #expect(merged.description == "secretbox:v1:key2, identity")
+    }
+
+    @Test("Nodes that joined later, and the endpoint's static pod, are named")
+    func followUps() throws {
+        let (path, pod) = ("\(StaticPod.directory)/vip.yaml", "metadata: {name: vip}\nspec: {containers: [{image: kube-vip}]}")
+        let (old, new) = (try RestoreModel(1, self.files), try RestoreModel(4, MemoryFiles(), isNew: true))
+        old.liveNodes.append("worker-9")
+        try old.host.put(pod, at: path)
+        try old.restore()
+        #expect(old.output.contains("joined later (worker-9)") && old.output.contains(path))
+        new.addVersion(with: pod, at: path)
+        new.versions.removeFirst()
+        try new.restore()
+        #expect(new.output.contains("\(path) \(path)\n") && new.host.text(at: path) == nil)
+    }
+
+    @Test("A new host does not get kubeadm's steps for K3s")
+    func otherDistribution() throws {
+        let model = try RestoreModel(4, self.files, isNew: true)
+        model.versions = [HostFiles(host: "s1", contents: ["/var/lib/rancher/k3s/server/token": [1]])]
+        #expect(try self.refusal(on: model).contains("steps for k3s"))
+    }
+}
