@@ -74,6 +74,15 @@ struct HostRestoreTests {
         #expect(message.contains("undone or superseded"))
     }
 
+    @Test("--new-restore on every host begins one restore")
+    func newRestoreEverywhere() throws {
+        let hosts = try (1...3).map { try RestoreModel($0, self.files) }
+        try hosts[0].restore()
+        for host in hosts { try host.restore { $0.beginsNewRestore = true } }
+        #expect(try self.restores().map(\.state) == [.abandoned, .pending])
+        #expect(Set(hosts.map(\.data)).count == 1)
+    }
+
     @Test("The long command joins without a record of the restore")
     func longCommand() throws {
         let (first, second) = (try RestoreModel(1, self.files), try RestoreModel(2, MemoryFiles()))

@@ -59,7 +59,7 @@ struct RestoreHost: AsyncParsableCommand {
     @Flag(name: .long, help: "Bring back the data that the last restore on this host replaced.")
     var undo = false
 
-    @Flag(name: .long, help: "Begin another restore instead of joining the one that the store records. Use it on one host.")
+    @Flag(name: .long, help: "Begin another restore instead of joining the one that the store records.")
     var newRestore = false
 
     @Flag(name: .long, help: "Take the backups over from a cluster that is still running on other hosts.")

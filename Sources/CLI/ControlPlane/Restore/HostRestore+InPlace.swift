@@ -36,7 +36,7 @@ extension HostRestore {
         var preparation: Preparation
         do { preparation = try self.prepare(host, lineage) } catch {
             // Of hosts that begin at the same time, one records its restore first. The others join it.
-            guard let record = try? lineage.store.read(), !self.options.beginsNewRestore,
+            guard let record = try? lineage.store.read(),
                 record.restores.last?.clusterID != lineage.record.restores.last?.clusterID
             else { throw error }
             preparation = try self.prepare(host, Lineage(store: lineage.store, record: record, isFallback: lineage.isFallback))
@@ -97,6 +97,7 @@ extension HostRestore {
         restore.target = self.options.targetText
         restore.members = members.description
         restore.parameters = selection.parameters(of: data)
+        if self.options.beginsNewRestore { restore.parameters["newRestore"] = "true" }
         if !lineage.record.accepts(data.clusterID) {
             restore.replacesRunningCluster = try self.authorizeReplacement(by: members, situation)
         }

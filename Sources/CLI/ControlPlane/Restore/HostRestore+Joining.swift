@@ -22,11 +22,17 @@ extension HostRestore {
 
     func role(in situation: Situation) throws(CommandError) -> Role {
         if let id = self.options.clusterID { return try self.role(joining: id, in: situation) }
-        guard !self.options.beginsNewRestore, let last = situation.lineage.record.restores.last, last.state != .abandoned,
+        guard let last = situation.lineage.record.restores.last, last.state != .abandoned,
             !last.members.isEmpty
         else { return .begin }
         let (names, own) = (InitialCluster(last.members).names, self.options.selection)
         let (agrees, isRecent) = (self.options.agree(with: last), self.isRecent(last))
+        if self.options.beginsNewRestore {
+            // The same command on every host still makes one cluster.
+            guard agrees, isRecent, last.parameters["newRestore"] != nil, last.target == self.options.targetText,
+                last.host != self.io.hostName, situation.clusterID != last.clusterID
+            else { return .begin }
+        }
         if situation.clusterID == last.clusterID {
             let isWaiting = last.state == .pending && (own.target != .latest || names.count > 1 && !situation.live.hasQuorum)
             return agrees && (own.snapshot != nil || isRecent && isWaiting)
@@ -47,7 +53,7 @@ extension HostRestore {
                 """
                 \(last.summary), which this host has not joined. Nothing was changed. To join it, run:
                   \(self.command(["--cluster-id", last.clusterID]))
-                To begin another restore instead, add --new-restore on one host.
+                To begin another restore instead, add --new-restore.
                 """)
         }
         self.io.print(field: "Joining", [last.summary])
