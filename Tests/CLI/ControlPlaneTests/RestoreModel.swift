@@ -4,6 +4,7 @@ internal import Domain
 internal import ExternalBackups
 internal import FakeBackupStore
 internal import Platform
+internal import Synchronization
 
 /// A host on which `restore-host` runs, with its view of etcd and of the backups. A member's database holds its cluster ID.
 final class RestoreModel: HostRestoreIO, HostRestoreSource {

@@ -9,6 +9,7 @@ internal import Domain
 internal import Glibc
 internal import Platform
 internal import Resources
+internal import Runtimes
 
 struct RestoreHost: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -144,7 +145,7 @@ struct RestoreHost: AsyncParsableCommand {
     private static func store(of paths: ClusterPaths) -> LineageStore {
         let location = paths.backups
         return LineageStore(path: location.path, cluster: paths.cluster.name) { () throws(BackupError) in
-            guard location.isInBucket else { return DirectoryFiles(path: location.path, disk: RealDisk()) }
+            guard location.isInBucket else { return DirectoryFiles(path: location.path, disk: OwnerPreservingDisk()) }
             return try BackupStoreCache.shared.reading(bucketOf: BackupAccess.bucket(of: location)).files(at: location.path)
                 .files
         }

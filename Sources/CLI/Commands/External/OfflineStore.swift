@@ -15,7 +15,7 @@ struct OfflineStore: Sendable {
     init(_ path: String) throws(CommandError) {
         self.path = path
         guard SnapshotLocation.isInBucket(path) else {
-            self.files = DirectoryFiles(path: path, disk: RealDisk())
+            self.files = DirectoryFiles(path: path, disk: OwnerPreservingDisk())
             return
         }
         self.files = try inStore { () throws(BackupError) in try BackupStoreCache.shared.files(ofStore: path) }

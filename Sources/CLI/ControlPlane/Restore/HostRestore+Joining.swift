@@ -45,7 +45,7 @@ extension HostRestore {
             try self.requireNoRival(last)
             return .begin
         }
-        guard try last.state == .pending || self.awaitsThisHost(last, situation) else { return .begin }
+        if last.state != .pending, try !self.awaitsThisHost(last, situation) { return .begin }
         let isExact = own.target != .latest && self.options.ago == nil
         guard agrees, isRecent || isExact && last.state == .pending else {
             throw CommandError(
