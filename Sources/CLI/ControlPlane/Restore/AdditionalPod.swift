@@ -12,6 +12,8 @@ struct AdditionalPod {
     let servesEndpoint: Bool
     /// The host paths that it mounts.
     let volumes: [String]
+    /// Those of them that are stored with it, such as `/etc/haproxy/haproxy.cfg`.
+    let storedFiles: [String]
 
     static func all(in files: HostFiles) -> [AdditionalPod] {
         files.contents.sorted { $0.key < $1.key }.compactMap { path, bytes in
@@ -21,9 +23,10 @@ struct AdditionalPod {
                 let name = pod["metadata"]?["name"]?.string, !self.components.contains(name)
             else { return nil }
             let names = [name] + (pod["spec"]?["containers"]?.sequence ?? []).compactMap { $0["image"]?.string }
+            let volumes = (pod["spec"]?["volumes"]?.sequence ?? []).compactMap { $0["hostPath"]?["path"]?.string }
             return AdditionalPod(
                 path: path, servesEndpoint: names.contains { name in self.loadBalancers.contains { name.contains($0) } },
-                volumes: (pod["spec"]?["volumes"]?.sequence ?? []).compactMap { $0["hostPath"]?["path"]?.string })
+                volumes: volumes, storedFiles: volumes.filter { files.contents[$0] != nil })
         }
     }
 }

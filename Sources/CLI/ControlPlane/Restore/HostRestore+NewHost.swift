@@ -129,10 +129,15 @@ extension HostRestore {
             ]
         }
         for pod in pods where pod.servesEndpoint {
+            // Modes are not stored. HAProxy reads its configuration as another user than root, and keepalived runs scripts.
+            let commands = (pod.storedFiles + [pod.path]).map { path in
+                let mode = path.hasSuffix(".sh") ? "-m700" : path.hasSuffix(".cfg") ? "-m644" : "-m600"
+                return ["sudo", "install", "-D", mode, directory + path, path]
+            }
             let volumes = pod.volumes.isEmpty ? "" : " It mounts \(pod.volumes.joined(separator: ", "))."
             lines += [
                 "If this static pod provides the endpoint, check its interface and addresses, and install it first.\(volumes)",
-                "  " + self.shell(["sudo", "install", "-D", "-m600", directory + pod.path, pod.path]),
+                "  " + commands.map(self.shell).joined(separator: " && "),
             ]
         }
         return lines
