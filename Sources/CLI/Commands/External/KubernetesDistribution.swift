@@ -59,7 +59,7 @@ enum KubernetesDistribution: String, CaseIterable, ExpressibleByArgument {
                 ["/etc/ssl/etcd/ssl", "/etc/kubernetes/ssl", "/etc/kubernetes/kubeadm-config.yaml", StaticPod.directory]
             case .k3s, .rke2:
                 ["token", "cred", "tls"].map { "/var/lib/rancher/\(self)/server/\($0)" } + [
-                    "/etc/rancher/\(self)", "/etc/rancher/node/password",
+                    "/etc/rancher/\(self)", "/etc/rancher/node/password", "/var/lib/rancher/\(self)/agent/pod-manifests",
                 ]
             case .k0s: ["/var/lib/k0s/pki", "/etc/k0s"]
             // Its secrets are in the machine configuration, which is kept outside of the nodes.
