@@ -242,7 +242,7 @@ let tests: KeyValuePairs<String, [Module]> = [
             "EndToEndTests",
             "BackupClients Backups ControllerRuntime Domain EtcdAPI EtcdClient EtcdWire FakeKubernetes HTTPServer",
             "KubernetesClient Operator Platform Resources TestSupport YAML AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix",
-            exclude: ["Stored"]),
+            exclude: ["Stored", "ControlPlane/host.sh"]),
         Module("TidyTests"),
     ],
 ]

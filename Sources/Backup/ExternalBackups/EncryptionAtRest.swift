@@ -8,20 +8,27 @@ package struct EncryptionAtRest: Sendable, Hashable {
 
     /// Each as `PROVIDER:VERSION:NAME`, such as `aescbc:v1:key1`. Sorted.
     package let keyIDs: [String]
+    /// The smallest value for each key ID, by its etcd key. They are decrypted again whenever the host files are compared.
+    private let samples: [[UInt8]: [UInt8]]
 
-    package init(values: [[UInt8]]) {
-        let ids = values.compactMap { value -> String? in
-            if case .encrypted(let id)? = StorageEncoding(value) { id } else { nil }
+    package init(_ rows: [(key: [UInt8], value: [UInt8])]) {
+        var ids: Set<String> = []
+        var samples: [[UInt8]: [UInt8]] = [:]
+        for (key, value) in rows.sorted(by: { $0.value.count < $1.value.count }) {
+            if case .encrypted(let id)? = StorageEncoding(value), ids.insert(id).inserted { samples[key] = value }
         }
-        self.keyIDs = Set(ids).sorted()
+        self.keyIDs = ids.sorted()
+        self.samples = samples
     }
 
     /// Why a restore after the loss of the hosts could not decrypt the values; nil if it could, or only a KMS is needed.
     package func missingKeys(in files: HostFiles?) -> String? {
-        let configurations = (files?.encryptionConfigurations ?? [:]).values.map { String(decoding: $0, as: UTF8.self) }
-        let missing = self.keyIDs.filter { id in
-            let name = id.split(separator: ":").last ?? ""
-            return !configurations.contains { $0.split { $0.isWhitespace || "\"',:{}".contains($0) }.contains(name) }
+        var missing = self.keyIDs
+        for (path, bytes) in files?.encryptionConfigurations ?? [:] where !missing.isEmpty {
+            guard let configuration = try? EncryptionConfiguration(bytes, path: path) else { continue }
+            var decryption = SecretDecryption(configuration: configuration)
+            for (key, value) in self.samples { decryption.add(key: key, value: value) }
+            missing = missing.filter(decryption.missingKeyIDs.contains)
         }
         guard !missing.isEmpty else { return nil }
         return "Secrets are encrypted at rest with \(missing.joined(separator: ", ")), and no backup has the encryption "

@@ -15,7 +15,7 @@ package struct RestoreReadiness: Sendable {
     ///   - stored: The newest in the store, which may be another host's.
     ///   - local: This host's control-plane files, whether they are backed up or not.
     ///   - listed: `spec.external.hostFiles`.
-    package init(stored: HostFiles, local: HostFiles, listed: [String]) {
+    package init(stored: HostFiles, local: HostFiles = HostFiles(host: ""), listed: [String] = []) {
         self.stored = stored
         self.local = local
         self.listed = listed
@@ -29,7 +29,7 @@ package struct RestoreReadiness: Sendable {
 
     private func checkFiles() throws(CommandError) -> [String] {
         let (required, notes) = self.requirements
-        let missing = Set(required).filter { self.stored.contents[$0]?.isEmpty != false }.sorted()
+        let missing = self.missingFiles
         let lost = missing.filter { path in
             self.local.contents[path]?.isEmpty == false && self.listed.contains { HiddenPaths.isWithin(path, $0) }
         }
@@ -48,7 +48,13 @@ package struct RestoreReadiness: Sendable {
             + notes
     }
 
-    private var requirements: (files: [String], notes: [String]) {
+    /// The required files that the backups lack.
+    package var missingFiles: [String] {
+        Set(self.requirements.files).filter { self.stored.contents[$0]?.isEmpty != false }.sorted()
+    }
+
+    /// The files that a new host needs, and sentences about what else it needs.
+    package var requirements: (files: [String], notes: [String]) {
         switch self.stored.distribution ?? self.local.distribution {
         case "kubeadm"?: self.kubeadmRequirements
         case let name? where name == "k3s" || name == "rke2":
@@ -109,12 +115,13 @@ package struct RestoreReadiness: Sendable {
 
     private static let apiServerManifest = "\(StaticPod.directory)/kube-apiserver.yaml"
 
-    private static func apiServer(in files: HostFiles) -> StaticPod? {
+    /// Nil if the files have no valid manifest of kube-apiserver.
+    package static func apiServer(in files: HostFiles) -> StaticPod? {
         files.contents[self.apiServerManifest].flatMap { try? StaticPod($0, path: self.apiServerManifest) }
     }
 
     /// The configuration that an API server would have with these files. One that is missing or invalid has no keys.
-    private static func configuration(in files: HostFiles) -> EncryptionConfiguration {
+    package static func configuration(in files: HostFiles) -> EncryptionConfiguration {
         var paths = files.encryptionConfigurations.keys.sorted()
         if let server = self.apiServer(in: files) {
             paths = [server.flag("encryption-provider-config").flatMap(server.hostPath)].compactMap(\.self)

@@ -108,18 +108,4 @@ struct HostFilesTests {
         let version = try self.store.add(forged, for: [self.identity.recipient], at: Timestamp(seconds: 1))
         #expect(#expect(throws: BackupError.self) { try self.store.read(version, with: [self.identity]) }?.code == .damaged)
     }
-
-    @Test("A key for encryption at rest counts as backed up only if a stored configuration names it")
-    func encryptionAtRest() {
-        func stored(_ name: String) -> HostFiles {
-            HostFiles(host: "", contents: ["/enc.yaml": Array("kind: EncryptionConfiguration\nkeys:\n- name: \(name)\n".utf8)])
-        }
-        let found = EncryptionAtRest(values: ["k8s:enc:aescbc:v1:key1:data", "{}"].map { Array($0.utf8) })
-        #expect(found.keyIDs == ["aescbc:v1:key1"] && found.kmsAdvice == nil)
-        #expect(
-            [nil, self.files, stored("key10"), stored("key1")].map { found.missingKeys(in: $0) == nil } == [
-                false, false, false, true,
-            ])
-        #expect(EncryptionAtRest(values: [Array("k8s:enc:kms:v2:vault:data".utf8)]).kmsAdvice?.contains("kms:v2:vault") == true)
-    }
 }

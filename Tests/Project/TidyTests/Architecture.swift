@@ -20,6 +20,7 @@ enum Architecture {
 
     /// The modules that may import FoundationEssentials.
     static let usesFoundation: Set<String> = [
+        "ExternalBackups",
         "Agents", "Certificates", "Codecs", "KubernetesOperator", "ObjectRecovery", "Operator", "Runtimes",
     ]
 

@@ -41,16 +41,31 @@ extension EtcdRestore: CancellableRequest {
 enum RequestCancellation {
     /// Runs `body`. On Ctrl-C or SIGTERM cancels it and waits for its end, since it has an order to take back; a second one
     /// ends the command at once.
-    static func onSignal(_ body: @escaping @Sendable () async throws -> Void) async throws {
+    /// - Parameter cleanUp: Runs before such an immediate exit. A command that has one also handles SIGHUP, unless that is
+    ///   ignored, as under nohup.
+    static func onSignal(
+        cleanUp: (@Sendable () -> Void)? = nil, _ body: @escaping @Sendable () async throws -> Void
+    ) async throws {
+        let trapped: [UnixSignal] = [.sigint, .sigterm] + (cleanUp == nil || self.ignoresHangup ? [] : [.sighup])
         let work = Task { try await body() }
         let signals = Task {
-            for await _ in await UnixSignalsSequence(trapping: .sigint, .sigterm) {
-                if work.isCancelled { exit(CommandStatus.failed.rawValue) }
+            for await _ in await UnixSignalsSequence(trapping: trapped) {
+                if work.isCancelled {
+                    cleanUp?()
+                    exit(CommandStatus.failed.rawValue)
+                }
                 work.cancel()
             }
         }
         defer { signals.cancel() }
         try await work.value
+    }
+
+    private static var ignoresHangup: Bool {
+        // The default action is a null handler, and a program inherits no other but SIG_IGN.
+        let previous = signal(SIGHUP, SIG_IGN)
+        signal(SIGHUP, previous)
+        return previous != nil
     }
 
     /// Runs a request to its end even where the command is broken off meanwhile: nobody would know else whether the order was

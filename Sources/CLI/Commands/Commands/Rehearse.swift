@@ -1,6 +1,11 @@
 internal import APIClient
 internal import ArgumentParser
+internal import Backups
 internal import Domain
+internal import DrillRuns
+internal import ExternalBackups
+internal import Glibc
+internal import Platform
 internal import Recovery
 internal import Rendering
 internal import Runtimes
@@ -12,6 +17,11 @@ struct Rehearse: AsyncParsableCommand {
             Only reads the store, so read-only credentials are enough. It changes no cluster, and a store needs no controller. The \
             scratch cluster has one member, listens on 127.0.0.1, and keeps its data in TMPDIR, which needs space for it.
 
+            If the store has a control plane's host files, as after quorate protect, this rehearses the loss of all hosts: it \
+            also checks the stored CAs and keys, and decrypts every Secret. It needs the identity, but not root. With \
+            --kube-apiserver, it starts an API server on 127.0.0.1, which contacts no webhook, aggregated API or KMS plugin, \
+            and counts the objects that it serves.
+
             The report has the recovery point (the last revision and when it was written), what was checked, and the time that \
             the recovery took. Exits with 0 if the restored cluster passed the checks, and with 1 otherwise.
 
@@ -20,6 +30,9 @@ struct Rehearse: AsyncParsableCommand {
               quorate rehearse s3://backups/default/orders
               quorate rehearse /srv/backups/orders --to-time 2026-11-22T14:03:22Z
               quorate rehearse /srv/backups/orders --etcd-version 3.5 -o json
+              quorate rehearse s3://backups/default/control-plane --identity key.txt
+              quorate rehearse /mnt/backups --identity key.txt \\
+                  --kube-apiserver ./kube-apiserver
             """)
 
     @Argument(
@@ -38,6 +51,18 @@ struct Rehearse: AsyncParsableCommand {
         name: .customLong("cluster"),
         help: ArgumentHelp("The cluster whose backups to use, if several share the store.", valueName: "name"))
     var sourceCluster: String?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp("Start this kube-apiserver on the data, and count the objects it serves.", valueName: "file"),
+        completion: .file())
+    var kubeApiserver: String?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp("Decrypt the Secrets with this EncryptionConfiguration, not the stored one.", valueName: "file"),
+        completion: .file())
+    var encryptionProviderConfig: String?
 
     @Option(name: .shortAndLong, help: .format)
     var output: DocumentFormat?
@@ -59,7 +84,16 @@ struct Rehearse: AsyncParsableCommand {
 
     func run() async throws {
         let command = self
-        try await RequestCancellation.onSignal {
+        let apiServer = try self.kubeApiserver.map(Self.findProgram)
+        let encryption = try self.encryptionProviderConfig.map { path in
+            do { return try EncryptionConfiguration(try InputFile.read(path), path: path) } catch {
+                throw CommandError(.usage, "--encryption-provider-config: \(error)")
+            }
+        }
+        let directory = try DrillDirectory.make(on: RealDisk())
+        let cleanUp: @Sendable () -> Void = { try? directory.remove(on: RealDisk()) }
+        try await RequestCancellation.onSignal(cleanUp: cleanUp) {
+            defer { cleanUp() }
             let engine = EngineChoice(
                 type: command.etcdVersion == nil ? .native : .etcd, version: command.etcdVersion ?? "3.5", binaryDirectory: nil)
             let (access, store, cluster) = try await command.keyring.open(command.store, server: command.server)
@@ -67,10 +101,20 @@ struct Rehearse: AsyncParsableCommand {
                 store: store, cluster: command.sourceCluster ?? cluster, timeline: command.moment.timeline,
                 target: command.moment.target,
                 allowsDamagedLog: command.moment.allowDamagedLog,
-                engine: engine, backups: access.disk)
-            let report = try await rehearsal.run()
+                engine: engine, access: access, encryption: encryption, apiServer: apiServer)
+            let report = try await rehearsal.run(in: directory)
             let output = Output.standard()
             output.print(report.lines(style: output.terminal.style), or: report.node, as: command.format)
         }
+    }
+
+    /// A name without a slash is searched on the `PATH`.
+    private static func findProgram(_ name: String) throws(CommandError) -> String {
+        let directories = (ProcessEnvironment.variable("PATH") ?? "").split(separator: ":")
+        for path in name.contains("/") ? [name] : directories.map({ "\($0)/\(name)" }) {
+            if unsafe access(path, X_OK) == 0, (try? RealDisk().stat(path))?.isDirectory == false { return absolutePath(path) }
+        }
+        throw CommandError(
+            .usage, "--kube-apiserver: \(name) is not an executable file. Give its path, such as ./kube-apiserver")
     }
 }

@@ -3,6 +3,7 @@ internal import Domain
 internal import EtcdAPI
 internal import EtcdClient
 internal import EtcdWire
+internal import ExternalBackups
 internal import Platform
 internal import Recovery
 internal import Rendering
@@ -19,19 +20,28 @@ struct Rehearsal: Sendable {
     let allowsDamagedLog: Bool
     let engine: EngineChoice
     /// Reads the store.
-    let backups: any Disk
+    let access: BackupAccess
+    /// Replaces the one in the store's host files.
+    let encryption: EncryptionConfiguration?
+    /// The absolute path of a kube-apiserver to start on the restored data.
+    let apiServer: String?
+    let cancellation = Cancellation()
 
     private static let member = "rehearsal-1"
     private static let token = "rehearsal"
     /// How long the member may take to load its database and become leader.
     private static let startTimeout: Duration = .seconds(600)
 
-    func run() async throws -> RehearsalReport {
-        let disk = RealDisk()
-        let directory = try DrillDirectory.make(on: disk)
-        defer { try? directory.remove(on: disk) }
+    /// - Parameter directory: The caller removes it, which stops the member.
+    func run(in directory: DrillDirectory) async throws -> RehearsalReport {
         do {
-            return try await self.run(in: directory, disk)
+            return try await withTaskCancellationHandler {
+                try await self.run(in: directory, RealDisk())
+            } onCancel: {
+                self.cancellation.cancel()
+            }
+        } catch _ where Task.isCancelled {
+            throw CommandError(.failed, "the rehearsal was interrupted")
         } catch let error as RuntimeError {
             throw CommandError(.failed, "the scratch cluster could not be started: \(error.message)")
         } catch let error as EtcdError {
@@ -53,25 +63,42 @@ struct Rehearsal: Sendable {
         let start = clock.uptime()
         let place = try await runtime.provision(Self.member, of: cluster)
         let restored = try await self.restore(into: place)
-        let restoredAt = clock.uptime()
+        var report = RehearsalReport(store: self.store, restored: restored, restoreTime: clock.uptime() - start)
+        let plane = try await offThread { try self.checkControlPlane(of: restored, scratch: directory.path) }
+        let tls = plane.objects == nil ? nil : try ScratchTLS(in: directory.path, on: disk, now: clock.now())
+        let clientURL = tls == nil ? place.clientURL : place.clientURL.replacing("http://", with: "https://")
+        let checkedAt = clock.uptime()
         let tuning = MemberTuning(
             quota: 1 << 40, heartbeatInterval: .milliseconds(100), electionTimeout: .seconds(1), snapshotCount: 10_000)
         let only = [InitialMember(name: Self.member, peerURL: place.peerURL)]
-        let options = StartOptions(clusterState: .existing, initialCluster: only, token: Self.token, tuning: tuning)
-        _ = try await runtime.start(Self.member, of: cluster, with: options)
+        let options = StartOptions(
+            clusterState: .existing, initialCluster: only, token: Self.token, tuning: tuning, security: tls?.memberSecurity)
+        let member = try await runtime.start(Self.member, of: cluster, with: options)
+        let tether = try member.pid.map { try ProcessTether($0) }
+        defer { withExtendedLifetime(tether) {} }
 
         let connector = GRPCConnector()
-        let connection = connector.connect(to: [place.clientURL], timeout: .seconds(60), as: nil)
-        var report = RehearsalReport(store: self.store, restored: restored, restoreTime: restoredAt - start)
+        let connection = connector.connect(to: [clientURL], timeout: .seconds(60), as: tls?.credentials)
         do {
             let status = try await Self.awaitLeader(connection, runtime, cluster, clock)
-            report.recoveryTime = clock.uptime() - start
+            report.recoveryTime = report.restoreTime + (clock.uptime() - checkedAt)
             try await Self.check(connection, status, &report)
         } catch {
             await connector.close()
             throw error
         }
         await connector.close()
+        report.checks += plane.checks
+        report.skipped += plane.skipped
+        guard let objects = plane.objects, let tls else { return report }
+        report.decryptedObjects = objects.decryption.decrypted.values.reduce(0) { $0 + $1.count }
+        if let apiServer {
+            let server = ScratchAPIServer(
+                program: apiServer, etcdURL: clientURL, tls: tls, directory: directory.path, contents: objects)
+            try await server.check(&report)
+        } else {
+            report.skipped.append("whether an API server serves the data: add --kube-apiserver FILE")
+        }
         return report
     }
 
@@ -85,14 +112,10 @@ struct Rehearsal: Sendable {
         request.timeline = self.timeline
         request.allowsDamagedLog = self.allowsDamagedLog
         request.release = EtcdLevel(validating: self.engine.version)
-        return try await withCheckedThrowingContinuation { [request] continuation in
-            startThread(named: "restore") {
-                let result = Result {
-                    try Output.standard().run { progress throws(RecoveryError) in
-                        try Recovery.Restore.run(request, disk: self.backups, progress: progress)
-                    }
-                }
-                continuation.resume(with: result)
+        request.cancellation = self.cancellation
+        return try await offThread { [request] in
+            try Output.standard().run { progress throws(RecoveryError) in
+                try Recovery.Restore.run(request, disk: self.access.disk, progress: progress)
             }
         }
     }
@@ -167,6 +190,10 @@ struct RehearsalReport: Sendable {
     var recoveryTime: Duration = .zero
     /// Nil if the keys could not be read.
     var keys: Int64?
+    /// The number of Kubernetes objects that were decrypted; nil if none were examined.
+    var decryptedObjects: Int?
+    /// The number of objects that kube-apiserver listed, by resource; nil if none was started.
+    var servedObjects: [String: Int]?
     /// What was checked, and what was not: a sentence each.
     var checks: [String] = []
     var skipped: [String] = []
@@ -189,6 +216,9 @@ struct RehearsalReport: Sendable {
 
     var node: Node {
         func strings(_ lines: [String]) -> Node { .sequence(lines.map { .string($0) }) }
+        let served: [(String, Node)]? = self.servedObjects?.sorted { $0.key < $1.key }.map { ($0.key, Node.int($0.value)) }
+        let decrypted = self.decryptedObjects.map { Node.int($0) } ?? .null
+        let servedNode = served.map { Node.mapping(Mapping($0)) } ?? .null
         return .mapping([
             "store": .string(self.store), "revision": .int(self.restored.revision),
             "writtenBy": self.restored.writtenBy.map { .string($0.description) } ?? .null,
@@ -196,7 +226,7 @@ struct RehearsalReport: Sendable {
             "restoreMilliseconds": .int(Int64(self.restoreTime / .milliseconds(1))),
             "recoveryMilliseconds": .int(Int64(self.recoveryTime / .milliseconds(1))),
             "omitted": strings(self.restored.omitted), "checks": strings(self.checks), "skippedChecks": strings(self.skipped),
-            "notes": strings(self.restored.notes),
+            "notes": strings(self.restored.notes), "decryptedObjects": decrypted, "servedObjects": servedNode,
         ])
     }
 }

@@ -205,7 +205,7 @@ extension LiveProtection: ProtectionEnvironment {
         request.timeline = cluster.status.backup.lastSnapshot?.clusterID
         let disk = BackupAccess(identities: plan.identities, identityFiles: [], store: nil).disk
         let report = try Output.standard().run { progress throws(RecoveryError) in
-            try Recovery.Restore.resolve(request, disk: disk, progress: progress)
+            try Recovery.Restore.run(request, disk: disk, progress: progress)
         }
         let listed = plan.effective.spec.external?.hostFiles ?? []
         let stored = listed.isEmpty ? nil : try self.store.hostFiles(of: cluster.metadata.name, at: nil, plan.identities)

@@ -63,21 +63,9 @@ struct EncryptionPlan {
         var contents = try RestoredContents(data, in: source, configuration)
         let before = contents.decryption.missing
         if path != nil, !before.isEmpty {
-            // The empty configuration supplies the identity provider, for data from before encryption was enabled.
-            var candidates = [EncryptionConfiguration()]
-            _ = try? source.hostFiles(at: data.writtenBy) { files in
-                candidates += files.encryptionConfigurations.sorted { $0.key < $1.key }.compactMap {
-                    try? EncryptionConfiguration($0.value, path: $0.key)
-                }
-                return false
-            }
-            var tried: Set = [configuration]
-            for candidate in candidates {
-                let merged = contents.decryption.configuration.adding(contents.decryption.missing.keys, from: candidate)
-                guard tried.insert(merged).inserted else { continue }
-                let next = try RestoredContents(data, in: source, merged)
-                if next.unreadableCount < contents.unreadableCount { contents = next }
-            }
+            contents = try SecretDecryption.addingStoredKeys(
+                to: contents, decryption: \.decryption, read: { try RestoredContents(data, in: source, $0) },
+                search: { visit in _ = try? source.hostFiles(at: data.writtenBy, where: visit) })
         }
         let after = contents.decryption.missing
         self.path = path

@@ -197,7 +197,7 @@ package struct ExternalProbe: Sendable {
         let request = RangeRequest(
             key: prefix, rangeEnd: prefix.dropLast() + [UInt8(ascii: "0")], limit: EncryptionAtRest.sampleSize,
             serializable: true)
-        return (try? await self.connect(endpoint).range(request)).map { EncryptionAtRest(values: $0.kvs.map(\.value)) }
+        return (try? await self.connect(endpoint).range(request)).map { EncryptionAtRest($0.kvs.map { ($0.key, $0.value) }) }
     }
 
     private static func members(of status: EtcdClusterStatus) -> [Member] {

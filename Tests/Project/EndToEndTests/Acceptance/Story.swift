@@ -52,6 +52,7 @@ final class Story {
             "undelete": self.undelete,
             "recover Kubernetes objects": self.recoverObjects,
             "dashboard": self.dashboard,
+            "decrypt Secrets in a rehearsal": self.rehearseDecryption,
             "lose quorum": self.loseQuorum,
             "delete and apply again": self.deleteAndApply,
             "lose everything but the store": self.loseEverything,
@@ -70,6 +71,7 @@ final class Story {
         "report ignored requests": .pods, "unmount the store": .pods, "mount another store": .pods, "drill": .processes,
         "restore to the end of the archive": .processes, "edit a restore in a repository": .pods, "undelete": .processes,
         "recover Kubernetes objects": .pods, "dashboard": .pods, "delete many keys": .pods,
+        "decrypt Secrets in a rehearsal": .processes,
         "pin and remove a snapshot": .processes, "check and heartbeat": .processes, "lose the site and its store": .processes,
     ]
 

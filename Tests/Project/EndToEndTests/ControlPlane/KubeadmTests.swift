@@ -1,0 +1,134 @@
+internal import TestSupport
+internal import Testing
+internal import YAML
+
+extension EndToEnd {
+    /// `protect`, `rehearse` and `restore-host` on hosts made of namespaces, with real etcd.
+    @Suite("kubeadm hosts", .enabled(if: KubeadmSite.isPossible && !EtcdVersion.maintained.isEmpty))
+    struct KubeadmTests {
+        private typealias Host = KubeadmSite.Host
+
+        private static let store = "\(KubeadmSite.shared)/store"
+        private static let identity = "control-plane.agekey"
+        private static let rehearse = "quorate rehearse \(Self.store) --identity \(Self.identity)"
+
+        @Test("A protected cluster survives a rehearsal, a rollback across a key rotation, and the loss of all hosts")
+        func life() async throws {
+            try await KubeadmSite.run { site in
+                let hosts = try await site.addCluster("cp-1", "cp-2")
+                let spare = try await site.addHost("spare")
+                let advice = try await self.protect(hosts[0])
+                let restore = try self.command("sudo quorate restore-host", in: advice)
+                if isLongRun {
+                    try await hosts[1].run("quorate protect --store \(Self.store) --identity \(Self.identity) --approve")
+                    let refusal = try await spare.attempt("\(restore) --approve")
+                    try #require(refusal.status != 0 && refusal.text.contains("quorate rehearse"), "\(refusal.text)")
+                }
+                try await self.rehearseUnprivileged(try self.command("quorate rehearse", in: advice), on: spare)
+                let timeline = try await self.rollBack(hosts, spare: spare)
+
+                // A writer that crashed keeps its lease, and waiting for that to expire takes too long for a short run.
+                if !isLongRun { try await hosts[0].run("systemctl stop quorate") }
+                for host in hosts { host.destroy() }
+                let preview = try await spare.attempt("\(restore) --timeline \(timeline)").text
+                try await spare.run("test ! -e /etc/kubernetes; test ! -e /var/lib/etcd")
+                let steps = try await spare.run(try self.command("sudo quorate restore-host", in: preview))
+                try await spare.run(try self.command("sudo kubeadm init", in: steps))
+                try await spare.run("get-secret db; test \"$(ctl get /after --print-value-only)\" = rollback")
+                try await spare.run(try self.command("sudo quorate protect", in: steps))
+                try await spare.run("quorate snapshot control-plane --wait")
+            }
+        }
+
+        @Test("A rehearsal leaves no process or key behind when it is interrupted or killed", .enabled(if: isLongRun))
+        func interruption() async throws {
+            try await KubeadmSite.run { site in
+                _ = try await self.protect(try await site.addCluster("cp-1")[0])
+                let spare = try await site.addHost("spare")
+                for signal in ["INT", "TERM", "HUP", "KILL"] { try await self.interruptRehearsal(with: signal, on: spare) }
+                try await spare.run("\(Self.rehearse); test -z \"$(ls -A /var/tmp)\"")
+                let error = try await spare.run("\(Self.rehearse) --kube-apiserver /bin/false", exitCode: 1)
+                #expect(error.contains("exited with code 1"))
+            }
+        }
+
+        @Test("kube-apiserver serves the restored Secrets", .enabled(if: KubeadmSite.apiServer != nil))
+        func apiServer() async throws {
+            try await KubeadmSite.run { site in
+                _ = try await self.protect(try await site.addCluster("cp-1")[0])
+                let spare = try await site.addHost("spare")
+                let report = try await self.json("\(Self.rehearse) --kube-apiserver kube-apiserver -o json", on: spare)
+                #expect(report["servedObjects"]?["secrets"]?.int == 1 && report["decryptedObjects"]?.int == 1)
+            }
+        }
+
+        /// Protects the first host, and keeps its identity in the shared directory.
+        private func protect(_ host: Host) async throws -> String {
+            try await host.run(
+                "mkdir store; quorate protect --store \(Self.store) --approve; install -m644 /etc/quorate/\(Self.identity) .")
+        }
+
+        private func rehearseUnprivileged(_ command: String, on spare: Host) async throws {
+            // The user may write to this copy, and no controller does, so any change in it is the rehearsal's. Temporary
+            // files of the running writer may vanish while it is made.
+            let listing = "find /run/copy -printf '%p %s %T@\\n' | sort"
+            let before = try await spare.run("cp -a store /run/copy 2>/dev/null || true; chown -R 65534 /run/copy; \(listing)")
+            let report = try await spare.run(
+                "setpriv --reuid 65534 --regid 65534 --clear-groups \(command.replacing(Self.store, with: "/run/copy"))")
+            #expect(report.contains("1 Secret can be decrypted with aescbc:v1:key1") && report.contains("3 unexpired CAs"))
+            #expect(try await spare.run(listing) == before)
+            try await self.interruptRehearsal(with: "INT", on: spare)
+        }
+
+        /// Sends a signal while the rehearsal waits for an API server that never listens.
+        private func interruptRehearsal(with signal: String, on spare: Host) async throws {
+            try await spare.run(
+                """
+                printf '#!/bin/sh\\n: >/run/started\\nexec /usr/bin/tail -f /dev/null\\n' >/run/stuck
+                chmod +x /run/stuck; rm -f /run/started
+                env --default-signal \(Self.rehearse) --kube-apiserver /run/stuck &
+                until [ -e /run/started ]; do kill -0 $!; sleep 0.05; done
+                kill -\(signal) $!
+                if wait $!; then exit 1; fi
+                """)
+            try await spare.wait(until: "! grep -qsxE 'quorate|tail|stuck' /proc/[0-9]*/comm")
+            let leftovers = signal == "KILL" ? "find /var/tmp -name '*.key' -o -name enc.yaml" : "ls -A /var/tmp"
+            #expect(try await spare.run(leftovers) == "", "SIG\(signal)")
+        }
+
+        /// Rotates the encryption key, and runs the same rollback command on every host.
+        /// - Returns: The timeline in which the backups continue.
+        private func rollBack(_ hosts: [Host], spare: Host) async throws -> String {
+            let revision = try #require(try await self.json("ctl get / -w json", on: hosts[0])["header"]?["revision"]?.int)
+            for host in hosts { try await host.run("set-keys key2") }
+            try await hosts[0].run("put-secret db key2; put-secret stray unknown; quorate snapshot control-plane --wait")
+            #expect(try await spare.run(Self.rehearse, exitCode: 1).contains("lacks aescbc:v1:unknown"))
+
+            let restore =
+                "quorate restore-host --from \(Self.store) --identity \(Self.identity) --to-revision \(revision) --approve"
+            for host in hosts { try await host.run(restore) }
+            for host in hosts {
+                #expect(try await host.run("get-secret db").hasPrefix("key1\n"))
+                #expect(try await host.run("ctl get /registry/secrets/default/stray --keys-only") == "")
+            }
+            let written = try #require(
+                try await self.json("ctl put /after rollback -w json", on: hosts[1])["header"]?["revision"]?.int)
+            let timeline = try await poll(every: .milliseconds(250), "the backups resume") {
+                try await self.json("quorate get ec control-plane -o json", on: hosts[0])["status"]?["rollbackID"]?.string
+            }
+            try await spare.wait(until: "\(Self.rehearse) --timeline \(timeline) --to-revision \(written)")
+            return timeline
+        }
+
+        private func json(_ script: String, on host: Host) async throws -> Node {
+            let text = try await host.run("\(script) 2>/run/errors || { cat /run/errors; exit 1; }")
+            return try Node.read(json: Array(text.utf8))
+        }
+
+        /// The first printed command that starts with a prefix.
+        private func command(_ prefix: String, in output: String) throws -> String {
+            let line = output.split(separator: "\n").map { String($0.drop { $0 == " " }) }.first { $0.hasPrefix(prefix) }
+            return try #require(line, "no \(prefix) in:\n\(output)")
+        }
+    }
+}
