@@ -158,6 +158,39 @@ struct BackupAccess: Sendable {
         return (try? self.disk.stat(path)) == nil ? source : path
     }
 
+    /// Leaves out the backups of the clusters that share a store with the spec's.
+    /// - Throws: If it is one of the spec's stores, and has only other clusters' backups.
+    func ownBackups(in source: BackupSource, at path: String) throws(CommandError) -> BackupSource {
+        let names = source.clusterNames
+        // Snapshots without a manifest name no cluster.
+        guard let clusterName, !names.isEmpty else { return source }
+        if names.contains(clusterName) {
+            var own = source
+            own.select(cluster: clusterName)
+            return own
+        }
+        func parts(_ path: String) -> [Substring] {
+            (SnapshotLocation.isInBucket(path) ? path : absolutePath(path)).split(separator: "/")
+        }
+        let stores = [self.store].compactMap(\.self) + self.copies.map(\.store.path)
+        guard stores.map(parts).contains(parts(path)) else { return source }
+        throw CommandError(
+            .failed,
+            "\(path) has no backups of \(clusterName), only of \(names.joined(separator: ", ")). To read those, give the "
+                + "store's path without --spec")
+    }
+
+    /// The spec's cluster, if a store among the sources has its backups. Throws as ``ownBackups(in:at:)`` does. Blocks.
+    func ownCluster(in sources: [String]) throws(CommandError) -> String? {
+        guard let clusterName else { return nil }
+        var names: [String] = []
+        for path in sources {
+            let source = try Output.standard().run { _ throws(RecoveryError) in try BackupSource(store: path, disk: self.disk) }
+            if let source { names += try self.ownBackups(in: source, at: path).clusterNames }
+        }
+        return names.contains(clusterName) ? clusterName : nil
+    }
+
     /// Runs work that reads a source. If that fails, the error also says where else the backups are. Blocks.
     func namingAlternatives<Value>(to source: String?, _ work: () throws -> Value) throws -> Value {
         let start = SystemClock().uptime()

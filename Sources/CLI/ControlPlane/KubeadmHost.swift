@@ -110,6 +110,9 @@ package struct KubeadmHost: Sendable {
         try self.system.run(["systemctl", "start", "kubelet"])
     }
 
+    /// Whether a restore has stopped etcd, and has not put its manifest back.
+    func isInterrupted() throws(CommandError) -> Bool { try !self.system.exists(Self.manifest) }
+
     package var isEtcdRunning: Bool { self.system.processes().contains(where: self.etcd.runs) }
 
     private func stop(_ pods: [StaticPod], grace: Duration) throws(CommandError) {

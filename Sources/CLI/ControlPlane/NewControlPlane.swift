@@ -82,6 +82,8 @@ package struct NewControlPlane: Sendable {
         }
         for path in self.installedFiles {
             guard let present = try self.system.read(path), present != self.files.contents[path] else { continue }
+            // An encryption configuration that gets further keys is kept among the unpacked files.
+            if self.files.contents.contains(where: { $0.key.hasPrefix("\(path).before-") && $0.value == present }) { continue }
             throw CommandError(.unsafe, "\(path) differs from the one in the backups: move it away first")
         }
         try KubeadmHost.requireUnused("\(self.dataDirectory)/member", on: self.system)

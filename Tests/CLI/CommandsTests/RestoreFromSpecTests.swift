@@ -71,4 +71,17 @@ struct RestoreFromSpecTests {
         _ = try await self.run(named)
         #expect(try RealDisk().stat("\(directory.path)/restored.db") != nil)
     }
+
+    @Test("The other commands read only the spec's cluster in its stores")
+    func otherCommands() throws {
+        let directory = try TemporaryDirectory()
+        var access = try self.prepare(directory.path, cluster: "other").files.keyring.open()
+        let store = "\(directory.path)/first/bucket"
+        #expect(throws: CommandError.self) { try access.ownCluster(in: ["\(store)/"]) }
+        #expect(throws: CommandError.self) { _ = try StoredControlPlane(at: store, access: access, timeline: nil) }
+        access.copies = []
+        #expect(try access.ownCluster(in: ["\(directory.path)/copy/bucket"]) == nil)
+        access.clusterName = "c"
+        #expect(try access.ownCluster(in: [store]) == "c")
+    }
 }

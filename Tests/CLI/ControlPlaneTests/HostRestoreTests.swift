@@ -198,4 +198,50 @@ struct HostRestoreTests {
         model.versions = [HostFiles(host: "s1", contents: ["/var/lib/rancher/k3s/server/token": [1]])]
         #expect(try self.refusal(on: model).contains("steps for k3s"))
     }
+
+    @Test("A repeated command does not take its host out of a completed restore", arguments: [false, true])
+    func repeated(isInterrupted: Bool) throws {
+        let (model, files) = (try RestoreModel(1, self.files), MemoryFiles())
+        let target: RestoreTarget = isInterrupted ? .latest : .revision(5)
+        try model.restore { $0.selection.target = target }
+        var restore = try #require(try self.restores().last)
+        restore.state = .completed
+        try StoreRecord.record(restore, of: "cp", after: StoreRecord(), in: files)
+        model.store = LineageStore(path: "/store", cluster: "cp") { files }
+        let manifest = "\(StaticPod.directory)/etcd.yaml"
+        if isInterrupted { try model.host.disk.rename(manifest, to: "\(StaticPod.directory)/.etcd.yaml.restoring") }
+        try model.restore { $0.selection.target = target }
+        #expect(model.data == restore.clusterID && model.host.text(at: manifest) != nil)
+    }
+
+    @Test("A first host that failed after recording the restore still prints the command for the others")
+    func failedFirstHost() throws {
+        let model = try RestoreModel(1, self.files)
+        model.beforeStop = { throw CommandError(.failed, "injected") }
+        #expect(throws: CommandError.self) { try model.restore() }
+        #expect(!model.wasStopped)
+        try model.restore()
+        #expect(try self.restores().count == 1 && model.output.contains("Run this on cp-2, cp-3"))
+    }
+
+    @Test("Without a shared record, a second host does not begin its own restore")
+    func unrecorded() throws {
+        let model = try RestoreModel(2, self.files)
+        model.destination = LineageStore(path: "/unmounted", cluster: "cp") { MemoryFiles() }
+        model.responding = ["cp-2", "cp-3"]
+        #expect(try self.refusal(on: model).contains("may have begun on cp-1"))
+        try model.restore { $0.selection.token = "printed" }
+        #expect(model.data != RestoreModel.original)
+    }
+
+    @Test("A new host's own encryption configuration gets the stored keys that it lacks")
+    func ownConfiguration() throws {
+        let model = try RestoreModel(4, self.files, isNew: true)
+        model.values[Self.secretKey] = Self.secret
+        model.addVersion(with: RestoreModel.keys("key1"), at: RestoreModel.keysPath)
+        try model.host.put(RestoreModel.keys("key9"), at: RestoreModel.keysPath)
+        try model.restore()
+        let merged = try EncryptionConfiguration(try model.host.read(RestoreModel.keysPath) ?? [], path: "")
+        #expect(merged.description.hasPrefix("secretbox:v1:key9") && merged.description.contains("key1"))
+    }
 }

@@ -32,6 +32,9 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
     var store: LineageStore
     var destination: LineageStore?
     var liveUID = RestoreModel.uid
+    var responding = ["cp-1", "cp-2", "cp-3"]
+    /// Runs before the control plane is stopped.
+    var beforeStop: (() throws -> Void)?
     var liveNodes = ["cp-1"]
     var values = ["/registry/namespaces/kube-system": Array(RestoreModel.uid.utf8), "/registry/minions/cp-1": []]
     /// The stored host files, in the order in which they are tried.
@@ -104,9 +107,15 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
         live.fingerprint = ClusterFingerprint(clusterID: data, kubeSystem: Array(self.liveUID.utf8))
         live.hasQuorum = true
         live.voters = Self.members
-        live.responding = ["cp-1", "cp-2", "cp-3"]
+        live.responding = self.responding
         live.nodes = self.liveNodes
         return live
+    }
+
+    func withoutInterruption(_ work: () throws -> Void) throws {
+        let failure = self.beforeStop.take()
+        try failure?()
+        try work()
     }
 
     func isAPIServerReady(at url: String) -> Bool { true }

@@ -42,7 +42,9 @@ public struct Diff: Sendable {
         progress: ProgressReport? = nil
     ) throws(RecoveryError) -> Diff {
         func state(_ point: DiffPoint, _ name: String) throws(RecoveryError) -> PastState {
-            try HistoryReader(HistoryInput([point.path]), scratch: "\(scratch)/\(name)", disk: disk, progress: progress)
+            var input = HistoryInput([point.path])
+            input.sourceClusterName = point.clusterName
+            return try HistoryReader(input, scratch: "\(scratch)/\(name)", disk: disk, progress: progress)
                 .uncheckedState(at: point.revision)
         }
         var diff = try Diff(from: try state(from, "from"), to: try state(to, "to"), keys: keys, progress: progress)

@@ -8,6 +8,8 @@ public struct DiffPoint: Sendable, Hashable, CustomStringConvertible {
     public var path: String
     /// Nil for all that the source holds.
     public var revision: Int64?
+    /// The cluster whose backups are meant, if the path is a shared store.
+    package var clusterName: String?
 
     public init(_ path: String, revision: Int64? = nil) {
         self.path = path

@@ -118,7 +118,8 @@ struct BackupCheck {
                 let advice = access.alternatives(to: path).map { ". \($0)" }.joined()
                 return self.add(path, "it has no snapshot\(advice)", isGood: false)
             }
-            for store in AssessedStore.all(in: source, at: path, access, readsVerification: self.maxVerificationAge != .zero) {
+            let own = try access.ownBackups(in: source, at: path)
+            for store in AssessedStore.all(in: own, at: path, access, readsVerification: self.maxVerificationAge != .zero) {
                 for finding in store.findings { self.add(store.name, finding.message, severity: finding.severity) }
                 try self.addNewestPoint(of: store.planner, store.name, access.disk)
                 if store.verification?.damage == nil { self.addVerification(store.name, at: store.verification?.time) }

@@ -105,9 +105,9 @@ struct BackupsCommand: ControllerCommand {
         guard case .store(let path) = self.target else { return try await self.runWithController() }
         let (access, output) = (try self.keyring.open(), Output.standard())
         try access.namingAlternatives(to: path) {
-            let listing = try output.run { _ throws(RecoveryError) -> StoreListing? in
-                guard let source = try BackupSource(listing: path, disk: access.disk) else { return nil }
-                let stores = AssessedStore.all(in: source, at: path, access)
+            let source = try output.run { _ throws(RecoveryError) in try BackupSource(listing: path, disk: access.disk) }
+            let listing = try source.map { source -> StoreListing in
+                let stores = AssessedStore.all(in: try access.ownBackups(in: source, at: path), at: path, access)
                 let problems = stores.flatMap { store in
                     store.findings.filter { $0.severity != .info }.map { "\(store.name): \($0.message)" }
                 }

@@ -70,15 +70,17 @@ struct DiffCommand: ParsableCommand {
     }
 
     func run() throws {
-        let disk = try self.keyring.backupDisk()
+        let access = try self.keyring.open()
         let scratch = try ScratchDirectory.make(prefix: "quorate-diff-", for: "temporary copies")
         defer { try? RealDisk().removeTree(scratch) }
-        try self.run(Output.standard(), scratch: scratch, disk: disk)
+        try self.run(Output.standard(), scratch: scratch, disk: access.disk, access: access)
     }
 
-    func run(_ output: Output, scratch: String, disk: any Disk) throws(CommandError) {
+    func run(_ output: Output, scratch: String, disk: any Disk, access: BackupAccess? = nil) throws(CommandError) {
         let keys = KeyRange(prefix: KeyText.bytes(self.prefix ?? ""))
-        let (from, to) = (try Self.point(self.from), try Self.point(self.to))
+        var (from, to) = (try Self.point(self.from), try Self.point(self.to))
+        from.clusterName = try access?.ownCluster(in: [from.path])
+        to.clusterName = try access?.ownCluster(in: [to.path])
         let diff = try output.run { progress throws(RecoveryError) in
             try Diff.run(
                 from: from, to: to, keys: keys, scratch: scratch, disk: disk,

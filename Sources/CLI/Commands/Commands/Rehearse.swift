@@ -97,8 +97,9 @@ struct Rehearse: AsyncParsableCommand {
             let engine = EngineChoice(
                 type: command.etcdVersion == nil ? .native : .etcd, version: command.etcdVersion ?? "3.5", binaryDirectory: nil)
             let (access, store, cluster) = try await command.keyring.open(command.store, server: command.server)
+            let name = try await offThread { try command.sourceCluster ?? cluster ?? access.ownCluster(in: [store]) }
             let rehearsal = Rehearsal(
-                store: store, cluster: command.sourceCluster ?? cluster, timeline: command.moment.timeline,
+                store: store, cluster: name, timeline: command.moment.timeline,
                 target: command.moment.target,
                 allowsDamagedLog: command.moment.allowDamagedLog,
                 engine: engine, access: access, encryption: encryption, apiServer: apiServer)

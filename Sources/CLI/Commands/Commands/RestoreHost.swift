@@ -172,7 +172,12 @@ struct RestoreHost: AsyncParsableCommand {
                 .usage, "\(ProtectionService.directory) does not name one backup store: add --from s3://BUCKET/PREFIX")
         }
         do throws(CommandError) {
-            var source = try StoredControlPlane(at: path, access: access, timeline: self.moment.timeline)
+            // Without --spec, a store may have this cluster's backups under an earlier name. Their origin is checked later.
+            var reader = BackupAccess(
+                identities: access.identities, identityFiles: access.identityFiles,
+                store: self.keyring.spec == nil ? nil : access.store)
+            reader.clusterName = access.clusterName
+            var source = try StoredControlPlane(at: path, access: reader, timeline: self.moment.timeline)
             source.commands = self.commands(for: source.store, access)
             return source
         } catch {

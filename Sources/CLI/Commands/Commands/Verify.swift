@@ -52,13 +52,16 @@ struct VerifyCommand: AsyncParsableCommand {
         let (access, path, _) = try await self.keyring.open(self.path, server: self.server)
         var command = self
         command.path = path
-        try access.namingAlternatives(to: path) { try command.run(Output.standard(), disk: access.disk) }
+        try access.namingAlternatives(to: path) { try command.run(Output.standard(), disk: access.disk, access: access) }
     }
 
-    func run(_ output: Output, disk: any Disk) throws(CommandError) {
+    func run(_ output: Output, disk: any Disk, access: BackupAccess? = nil) throws(CommandError) {
         let path = self.path ?? ""
         let store = try output.run { _ throws(RecoveryError) in try BackupSource(store: path, disk: disk) }
-        if let store { return try self.verify(store, at: path, output, disk) }
+        if let store {
+            let own = try access?.ownBackups(in: store, at: path)
+            return try self.verify(own ?? store, at: path, output, disk)
+        }
         let verdict = try output.run { progress throws(RecoveryError) in
             try Verify.run(path, disk: disk, progress: progress)
         }

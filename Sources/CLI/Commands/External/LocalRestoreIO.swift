@@ -7,6 +7,7 @@ internal import EtcdAPI
 internal import EtcdClient
 internal import EtcdWire
 internal import ExternalBackups
+internal import Glibc
 internal import NIOCore
 internal import NIOPosix
 internal import Operator
@@ -60,6 +61,12 @@ struct LocalRestoreIO: HostRestoreIO {
 
     func clusterID(of member: String) -> String? {
         LogIdentity.clusterID(ofLog: "\(member)/wal", RealDisk()).map { String($0, radix: 16) }
+    }
+
+    func withoutInterruption(_ work: () throws -> Void) throws {
+        let handlers = [SIGINT, SIGHUP, SIGTERM, SIGPIPE].map { ($0, signal($0, SIG_IGN)) }
+        defer { for (number, handler) in handlers { signal(number, handler) } }
+        try work()
     }
 
     func print(_ lines: [String]) { Output.standard().print(lines) }

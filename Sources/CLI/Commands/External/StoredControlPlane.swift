@@ -31,10 +31,12 @@ struct StoredControlPlane: HostRestoreSource {
         guard let listed, !listed.clusterNames.isEmpty else {
             throw CommandError(.failed, "\(path) has no backups. A bucket has them in s3://BUCKET/NAMESPACE/NAME by default")
         }
-        guard listed.clusterNames.count == 1 else {
-            throw CommandError(.unsafe, "\(path) has the backups of several clusters: use quorate restore-files --cluster")
+        let own = try access.ownBackups(in: listed, at: path)
+        guard own.clusterNames.count == 1 else {
+            throw CommandError(
+                .unsafe, "\(path) has the backups of several clusters: add --spec FILE, or use quorate restore-files --cluster")
         }
-        return listed
+        return own
     }
 
     /// The snapshots without those that would be a newer base than the selected one, and the timeline to restore.
@@ -65,8 +67,9 @@ struct StoredControlPlane: HostRestoreSource {
             throw CommandError(.usage, "\(error) (this host's are \(build.peerURLs.joined(separator: ",")))")
         }
         // The store is read afresh, because a restore that this host joins may use backups that were written a moment ago.
-        let access = BackupAccess(
+        var access = BackupAccess(
             identities: self.access.identities, identityFiles: self.access.identityFiles, store: self.access.store)
+        access.clusterName = self.store.cluster
         let (source, timeline) = try self.backups(for: selection, access)
         let scratch =
             build.isStaged

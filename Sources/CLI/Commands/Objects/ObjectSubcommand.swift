@@ -32,7 +32,7 @@ extension ObjectSubcommand {
         let scratch = try ScratchDirectory.make(prefix: "quorate-objects-", for: "a copy of the database")
         defer { try? RealDisk().removeTree(scratch) }
         var sources = HistoryInput(files.from.map(access.path))
-        sources.sourceClusterName = self.options.clusterName
+        sources.sourceClusterName = try self.options.clusterName ?? access.ownCluster(in: files.from.map(access.path))
         sources.timeline = files.timeline
         var notes: [ObjectEvent] = []
         defer { for note in notes { try? self.print(note, to: output) } }

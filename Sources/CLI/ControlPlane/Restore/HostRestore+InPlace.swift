@@ -18,8 +18,15 @@ extension HostRestore {
         var warnings: [String]
 
         var members: InitialCluster { InitialCluster(self.restore.members) }
+        /// Whether this host begins the restore, or continues one that it began before a failure.
+        var isFirst: Bool {
+            !self.isJoining
+                || self.situation.lineage.record.pendingRestore.map {
+                    $0.clusterID == self.data.clusterID && $0.host == self.restore.host
+                } == true
+        }
         /// The hosts that are to join this one.
-        var followers: [String] { self.isJoining ? [] : self.members.names.filter { $0 != self.situation.host.name } }
+        var followers: [String] { self.isFirst ? self.members.names.filter { $0 != self.situation.host.name } : [] }
     }
 
     private enum Preparation {
@@ -101,12 +108,31 @@ extension HostRestore {
         if !lineage.record.accepts(data.clusterID) {
             restore.replacesRunningCluster = try self.authorizeReplacement(by: members, situation)
         }
-        let failure = self.options.isApproved ? try self.record(restore, in: lineage) : nil
-        isReady = true
         let plan = Plan(
             situation: situation, selection: selection, data: data, restore: restore, isJoining: joined != nil,
             excluded: excluded, apiServer: server, encryption: encryption, warnings: warnings)
+        if self.options.isApproved, lineage.isFallback { try self.requireNoUnrecordedRestore(plan, "it is unavailable") }
+        let failure = self.options.isApproved ? try self.record(restore, in: lineage) : nil
+        if let failure { try self.requireNoUnrecordedRestore(plan, failure) }
+        isReady = true
         return .ready(plan, recordFailure: failure)
+    }
+
+    /// Without a shared record, a member that has left the running cluster may have begun a restore already. A second one would
+    /// leave no cluster with a quorum.
+    private func requireNoUnrecordedRestore(_ plan: Plan, _ recordFailure: String) throws(CommandError) {
+        let live = plan.situation.live
+        let absent = plan.followers.filter { !live.responding.contains($0) }
+        guard !plan.isJoining, self.options.selection.token == nil, live.hasQuorum, !absent.isEmpty else { return }
+        let flags = self.completeFlags(plan) + (self.options.beginsNewRestore ? ["--new-restore"] : [])
+        throw CommandError(
+            .unsafe,
+            """
+            the restore cannot be recorded in the backup store (\(recordFailure)), and one may have begun on \
+            \(absent.joined(separator: ", ")), where etcd does not respond. Nothing was changed. If so, run the command that \
+            was printed there. Otherwise, run:
+              \(self.command(flags))
+            """)
     }
 
     /// Restores the backups or, for the only survivor of a quorum loss, its own data: the backups lack the last seconds.
@@ -261,7 +287,9 @@ extension HostRestore {
             self.io.print(field: "Wrote", [file.path])
         }
         let kept = KubeadmHost.keptName(at: self.time)
-        try host.replaceData(with: "\(plan.data.dataDirectory)/member", keepingAs: kept, note: self.io.note)
+        try self.io.withoutInterruption {
+            try host.replaceData(with: "\(plan.data.dataDirectory)/member", keepingAs: kept, note: self.io.note)
+        }
         self.io.print(["", "\(host.name) is restored, as a member of the new cluster \(id)."])
         if let old = plan.situation.clusterID {
             self.io.print(["The old data is in \(host.dataDirectory)/\(kept)."])
@@ -285,6 +313,8 @@ extension HostRestore {
         self.io.print(["", "It serves once \(quorum) members are restored. Run this on \(others)\(self.filesNotice):"])
         if recordFailure == nil {
             self.io.print(["  \(self.command(["--cluster-id", id]))", "If a host does not find this restore in the store:"])
+        } else {
+            self.io.print(["Use exactly this command there. Repeating the one you ran here can begin a second cluster."])
         }
         self.io.print(["  \(self.command(self.completeFlags(plan) + ["--cluster-id", id]))"])
     }
@@ -293,7 +323,9 @@ extension HostRestore {
     private func resume(_ id: String, _ situation: Situation) throws {
         let (host, record) = (situation.host, situation.lineage.record)
         self.io.print(["This host has been restored to cluster \(id) already. To restore it again, use --new-restore."])
-        guard self.options.isApproved else { return }
+        guard self.options.isApproved else {
+            return self.io.print(host.isEtcdRunning ? [] : ["etcd is not running. To start it, add --approve."])
+        }
         try host.start()
         var restore = RecordedRestore(clusterID: id, replacedClusterID: nil, host: self.io.hostName, time: self.io.now)
         if !record.accepts(id) {

@@ -27,6 +27,10 @@ extension HostRestore {
         else { return .begin }
         let (names, own) = (InitialCluster(last.members).names, self.options.selection)
         let (agrees, isRecent) = (self.options.agree(with: last), self.isRecent(last))
+        // The other hosts may have completed the restore since this one was interrupted.
+        if situation.clusterID == last.clusterID, agrees, try situation.host.isInterrupted() {
+            return .alreadyRestored(clusterID: last.clusterID)
+        }
         if self.options.beginsNewRestore {
             // The same command on every host still makes one cluster.
             guard agrees, isRecent, last.parameters["newRestore"] != nil, last.target == self.options.targetText,
@@ -35,7 +39,9 @@ extension HostRestore {
         }
         if situation.clusterID == last.clusterID {
             let isWaiting = last.state == .pending && (own.target != .latest || names.count > 1 && !situation.live.hasQuorum)
-            return agrees && (own.snapshot != nil || isRecent && isWaiting)
+            // A target such as "10m" means a new point once the cluster serves, but not while this member is still starting.
+            let isStarting = names.count > 1 && !situation.live.hasQuorum && last.target == self.options.targetText
+            return agrees && (own.snapshot != nil || isRecent && (isWaiting || isStarting || self.options.hasFixedTarget))
                 ? .alreadyRestored(clusterID: last.clusterID) : .begin
         }
         guard names != [situation.host.name], try self.keptData(of: last.clusterID, on: situation.host) == nil else {

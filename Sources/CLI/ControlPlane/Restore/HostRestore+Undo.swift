@@ -32,7 +32,7 @@ extension HostRestore {
                   sudo quorate restore-host --undo\(pin) --approve
                 """)
         }
-        try host.replaceData(with: kept, keepingAs: aside, note: io.note)
+        try io.withoutInterruption { try host.replaceData(with: kept, keepingAs: aside, note: io.note) }
         io.print([
             "\(host.name) has the data from before the restore again. It serves once a majority of the hosts has.",
             "The restored data is in \(host.dataDirectory)/\(aside).", watchers,

@@ -12,6 +12,8 @@ package protocol HostRestoreIO {
     func isAPIServerReady(at url: String) -> Bool
     /// The cluster ID in the WAL of a `member` directory.
     func clusterID(of member: String) -> String?
+    /// Runs work that neither Ctrl-C nor a lost terminal may interrupt, because the control plane is stopped meanwhile.
+    func withoutInterruption(_ work: () throws -> Void) throws
     func print(_ lines: [String])
     /// Prints labeled values; nothing if there are none.
     func print(field: String, _ values: [String])

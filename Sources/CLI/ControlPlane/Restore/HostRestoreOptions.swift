@@ -36,6 +36,14 @@ package struct HostRestoreOptions: Sendable {
     /// The target in a form that is equal on all hosts that were given the same flags.
     var targetText: String { self.ago.map { "\($0.components.seconds)s ago" } ?? self.selection.target.description }
 
+    /// Whether the target means the same point whenever the command is run.
+    var hasFixedTarget: Bool {
+        switch self.selection.target {
+        case .revision, .time: self.ago == nil
+        case .latest, .beforeDelete: false
+        }
+    }
+
     /// The overrides that every host of a restore needs.
     var sharedFlags: [String] {
         (self.replacesRunningCluster ? ["--replace-running"] : []) + (self.allowsOtherCluster ? ["--allow-other-cluster"] : [])
