@@ -79,7 +79,7 @@ public struct StoreOwners: Sendable, Hashable {
     /// Assigned when the store is first claimed. It moves with the files, so it does not depend on where they are.
     package private(set) var storeID: String?
     /// The IDs that clusters remember from before this file was lost and written again.
-    private var formerStoreIDs: [String] = []
+    private(set) var formerStoreIDs: [String] = []
     /// The lease, identity and restores of each external cluster, by name. The module `ExternalBackups` interprets them.
     package var externalClusters = Mapping()
     /// Whether the file exists, and cannot be decoded.

@@ -109,6 +109,9 @@ package struct WriterElection: Sendable {
     private var followedClusterID: String?
     /// The result of the last step that succeeded.
     package private(set) var outcome: Outcome?
+    /// Whether that step made this controller the writer, or a standby that has seen the store's current cluster. The controller
+    /// of a restored copy stands by too, while it waits to replace that cluster or cannot reach its own.
+    package private(set) var servesCurrentCluster = false
 
     package init() {}
 
@@ -173,6 +176,7 @@ package struct WriterElection: Sendable {
         let (last, own, previous) = (self.watch.take(), candidate.lease, self.outcome)
         let stored = try StoreRecord(of: own.owner.cluster, in: owners, files)
         self.outcome = .noLease
+        self.servesCurrentCluster = false
         guard case (var record, let term)? = self.repaired(stored, candidate, owners, files), var lease = record.lease,
             lease.owner.cluster == own.owner.cluster
         else { return false }
@@ -180,6 +184,9 @@ package struct WriterElection: Sendable {
         let admission = self.admission(of: candidate, to: record, lease, isHolder: isHolder)
         defer { if record.current != nil, !record.isLegacy { self.remembered = record } }
         if admission == .refused {
+            // If the current cluster returns to these endpoints, it may have been restored.
+            self.inherited = nil
+            self.continuity = .unknown
             if lease.owner.uid == own.owner.uid, let current = record.current {
                 self.outcome = .excluded(lease, current: current)
             }
@@ -190,7 +197,12 @@ package struct WriterElection: Sendable {
             if case .writer(let held, _)? = previous, held.renewals == lease.renewals { lease.position = held.position }
             lease = Self.renewed(lease, by: candidate)
         } else if let liveness = self.standBy(for: lease, candidate, admission, after: last, at: uptime) {
-            self.outcome = .standby(lease, liveness)
+            var followed = lease
+            // The status must keep the highest term, unless a writer is at work in a lower one.
+            let isRenewed = last.map { $0.holder == lease.holder && $0.renewals < lease.renewals } ?? false
+            if !isRenewed, own.owner.uid == lease.owner.uid { followed.owner.term = max(lease.owner.term, own.owner.term) }
+            self.outcome = .standby(followed, liveness)
+            self.servesCurrentCluster = admission == .member && self.seen != nil
             // An earlier version's writer renews without a request, and any writer replaces a lease that is missing.
             let isDue = !stored.isLegacy && stored.lease == lease && lease.requestedRenewals < Self.renewalsPerRequest / 2
             guard isDue || !self.hasCheckedWriteAccess && !owners.isDamaged else { return false }
@@ -203,7 +215,9 @@ package struct WriterElection: Sendable {
         } else {
             // Standbys of an earlier version compete for the next term in their own file, so that term is left to them.
             let legacy = try WriterLease.readLegacy(of: own.owner.cluster, in: files)
-            lease.owner.term = max(lease.owner.term, term, legacy?.owner.term ?? 0) + (legacy == nil ? 1 : 2)
+            // A store that was set back has forgotten terms that the copies still enforce.
+            let known = own.owner.uid == lease.owner.uid ? own.owner.term : 0
+            lease.owner.term = max(lease.owner.term, term, known, legacy?.owner.term ?? 0) + (legacy == nil ? 1 : 2)
         }
         lease.holder = own.holder
         lease.host = own.host
@@ -232,6 +246,7 @@ package struct WriterElection: Sendable {
             self.wroteAt = uptime
         }
         self.outcome = .writer(lease, self.continuity)
+        self.servesCurrentCluster = true
         return isDue
     }
 
@@ -278,8 +293,11 @@ package struct WriterElection: Sendable {
             if stored.isLegacy, let known = remembered?.current, known.clusterID == stored.current?.clusterID {
                 record.current = known
             }
-            // Without conditional writes, a slow writer can undo a takeover.
-            let isUndone = candidate.role == .writer && owner.uid == lease.owner.uid && owner.term < lease.owner.term
+            // Without conditional writes, a slow writer can undo a takeover. So does a store that is set back, and its lease
+            // must not make a second writer of a former holder.
+            let isFormerHolder = stored.lease?.holder == lease.holder && stored.lease?.supportsFailover == true
+            let isUndone =
+                (candidate.role == .writer || isFormerHolder) && owner.uid == lease.owner.uid && owner.term < lease.owner.term
             if !isUndone { return (record, term) }
         }
         // A damaged file shows that the store is there, which a missing one does not.
@@ -293,7 +311,11 @@ package struct WriterElection: Sendable {
             lease.position = nil
         }
         let isNewOwner = stored.lease.map { $0.owner.uid != lease.owner.uid } ?? false
-        return (StoreRecord(current: remembered?.current, lease: lease, restores: isNewOwner ? [] : record.restores), term)
+        // A copy that has become the store has no lease, but knows its cluster. A new owner has superseded that one.
+        let copied = stored.lease == nil && candidate.role != nil ? stored.current : nil
+        return (
+            StoreRecord(current: remembered?.current ?? copied, lease: lease, restores: isNewOwner ? [] : record.restores), term
+        )
     }
 
     private func admission(of candidate: Candidate, to record: StoreRecord, _ lease: WriterLease, isHolder: Bool) -> Admission {

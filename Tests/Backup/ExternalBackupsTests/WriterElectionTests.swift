@@ -346,6 +346,76 @@ extension WriterElectionTests {
         #expect(record.current?.clusterID == "c2" && record.restores.map(\.replacedClusterID) == ["c1"] && record.lease == nil)
     }
 
+    @Test("A store that is set back neither revives a former writer nor repeats a term", arguments: [0, 2])
+    mutating func setBack(survivor: Int) throws {
+        self.run([0, 1, 2], seconds: 20)
+        let earlier = try self.files.read(".owners.json", at: 0, count: 1 << 20)
+        self.run([1], seconds: 40)
+        self.run([0, 1, 2], seconds: 20)
+        try self.files.put(".owners.json", earlier, if: .always)
+        self.run([survivor], seconds: 10)
+        #expect(self.all.map(\.term) == [nil, 1, nil])
+        self.run([survivor], seconds: 40)
+        #expect(self.all[survivor].term == 2)
+    }
+
+    @Test("A copy that becomes the store admits only its own cluster", arguments: ["production", "recreated"])
+    mutating func promotedCopy(uid: String) throws {
+        self.run([0], seconds: 20)
+        let copy = MemoryFiles()
+        try Controller.claim(self.all[0].candidate.lease.owner, in: copy)
+        try StoreRecord.copyLineage(of: "cp", from: self.files, to: copy)
+        self.files = copy
+        self.all[0].election = WriterElection()
+        self.all[0].candidate.cluster?.kubeSystemUID = uid
+        self.run([0], seconds: 60)
+        #expect((self.all[0].term != nil) == (uid == "production"))
+        #expect(try self.record.current?.kubeSystemUID == "production")
+    }
+
+    @Test("A restored copy's controller may not share the policy, even after a restart without its cluster")
+    mutating func restoredCopyStandsBy() throws {
+        self.run([0, 2], seconds: 20)
+        try self.recordRestore(to: "c2")
+        self.all[1].candidate.cluster?.clusterID = "c2"
+        self.run([1], seconds: 10)
+        #expect(self.all.map(\.election.servesCurrentCluster) == [true, false, true])
+        self.all[1].election = WriterElection()
+        self.all[1].candidate.cluster = nil
+        self.run([0, 1, 2], seconds: 20)
+        #expect(self.all.map(\.election.servesCurrentCluster) == [true, false, true])
+    }
+
+    @Test("A cluster that returns after another was in its place is not assumed to continue the archive")
+    mutating func restoredAfterExclusion() {
+        self.run([0, 1], seconds: 20)
+        for uid in ["production", "recreated", "production"] {
+            self.all[1].candidate.cluster?.kubeSystemUID = uid
+            self.run([1], seconds: 40)
+        }
+        guard case .writer(_, .unknown)? = self.all[1].election.outcome else {
+            Issue.record("\(self.all[1].election)")
+            return
+        }
+    }
+
+    @Test("Open files refuse changes as soon as a store with another ID is in place, although it lists the writer")
+    func swappedStore() throws {
+        var fenced = FencedFiles(files: self.files, writer: self.all[0].candidate.lease.owner, isClaimRequired: true)
+        fenced.requiredStoreID = { "own" }
+        func mount(_ fields: String) throws {
+            let text = #"{\#(fields) "owners": [{"cluster": "default/cp", "uid": "a", "term": 0}]}"#
+            try self.files.put(".owners.json", Array(text.utf8), if: .always)
+        }
+        for fields in ["", #""storeID": "own","#, #""storeID": "new", "formerStoreIDs": ["own"],"#] {
+            try mount(fields)
+            try fenced.put("piece", [1], if: .always)
+        }
+        try mount(#""storeID": "other","#)
+        #expect(throws: BackupError.self) { try fenced.put("piece", [2], if: .always) }
+        #expect(throws: BackupError.self) { try fenced.remove(["piece"]) }
+    }
+
     @Test("A standby repairs a damaged record if the writer is lost too")
     mutating func damagedWithoutWriter() throws {
         self.run([0, 1], seconds: 20)

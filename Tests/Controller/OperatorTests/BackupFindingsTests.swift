@@ -36,6 +36,16 @@ struct BackupFindingsTests {
         #expect(self.input.cluster.troubles.contains { $0.what == "Backups: RetentionPaused" })
     }
 
+    @Test("A standby remembers another store only once the writer has taken a snapshot there")
+    mutating func swappedStore() {
+        self.input.cluster.status.backup.writer = BackupWriter(uid: "u", term: 1, host: "cp-2", isStandby: true)
+        self.input.cluster.status.backup.storeID = "own"
+        self.input.observed.snapshots?.storeID = "other"
+        #expect(decide(self.input).status.backup.storeID == "own")
+        self.input.cluster.status.backup.lastSnapshot?.takenAt = Timestamp(seconds: 1)
+        #expect(decide(self.input).status.backup.storeID == "other")
+    }
+
     @Test("A new writer and a standby know of the damage that the last writer found")
     mutating func inheritedDamage() throws {
         let snapshot = try #require(self.input.observed.snapshots?.snapshots.last)

@@ -10,7 +10,8 @@ extension StoreWriter {
     /// - Parameter isClaimRequired: Whether to refuse a store that does not list this writer, such as an empty mount point.
     package func requireOwnership(of files: any BackupFiles, isClaimRequired: Bool) throws(BackupError) {
         let owners = try StoreOwners(reading: files)
-        if let requiredStoreID, owners.storeID != requiredStoreID {
+        // Earlier versions drop the ID, and the next claim puts it back.
+        if let requiredStoreID, let found = owners.storeID, !(owners.formerStoreIDs + [found]).contains(requiredStoreID) {
             throw BackupError(OwnershipConflict.missing, in: files.uri)
         }
         guard let entry = owners[self.uid] else {
@@ -34,6 +35,8 @@ package struct FencedFiles: BackupFiles {
     let files: any BackupFiles
     let writer: StoreWriter
     let isClaimRequired: Bool
+    /// Returns the ID that the store must have now. It can become known, or change, while these files are in use.
+    package var requiredStoreID: @Sendable () -> String? = { nil }
 
     package init(files: any BackupFiles, writer: StoreWriter, isClaimRequired: Bool = false) {
         self.files = files
@@ -78,7 +81,9 @@ package struct FencedFiles: BackupFiles {
     }
 
     fileprivate func owned() throws(BackupError) -> any BackupFiles {
-        try self.writer.requireOwnership(of: self.files, isClaimRequired: self.isClaimRequired)
+        var writer = self.writer
+        writer.requiredStoreID = self.requiredStoreID() ?? writer.requiredStoreID
+        try writer.requireOwnership(of: self.files, isClaimRequired: self.isClaimRequired)
         return self.files
     }
 }

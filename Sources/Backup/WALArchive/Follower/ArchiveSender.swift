@@ -183,7 +183,9 @@ actor ArchiveSender {
     private func opened() throws(ArchiveError) -> ArchiveMirror {
         if let mirror { return mirror }
         let files = try self.files()
-        try ArchiveError.wrapping { try self.route.writer?.requireOwnership(of: files, isClaimRequired: true) }
+        var writer = self.route.writer
+        writer?.requiredStoreID = self.route.storeID.value
+        try ArchiveError.wrapping { try writer?.requireOwnership(of: files, isClaimRequired: true) }
         let mirror = ArchiveMirror(
             spool: self.route.root, files: files, cluster: self.route.cluster, disk: self.disk,
             settings: self.route.mirrorSettings)
@@ -209,7 +211,8 @@ extension LogArchives.Source.Route {
         }
         let pieced = files as? PiecedFiles ?? PiecedFiles(files)
         guard let writer else { return pieced }
-        return PiecedFiles(
-            FencedFiles(files: pieced.files, writer: writer, isClaimRequired: true), readsAtOnce: pieced.readsAtOnce)
+        var fenced = FencedFiles(files: pieced.files, writer: writer, isClaimRequired: true)
+        fenced.requiredStoreID = { [storeID] in storeID.value }
+        return PiecedFiles(fenced, readsAtOnce: pieced.readsAtOnce)
     }
 }

@@ -65,6 +65,8 @@ public final class LogArchives: Sendable {
         package var kept: KeptSnapshots?
         /// Who must own the backup store for the archive there to be changed; nil to skip that check.
         package var writer: StoreWriter?
+        /// The ID that `store` must have for that; nil if any will do.
+        package var storeID: String?
         /// How the archive is stored in `store`.
         package var encoding = Encoding.plain
         /// How many bytes may wait in `root` to be uploaded to `store`.
@@ -102,6 +104,7 @@ public final class LogArchives: Sendable {
             var uploadDelay: Duration
             var writer: StoreWriter?
             var encoding: Encoding
+            let storeID = ExpectedStoreID()
         }
 
         var route: Route {
@@ -222,16 +225,18 @@ public final class LogArchives: Sendable {
         if let former { await self.stop(former) }
         let following = self.state.withLock { state -> Following? in
             guard state.leads else { return nil }
+            let route = state.followed[key]?.route ?? source.route
+            route.storeID.set(source.storeID)
             if let following = state.followed[key] { return following }
             let follower = LogArchiveFollower(
                 source, disk: self.disk, on: self.thread(named: "archives", for: source.root), clock: self.clock,
                 connector: connector)
             let sender = ArchiveSender(
-                source.route, in: self.buckets, disk: self.disk, on: self.thread(named: "archives.send", for: source.root))
+                route, in: self.buckets, disk: self.disk, on: self.thread(named: "archives.send", for: source.root))
             // One that was let go may still be changing what is here.
             let settled = Task { await sender.settle() }
             let worker = HousekeepingWorker(
-                source.route, in: self.buckets, holds: self.holds, disk: self.disk,
+                route, in: self.buckets, holds: self.holds, disk: self.disk,
                 on: self.thread(named: "archives.retain", for: source.root))
             let sending = Task { [clock, tell] in
                 await settled.value
@@ -246,7 +251,7 @@ public final class LogArchives: Sendable {
                 Task { [clock] in await Self.listen(follower, connector, clock) },
                 Task { [clock, tell] in await Self.housekeep(follower, worker, clock, tell) },
             ]
-            state.followed[key] = Following(route: source.route, follower: follower, tasks: tasks, sending: (sender, sending))
+            state.followed[key] = Following(route: route, follower: follower, tasks: tasks, sending: (sender, sending))
             return state.followed[key]
         }
         guard let following else { return nil }
@@ -326,6 +331,17 @@ public final class LogArchives: Sendable {
         }
     }
 
+}
+
+/// The ID that a route's store must have. All instances are equal, so that learning the ID does not restart the archive.
+final class ExpectedStoreID: Sendable, Hashable {
+    private let id = Mutex<String?>(nil)
+
+    var value: String? { self.id.withLock { $0 } }
+
+    func set(_ id: String?) { self.id.withLock { $0 = id } }
+    func hash(into hasher: inout Hasher) {}
+    static func == (left: ExpectedStoreID, right: ExpectedStoreID) -> Bool { true }
 }
 
 /// The last state that a follower reported, for callers that must not wait for its thread.

@@ -174,7 +174,10 @@ final class CopyWorker: Sendable {
     /// Blocks.
     private func fencedFiles(_ job: CopyJob) throws(BackupError) -> FencedFiles {
         let files = try self.openFiles(self.location.store)
-        return FencedFiles(files: (files as? PiecedFiles)?.files ?? files, writer: job.owner.writer, isClaimRequired: true)
+        var fenced = FencedFiles(
+            files: (files as? PiecedFiles)?.files ?? files, writer: job.owner.writer, isClaimRequired: true)
+        fenced.requiredStoreID = { [weak self] in self?.state.withLock { $0.job?.owner.storeID } }
+        return fenced
     }
 
     // MARK: The WAL

@@ -177,10 +177,7 @@ extension LiveObserver {
                 ? KeptSnapshots(
                     observed.snapshots, cluster, retention: StoreRetention(cluster, cluster.status, observed.snapshots)) : nil,
             writer: places.snapshotOwner.writer)
-        // A change of the writer restarts the archive, so the ID is required only while another store is in this one's place.
-        if observed.snapshots?.conflict == .missing, observed.snapshots?.storeID != nil {
-            source.writer?.requiredStoreID = places.snapshotOwner.storeID
-        }
+        source.storeID = places.snapshotOwner.storeID
         source.encoding = places.encoding
         source.spoolLimit = spec.spoolLimit
         source.newestSnapshotEntry = observed.snapshots?.snapshots.last { $0.labels.clusterID == places.timelineID }?.lastEntry

@@ -99,10 +99,7 @@ extension ExternalTasks {
     private func isWriterOrStandby(_ cluster: EtcdCluster) -> Bool {
         guard let state = self.elections.lastResult(for: cluster.metadata.uid), state.store == ClusterPaths(cluster).backups
         else { return false }
-        switch state.election.outcome {
-        case .writer?, .standby?: return true
-        default: return false
-        }
+        return state.election.servesCurrentCluster
     }
 
     private func exchange(

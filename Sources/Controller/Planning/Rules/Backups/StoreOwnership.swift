@@ -20,6 +20,12 @@ extension BackupRules {
         guard let listing = self.input.observed.snapshots, listing.conflict != .missing,
             listing.storeID != nil || snapshot.uri != self.status.backup.lastSnapshot?.uri
         else { return }
+        // A standby lists any store. Only a new snapshot shows that the writer has accepted another one at this location.
+        if self.status.isStandby, self.status.backup.storeID != nil, let last = self.status.backup.lastSnapshot,
+            snapshot.labels.takenAt <= last.takenAt, FileName(snapshot.uri).folder == FileName(last.uri).folder
+        {
+            return
+        }
         self.state.backup.storeID = listing.storeID
     }
 
