@@ -17,7 +17,7 @@ extension FileSnapshotStore {
         _ manifest: SnapshotManifest, from source: any BackupFiles, while mayContinue: @Sendable () -> Bool
     ) async throws(BackupError) -> Bool {
         try Self.checkName(manifest.name)
-        let (directory, threads, inspect) = (self.directory, self.threads, self.inspect)
+        let (directory, threads) = (self.directory, self.threads)
         let name = SnapshotDirectory.snapshot(manifest.name)
         guard try await threads.store.run({ () throws(BackupError) in try directory.lacksFile(of: manifest) }) else {
             return false
@@ -26,25 +26,51 @@ extension FileSnapshotStore {
             throw BackupError(.notFound, "\(manifest.uri): was removed before it could be copied")
         }
         try await self.requireSpace(for: manifest.storedBytes)
+        try await self.writeCopy(manifest.name, isEncoded: manifest.stored != nil) { offset async throws(BackupError) in
+            guard offset < file.size else { return .end(manifest) }
+            guard mayContinue() else { return nil }
+            let bytes = try await threads.reader.run { () throws(BackupError) in
+                try source.read(file, at: offset, count: Self.copyChunkSize)
+            }
+            return bytes.isEmpty ? .end(manifest) : .bytes(bytes)
+        }
+        return true
+    }
+
+    /// Receives a snapshot that this store lacks while another store writes it, with the same checks as a copy.
+    /// - Parameter isEncoded: Whether the bytes are compressed or encrypted.
+    package func receive(
+        _ name: String, isEncoded: Bool, from relay: SnapshotRelay, while mayContinue: @Sendable () -> Bool
+    ) async throws(BackupError) {
+        try Self.checkName(name)
+        try await self.writeCopy(name, isEncoded: isEncoded) { _ async throws(BackupError) in
+            let part = await relay.next()
+            return mayContinue() ? part : nil
+        }
+    }
+
+    /// - Parameter next: Returns the part at an offset, or nil to stop.
+    private func writeCopy(
+        _ name: String, isEncoded: Bool, next: (Int64) async throws(BackupError) -> SnapshotRelay.Part?
+    ) async throws(BackupError) {
+        let (directory, threads, inspect) = (self.directory, self.threads, self.inspect)
         let writer = try await threads.store.run { () throws(BackupError) in
-            try FileSnapshotWriter(manifest.name, directory, threads, inspect, nil, isCopy: true)
+            try FileSnapshotWriter(name, directory, threads, inspect, nil, isCopy: true)
         }
         do throws(BackupError) {
-            var check = StoredBytesCheck(manifest: manifest)
-            while check.size < file.size {
-                guard mayContinue() else { throw BackupError(.unavailable, "\(manifest.uri): copying was stopped") }
-                let before = check
-                let (bytes, after) = try await threads.reader.run { () throws(BackupError) in
-                    let bytes = try source.read(file, at: before.size, count: Self.copyChunkSize)
-                    return (bytes, before.adding(bytes))
+            var check = StoredBytesCheck(isEncoded: isEncoded)
+            while let part = try await next(check.size) {
+                switch part {
+                case .bytes(let bytes):
+                    let before = check
+                    check = try await threads.writer.run { () throws(BackupError) in before.adding(bytes) }
+                    try await writer.write(bytes)
+                case .end(let manifest):
+                    try check.finish(manifest)
+                    return try await writer.commit(copyOf: manifest)
                 }
-                guard !bytes.isEmpty else { break }
-                check = after
-                try await writer.write(bytes)
             }
-            try check.finish()
-            try await writer.commit(copyOf: manifest)
-            return true
+            throw BackupError(.unavailable, "\(directory.uri(name)): copying was stopped")
         } catch {
             await writer.abandon()
             throw error
@@ -66,27 +92,27 @@ extension SnapshotDirectory {
 
 /// Compares the bytes of a snapshot's file with its manifest.
 private struct StoredBytesCheck: Sendable {
-    let manifest: SnapshotManifest
+    let isEncoded: Bool
     private(set) var size: Int64 = 0
     private var plain = TrailingHash()
     private var encoded = SHA256()
 
-    init(manifest: SnapshotManifest) {
-        self.manifest = manifest
+    init(isEncoded: Bool) {
+        self.isEncoded = isEncoded
     }
 
     func adding(_ bytes: [UInt8]) -> StoredBytesCheck {
         var check = self
         check.size += Int64(bytes.count)
-        if self.manifest.stored == nil { check.plain.update(bytes) } else { check.encoded.update(bytes) }
+        if self.isEncoded { check.encoded.update(bytes) } else { check.plain.update(bytes) }
         return check
     }
 
-    func finish() throws(BackupError) {
-        let stored = self.manifest.stored
-        let found = if stored == nil { try self.plain.check(self.manifest.uri) } else { hexadecimal(self.encoded.finalize()) }
-        guard self.size == self.manifest.storedBytes, found == stored?.sha256 ?? self.manifest.sha256 else {
-            throw BackupError(.damaged, "\(self.manifest.uri): does not match its manifest")
+    func finish(_ manifest: SnapshotManifest) throws(BackupError) {
+        let stored = manifest.stored
+        let found = if stored == nil { try self.plain.check(manifest.uri) } else { hexadecimal(self.encoded.finalize()) }
+        guard self.size == manifest.storedBytes, found == stored?.sha256 ?? manifest.sha256 else {
+            throw BackupError(.damaged, "\(manifest.uri): does not match its manifest")
         }
     }
 }

@@ -15,6 +15,7 @@ final class FileSnapshotWriter: SnapshotWriter {
         /// Until it has its name or is dropped.
         var upload: (any BackupUpload)?
         var encoder: SnapshotEncoder?
+        var relays: [SnapshotRelay] = []
         var hash = TrailingHash()
         /// It accepts no more bytes.
         var isComplete = false
@@ -64,15 +65,21 @@ final class FileSnapshotWriter: SnapshotWriter {
         self.state = Mutex(State(upload: upload, encoder: encoder))
     }
 
+    func setRelays(_ relays: [SnapshotRelay]) { self.state.withLock { $0.relays = relays } }
+
     func write(_ bytes: [UInt8]) async throws(BackupError) {
-        try await self.threads.writer.run { () throws(BackupError) in
-            try self.endingOnFailure { state throws(BackupError) in
+        let relays = try await self.threads.writer.run { () throws(BackupError) -> [SnapshotRelay] in
+            try self.endingOnFailure { state throws(BackupError) -> [SnapshotRelay] in
                 guard let upload = state.upload, !state.isComplete else { throw self.ended }
-                try upload.write(try state.encoder?.encode(bytes, isLast: false) ?? bytes)
+                let stored = try state.encoder?.encode(bytes, isLast: false) ?? bytes
+                for relay in state.relays { relay.send(.bytes(stored)) }
+                try upload.write(stored)
                 try self.scanner?.scan(bytes)
                 state.hash.update(bytes)
+                return state.relays
             }
         }
+        for relay in relays { await relay.waitForSpace() }
     }
 
     func commit(_ labels: SnapshotLabels) async throws(BackupError) -> SnapshotManifest {
@@ -122,6 +129,7 @@ final class FileSnapshotWriter: SnapshotWriter {
                 guard !state.hasEnded else { throw self.ended }
                 let manifest = try self.install(found, labels, &state)
                 state.hasEnded = true
+                for relay in state.relays { relay.send(.end(manifest)) }
                 // One that stays is removed later: its snapshot has a manifest.
                 try? self.directory.files.remove([SnapshotDirectory.mark(self.name)])
                 return manifest
@@ -177,7 +185,10 @@ final class FileSnapshotWriter: SnapshotWriter {
             throw BackupError(.incomplete, "\(self.name): the stream was truncated or damaged in transit: \(error.message)")
         }
         let scanned = try self.scanner?.finish()
-        if let rest = try state.encoder?.encode([], isLast: true) { try upload.write(rest) }
+        if let rest = try state.encoder?.encode([], isLast: true) {
+            for relay in state.relays { relay.send(.bytes(rest)) }
+            try upload.write(rest)
+        }
         let stored = state.encoder?.stored
         try self.publish(upload, ofSize: stored?.sizeBytes ?? hash.count, labels, &state)
         let contents = if let scanned { scanned } else { try self.inspect(path, self.directory.disk) }

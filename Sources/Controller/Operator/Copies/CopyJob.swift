@@ -6,13 +6,24 @@ internal import Resources
 internal import Runtimes
 internal import WALArchive
 
+/// A snapshot that is about to be streamed to the first store.
+struct PendingSnapshot: Sendable {
+    let name: String
+    let labels: SnapshotLabels
+    /// The size of the member's database.
+    let sizeBytes: Int64
+    let isEncoded: Bool
+    /// Listed just before, so it may be newer than the last turn's listing.
+    let firstStore: SnapshotListing
+}
+
 /// What one turn of the reconciler knows that a copy needs, and the decisions that follow from it. Pure.
 struct CopyJob: Sendable {
     let cluster: EtcdCluster
     let paths: ClusterPaths
     let location: CopyLocation
     /// The first store's snapshots that may be copied, oldest first.
-    let snapshots: [SnapshotManifest]
+    private(set) var snapshots: [SnapshotManifest]
     let archive: ArchiveObservation?
     /// What the spool has of the current timeline, and where that ends. Nil unless this controller archives it.
     let spool: (archive: ArchiveObservation, end: SpoolEnd)?
@@ -26,13 +37,10 @@ struct CopyJob: Sendable {
 
     init(_ cluster: EtcdCluster, _ paths: ClusterPaths, _ observed: ObservedCluster, copy place: Int) {
         let (status, listing, location) = (cluster.status, observed.snapshots, paths.copies[place])
-        let damaged = status.backup.verification?.results(for: []).damagedSnapshots ?? [:]
         self.cluster = cluster
         self.paths = paths
         self.location = location
-        self.snapshots = SnapshotLineage(cluster, status, listing).own.filter {
-            damaged[$0.name] == nil && $0.coldStorageClass == nil
-        }
+        self.snapshots = Self.copyable(in: listing, cluster)
         self.archive = observed.archive.flatMap { $0.clusterID == status.currentTimeline ? $0 : nil }
         self.spool = observed.archive.flatMap { first in
             guard let spool = first.spool, spool.clusterID == status.currentTimeline, let end = spool.end else { return nil }
@@ -64,6 +72,27 @@ struct CopyJob: Sendable {
         // A pin follows its snapshot. An unpin applies to the copy only by the annotation, like any other removal.
         for name in listing?.pinned ?? [] where owner.pinChanges[name] == nil { owner.pinChanges[name] = true }
         self.owner = owner
+    }
+
+    private static func copyable(in listing: SnapshotListing?, _ cluster: EtcdCluster) -> [SnapshotManifest] {
+        let damaged = cluster.status.backup.verification?.results(for: []).damagedSnapshots ?? [:]
+        return SnapshotLineage(cluster, cluster.status, listing).own.filter {
+            damaged[$0.name] == nil && $0.coldStorageClass == nil
+        }
+    }
+
+    /// Whether a snapshot that is being taken would be the next one to copy, if the first store had it already.
+    func wants(_ snapshot: PendingSnapshot, in listing: SnapshotListing) -> Bool {
+        // Its contents are not known yet, so it counts as the newest of its timeline.
+        let contents = SnapshotContents(
+            revision: .max, compactRevision: 0, raftIndex: .max, raftTerm: 0, keys: 0, rows: 0, members: [])
+        var (job, first) = (self, snapshot.firstStore)
+        first.snapshots.append(
+            SnapshotManifest(
+                name: snapshot.name, uri: "", labels: snapshot.labels, sizeBytes: snapshot.sizeBytes, sha256: "",
+                contents: contents, previous: ""))
+        job.snapshots = Self.copyable(in: first, self.cluster)
+        return listing.conflict == nil && job.missing(from: listing).first?.name == snapshot.name
     }
 
     /// The results of verifying this copy.

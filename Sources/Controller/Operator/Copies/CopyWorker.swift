@@ -72,6 +72,9 @@ final class CopyWorker: Sendable {
         var lacksSpoolSince: Duration?
         var isStopped = false
         var snapshotLane = Lane<SnapshotInput>()
+        /// A snapshot that was received as it was taken. The lane waits, at most until this uptime, for a turn to see it in the
+        /// first store. Otherwise that store would seem to be behind, and retention would act on an outdated job.
+        var received: (name: String, until: Duration)?
         var walLane = Lane<SpoolInput>()
         var catchUpLane = Lane<CatchUpInput>()
         /// Rises when the copy needs WAL that the spool does not have.
@@ -291,11 +294,53 @@ final class CopyWorker: Sendable {
 
     // MARK: Snapshots and retention
 
+    /// Takes the snapshot lane for ``receive(_:from:_:)``, which must follow.
+    /// - Returns: Nil if the lane is busy or failing, or the copy is not known to be the cluster's.
+    func reserveSnapshotLane() -> CopyJob? {
+        self.state.withLock { state -> CopyJob? in
+            guard let job = state.job, job.mayCopy, let listing = state.observation.snapshots, listing.conflict == nil,
+                !state.snapshotLane.isRunning, state.snapshotLane.failures == 0
+            else { return nil }
+            state.snapshotLane.isRunning = true
+            return job
+        }
+    }
+
+    /// Stores a snapshot as it is taken, and releases the lane. After a failure, the catch-up retries and reports the cause.
+    func receive(_ snapshot: PendingSnapshot, from relay: SnapshotRelay, _ job: CopyJob) async {
+        let isStored = (try? await self.store(snapshot, from: relay, job)) ?? false
+        relay.cancel()
+        let until = self.clock.uptime() + .seconds(30)
+        self.state.withLock { state in
+            if isStored { state.received = (snapshot.name, until) }
+            state.snapshotLane.isRunning = false
+            state.snapshotLane.input = nil
+        }
+    }
+
+    private func store(_ snapshot: PendingSnapshot, from relay: SnapshotRelay, _ job: CopyJob) async throws -> Bool {
+        let opened = self.openStore(self.location.store)
+        guard self.mayContinue, job.wants(snapshot, in: try await opened.list(of: job.owner)),
+            let store = try await opened.claimed(by: job.owner) as? FileSnapshotStore
+        else { return false }
+        // Stores may share a file system, where a copy must not take the space that the first store needs.
+        let (total, overflows) = snapshot.sizeBytes.multipliedReportingOverflow(by: Int64(job.paths.copies.count + 1))
+        try await store.requireSpace(for: overflows ? .max : total)
+        try await store.receive(snapshot.name, isEncoded: snapshot.isEncoded, from: relay) { self.mayContinue }
+        return true
+    }
+
     /// Lists the copy, copies snapshots and applies retention, if that is due and not running.
     func copySnapshots() async {
         let uptime = self.clock.uptime()
         let isStarted = self.state.withLock { state in
             guard let job = state.job else { return false }
+            if let (name, until) = state.received, uptime < until, job.mayCopy,
+                !job.snapshots.contains(where: { $0.name == name })
+            {
+                return false
+            }
+            state.received = nil
             let input = SnapshotInput(
                 snapshots: job.snapshots.map(\.name), owner: job.owner,
                 restoreSnapshots: job.cluster.status.backup.restoreSnapshots,

@@ -1,5 +1,6 @@
 internal import Backups
 public import ClusterState
+internal import Codecs
 internal import Domain
 internal import EtcdAPI
 internal import EtcdWire
@@ -346,15 +347,19 @@ extension LiveExecutor {
             if labels.externalClusterID == nil { labels.clusterID = clusterID }
             labels.etcdVersion = status.version
             labels.memberHash = await self.memberHash(at: status.header.revision, endpoint, places)
-            try await connection.snapshot { chunk in
-                if let full = batch.add(chunk.blob) { try await writer.write(full) }
+            let pending = PendingSnapshot(
+                name: name, labels: labels, sizeBytes: status.dbSize, isEncoded: !places.encoding.isPlain, firstStore: listing)
+            return try await self.copies.relaying(pending, from: writer, places, clock: self.clock) {
+                try await connection.snapshot { chunk in
+                    if let full = batch.add(chunk.blob) { try await writer.write(full) }
+                    report(batch.progress(of: status.dbSize))
+                }
+                try await writer.write(batch.take())
+                try Task.checkCancellation()
+                batch.finish()
                 report(batch.progress(of: status.dbSize))
+                return try await writer.commit(pending.labels)
             }
-            try await writer.write(batch.take())
-            try Task.checkCancellation()
-            batch.finish()
-            report(batch.progress(of: status.dbSize))
-            return try await writer.commit(labels)
         } catch {
             await writer.abandon()
             throw error

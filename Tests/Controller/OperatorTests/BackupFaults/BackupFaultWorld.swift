@@ -47,6 +47,8 @@ final class BackupFaultWorld {
     /// Whether faults and restores concern the copy instead of the first store.
     var isCopySelected = false
     var copyError: BackupError.Code?
+    /// Called with the name of each file that the controller reads in the first store's bucket.
+    var onBucketRead: (@Sendable (String) -> Void)?
     var random: SeededRandom
     var host = ControllerHost(volume: SimulatedDisk(seed: 2))
     var stored: SteppedController.StoredState
@@ -180,7 +182,9 @@ final class BackupFaultWorld {
         guard let controller else { return }
         // Only the controller's requests fail, not those with which the test damages and reads the bucket.
         for (bucket, error) in [(self.bucket, self.bucketError), (self.copy, self.copyError)] {
-            bucket.fail { [process = controller.disk] operation, _ in
+            let onRead = bucket === self.bucket ? self.onBucketRead : nil
+            bucket.fail { [process = controller.disk] operation, name in
+                if operation == .read { onRead?(name) }
                 guard process.survives(isChange: ![.list, .stat, .read].contains(operation)) else {
                     return .refusal(.unavailable)
                 }

@@ -3,7 +3,7 @@ internal import ClusterState
 internal import Platform
 internal import Resources
 
-// A snapshot is normally streamed once, to the first store, and copied from there. While that store accepts none, each copy
+// A snapshot is normally streamed once, to all stores at the same time. While the first store accepts none, each copy
 // gets fallback snapshots straight from a member. They have no `EtcdSnapshot`: requests keep waiting for the first store.
 
 extension BackupRules {
