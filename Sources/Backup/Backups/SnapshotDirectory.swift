@@ -68,7 +68,11 @@ package struct SnapshotDirectory: Sendable {
 
         var listing: SnapshotListing {
             var listing = SnapshotListing(snapshots: self.whole.compactMap { self.links[$0]?.manifest }, damaged: self.damaged)
+            let unlisted = Set(self.links.keys).subtracting(self.whole).sorted().compactMap { self.links[$0]?.manifest }
+            let divergences = Dictionary(grouping: unlisted.divergences, by: \.timelineID)
             for place in listing.snapshots.indices {
+                let timeline = listing.snapshots[place].labels.clusterID
+                listing.snapshots[place].inheritedDivergences = divergences[timeline] ?? []
                 listing.snapshots[place].coldStorageClass = self.cold[listing.snapshots[place].name]
             }
             listing.unreadable = self.unreadable

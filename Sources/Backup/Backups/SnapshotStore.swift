@@ -178,6 +178,8 @@ public struct SnapshotManifest: Sendable, Hashable {
     public var stored: StoredForm?
     /// The ``BackupFile/coldStorageClass`` of the snapshot's file. It comes from a listing, and is not stored.
     package var coldStorageClass: String?
+    /// The divergences of its timeline in manifests that a listing leaves out, because their snapshots are damaged. Not stored.
+    package var inheritedDivergences: [Divergence] = []
 
     /// The entry of the WAL archive that the snapshot ends with. An external cluster's entries are numbered by revision.
     package var lastEntry: UInt64 {

@@ -24,6 +24,7 @@ extension SnapshotManifest {
     package var ignoringColdStorage: SnapshotManifest {
         var manifest = self
         manifest.coldStorageClass = nil
+        manifest.inheritedDivergences = []
         return manifest
     }
 }

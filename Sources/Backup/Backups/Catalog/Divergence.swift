@@ -63,7 +63,7 @@ extension [SnapshotManifest] {
     /// What the manifests record, each once, oldest first.
     package var divergences: [Divergence] {
         var seen: Set<Divergence> = []
-        return self.flatMap(\.labels.divergences).filter { seen.insert($0).inserted }
+        return self.flatMap { $0.labels.divergences + $0.inheritedDivergences }.filter { seen.insert($0).inserted }
     }
 }
 

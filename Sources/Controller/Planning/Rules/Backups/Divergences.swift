@@ -67,9 +67,10 @@ extension BackupRules {
 }
 
 extension RuleContext {
-    /// What the next manifest records: the pending divergences, and the earlier ones of which backups remain.
+    /// What the next manifest records: the pending divergences, and the earlier ones of which backups remain in any store.
     var divergences: [Divergence] {
-        let snapshots = self.input.observed.snapshots?.snapshots ?? []
+        let listings = [self.input.observed.snapshots] + self.input.observed.copies.map(\.snapshots)
+        let snapshots = listings.flatMap { $0?.snapshots ?? [] }
         let pending = self.status.backup.divergences.map { Divergence($0) }
         let earlier = snapshots.divergences.filter { divergence in
             !pending.contains(divergence) && snapshots.contains { $0.labels.takenAt <= divergence.foundAt }
