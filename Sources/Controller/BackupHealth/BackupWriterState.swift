@@ -268,11 +268,16 @@ package struct BackupWriterState {
         if let pause = self.retentionPause {
             findings.append(BackupFinding(pause.severity, "RetentionPaused", "No snapshot expires \(pause.period)."))
         }
-        if let file = self.observed.snapshots?.damaged.keys.min(), self.recentDamage == nil {
+        func addOlderDamage(in listing: SnapshotListing?, copy: String?) {
+            guard let file = listing?.damaged.keys.min() else { return }
             let message =
                 "\(file) is damaged or missing, which can keep old WAL from expiring. Put that snapshot's files back. Otherwise, "
                 + "move away what is left of them, and wait until retention removes the snapshot that follows it."
-            findings.append(BackupFinding(.warning, "OlderFilesDamaged", message))
+            findings.append(BackupFinding(.warning, "OlderFilesDamaged", message, copy: copy))
+        }
+        if self.recentDamage == nil { addOlderDamage(in: self.observed.snapshots, copy: nil) }
+        for copy in self.status.backup.copies where copy.ready == .true {
+            addOlderDamage(in: self.observed.copies.first { $0.name == copy.name }?.snapshots, copy: copy.name)
         }
         return findings
     }

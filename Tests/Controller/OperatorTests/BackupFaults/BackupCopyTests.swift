@@ -190,7 +190,8 @@ struct BackupCopyTests {
             try world.copy.remove(["\(name).manifest.json"])
         }
         try await world.run(for: .seconds(120))
-        #expect(try world.checkCopy() && world.copyStatus?.message == "" && Self.snapshots(in: world.copy) == names)
+        #expect(try world.checkCopy() && Self.snapshots(in: world.copy) == names)
+        #expect(!world.status.backup.findings.contains { $0.reason == "OlderFilesDamaged" })
         try world.checkNoDamageWasCopied()
     }
 

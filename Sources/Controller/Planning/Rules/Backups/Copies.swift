@@ -36,13 +36,8 @@ extension BackupRules {
         } else {
             problem = problem ?? (.unknown, "CatchingUp", "It has not been listed yet.")
         }
-        (status.ready, status.reason, status.message) = problem ?? (.true, "UpToDate", Self.damageNote(on: copy))
+        (status.ready, status.reason, status.message) = problem ?? (.true, "UpToDate", "")
         return status
-    }
-
-    /// Damage to an older snapshot does not affect the newest data, but lets the copy grow.
-    private static func damageNote(on copy: CopyObservation) -> String {
-        copy.snapshots?.damaged.keys.min().map { "It is up to date, but \(Self.olderDamageAdvice(on: $0))" } ?? ""
     }
 
     private func window(of copy: CopyObservation, _ catalog: BackupCatalog, _ old: BackupCopyStatus) -> RecoveryWindow? {
@@ -134,12 +129,6 @@ extension BackupRules {
 }
 
 extension RuleContext {
-    /// What an older snapshot's damaged file means for a store, and what to do about it.
-    static func olderDamageAdvice(on file: String) -> String {
-        "\(file) is damaged or missing, which can keep old WAL from expiring. Put that snapshot's files back. Otherwise, "
-            + "move away what is left of them, and wait until retention removes the snapshot that follows it."
-    }
-
     /// Names the copy with the newest data, to end a message about a first store that cannot be used; empty if there is none.
     var copyRemedy: String {
         let usable = self.status.backup.copies.filter { $0.reason != EmptyStoreAcceptance.reason }
