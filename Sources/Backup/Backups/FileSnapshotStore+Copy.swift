@@ -10,7 +10,7 @@ extension FileSnapshotStore {
     ///
     /// The manifest is linked into this store's own chain. The other store may skip numbers, or begin again after it was lost.
     /// What an interrupted copy has left is replaced, and so is a file that is missing or has the wrong size.
-    /// - Parameter mayContinue: Asked before each read.
+    /// - Parameter mayContinue: Asked before each read, and after the last.
     /// - Returns: False if the snapshot is here already, or its manifest is damaged or lost, which only retention repairs.
     /// - Throws: ``BackupError/Code/damaged`` if the bytes do not match, and ``BackupError/Code/notFound`` if they are gone.
     package func copy(
@@ -27,8 +27,8 @@ extension FileSnapshotStore {
         }
         try await self.requireSpace(for: manifest.storedBytes)
         try await self.writeCopy(manifest.name, isEncoded: manifest.stored != nil) { offset async throws(BackupError) in
-            guard offset < file.size else { return .end(manifest) }
             guard mayContinue() else { return nil }
+            guard offset < file.size else { return .end(manifest) }
             let bytes = try await threads.reader.run { () throws(BackupError) in
                 try source.read(file, at: offset, count: Self.copyChunkSize)
             }

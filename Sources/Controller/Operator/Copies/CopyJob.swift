@@ -111,7 +111,13 @@ struct CopyJob: Sendable {
         for snapshot in self.snapshots where !timelines.contains(snapshot.labels.clusterID) {
             timelines.append(snapshot.labels.clusterID)
         }
+        // A fallback snapshot may have begun a timeline that the first store does not have yet.
+        let unshared = listing.snapshots.map(\.labels).filter { !timelines.contains($0.clusterID) }
+        let current = self.cluster.status.currentTimeline
         timelines.removeFirst(timelines.lastIndex(where: copied.contains) ?? 0)
+        timelines.removeAll { id in
+            id != current && unshared.contains { $0.clusterID == current || $0.ancestorClusterIDs.contains(id) }
+        }
         let absent = self.snapshots.filter {
             !present.contains($0.name) && listing.damaged["\($0.name).manifest.json"] == nil
         }

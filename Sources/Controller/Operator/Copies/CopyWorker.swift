@@ -75,6 +75,8 @@ final class CopyWorker: Sendable {
         /// A snapshot that was received as it was taken. The lane waits, at most until this uptime, for a turn to see it in the
         /// first store. Otherwise that store would seem to be behind, and retention would act on an outdated job.
         var received: (name: String, until: Duration)?
+        /// The timelines of the fallback snapshots that were added since the snapshot lane began its last listing.
+        var fallbackTimelines: Set<String> = []
         var walLane = Lane<SpoolInput>()
         var catchUpLane = Lane<CatchUpInput>()
         /// Rises when the copy needs WAL that the spool does not have.
@@ -163,6 +165,7 @@ final class CopyWorker: Sendable {
         self.state.withLock { state in
             state.observation.snapshots?.snapshots.removeAll { $0.name == snapshot.name }
             state.observation.snapshots?.snapshots.append(snapshot)
+            state.fallbackTimelines.insert(snapshot.labels.clusterID)
             state.snapshotLane.input = nil
         }
     }
@@ -362,6 +365,7 @@ final class CopyWorker: Sendable {
     /// Lists the copy, and makes one change.
     /// - Returns: Whether it has changed the snapshots, so that they must be listed again.
     private func step(_ job: CopyJob) async throws -> Bool {
+        self.state.withLock { $0.fallbackTimelines = [] }
         let listing = await self.recorder.update(
             try await self.list(job), in: self.openStore(self.location.store), for: job.owner)
         let uptime = self.clock.uptime()
@@ -452,7 +456,10 @@ final class CopyWorker: Sendable {
             return false
         }
         do throws(BackupError) {
-            return try await store.copy(snapshot, from: source) { self.mayContinue }
+            // While a read hangs, a fallback snapshot may begin a later timeline, which this one must not follow in the chain.
+            return try await store.copy(snapshot, from: source) {
+                self.mayContinue && self.state.withLock { $0.fallbackTimelines.isSubset(of: [snapshot.labels.clusterID]) }
+            }
         } catch {
             guard error.code == .damaged || error.code == .notFound else { throw error }
             let uptime = self.clock.uptime()
