@@ -476,13 +476,13 @@ final class CopyWorker: Sendable {
             if job.cluster.spec.external != nil {
                 try StoreRecord.copyLineage(of: writer.cluster, from: source, to: try self.fencedFiles(job))
             }
+            // Read first and written last, so that it never describes a version that the copy lacks.
+            let hosts = job.cluster.spec.external == nil ? nil : try? HostFilesRecord(of: writer.cluster, in: source)
             if job.cluster.spec.external?.hostFiles.isEmpty == false {
                 try HostFileStore(of: writer.cluster, in: try self.fencedFiles(job))
                     .copyVersions(from: HostFileStore(of: writer.cluster, in: source))
             }
-            if job.cluster.spec.external != nil, let hosts = try? HostFilesRecord(of: writer.cluster, in: source) {
-                try hosts.write(of: writer.cluster, to: try self.fencedFiles(job))
-            }
+            try hosts?.write(of: writer.cluster, to: try self.fencedFiles(job))
             return try RecordFile.record(of: writer.uid, in: source)
         }
         if let record { try await self.openStore(self.location.store).keep(record.bytes, of: writer) }
