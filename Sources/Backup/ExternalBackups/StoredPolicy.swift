@@ -5,7 +5,7 @@ internal import YAML
 /// The contents of `.policy.NAME.json`: an external cluster's backup policy as text, and the MACs that authenticate it.
 ///
 /// An age key cannot sign, so there is one MAC for each pair of an author's identity and a recipient. A reader needs that
-/// recipient's identity, and must already trust the author.
+/// recipient's identity, and must already trust the author. There is also one MAC for each ``PolicyKey``.
 package struct StoredPolicy: Sendable, Hashable {
     private struct Code: Hashable {
         var author: AgeRecipient
@@ -18,9 +18,11 @@ package struct StoredPolicy: Sendable, Hashable {
     private static let maxCodes = 2048
 
     private let cluster: String
-    /// Untrusted unless ``isAuthentic(for:authors:)``. Empty if the file is damaged.
+    /// Untrusted unless ``isAuthentic(for:authors:)`` or ``isAuthentic(for:)``. Empty if the file is damaged.
     package let text: String
     private var codes: [Code] = []
+    /// Hexadecimal. There are several while the hosts' keys differ, as during a rotation.
+    private var hostCodes: [String] = []
 
     /// - Parameter cluster: `NAMESPACE/NAME`, or the name alone.
     package init(of cluster: String, text: String) {
@@ -55,6 +57,18 @@ package struct StoredPolicy: Sendable, Hashable {
         }
     }
 
+    /// Adds the key's MAC, and keeps those of other keys.
+    package mutating func authenticate(with key: PolicyKey?) {
+        guard let key, !self.isAuthentic(for: key) else { return }
+        self.hostCodes = self.hostCodes.suffix(Self.maxCodes - 1) + [key.code(for: self.text, of: self.cluster)]
+    }
+
+    /// Whether a host with this key wrote this text for this cluster.
+    package func isAuthentic(for key: PolicyKey?) -> Bool {
+        guard let expected = key?.code(for: self.text, of: self.cluster) else { return false }
+        return self.hostCodes.contains { sha256($0.utf8) == sha256(expected.utf8) }
+    }
+
     private func code(_ identity: AgeIdentity, peer: AgeRecipient, author: AgeRecipient) -> String? {
         let message = Array("\(author)\n\(self.cluster)\n\(self.text)".utf8)
         return identity.authenticationCode(for: message, peer: peer, purpose: "quorate.dev/policy/v1")?
@@ -77,6 +91,8 @@ package struct StoredPolicy: Sendable, Hashable {
             else { continue }
             policy.codes.append(Code(author: author, reader: reader, value: value))
         }
+        let hostCodes = (node?["hostMacs"]?.sequence ?? []).prefix(self.maxCodes)
+        policy.hostCodes = hostCodes.compactMap(\.string).filter { $0.utf8.count == 64 && $0.allSatisfy(\.isHexDigit) }
         return (policy, .unchanged(file.tag))
     }
 
@@ -85,7 +101,9 @@ package struct StoredPolicy: Sendable, Hashable {
         let codes = self.codes.map { code -> Node in
             .mapping(["author": .string("\(code.author)"), "reader": .string("\(code.reader)"), "mac": .string(code.value)])
         }
-        let document = Node.mapping(["policy": .string(self.text), "macs": .sequence(codes)])
+        let document = Node.mapping([
+            "policy": .string(self.text), "macs": .sequence(codes), "hostMacs": .sequence(self.hostCodes.map { .string($0) }),
+        ])
         try files.put(Self.fileName(of: self.cluster), document.json() + [UInt8(ascii: "\n")], if: condition)
     }
 }

@@ -2,7 +2,7 @@ package import Backups
 internal import ClusterState
 package import Codecs
 internal import Domain
-internal import ExternalBackups
+package import ExternalBackups
 internal import Platform
 package import Resources
 
@@ -10,7 +10,7 @@ package import Resources
 package protocol ProtectionEnvironment: Sendable {
     var files: any BackupFiles { get }
     /// Blocks.
-    func readStore(for cluster: EtcdCluster, identities: [AgeIdentity]) throws -> ProtectionStore
+    func readStore(for cluster: EtcdCluster, identities: [AgeIdentity], key: PolicyKey?) throws -> ProtectionStore
     /// Throws if the controller does not respond.
     func clusters() async throws -> [EtcdCluster]
     /// The error says why the controller has no such cluster.
@@ -70,8 +70,8 @@ package struct Protection: Sendable {
 
     package func run() async throws -> Outcome {
         let running = try? await self.environment.clusters()
-        // A refusal comes before the first write to the store.
-        let first = try await self.prepare(running: running).service
+        // A refusal comes before the first write to the store, unless the lock's holder may be about to remove its cause.
+        let first = try await self.prepare(running: running, isProvisional: true).service
         try await Self.blocking { try first.createDirectories() }
         // Taking the lock also shows that new credentials can write.
         let isLocked = first.changes.isEmpty ? false : try await self.acquireLock()
@@ -80,8 +80,8 @@ package struct Protection: Sendable {
         do {
             let (plan, service) = try await self.prepare(running: running)
             self.environment.show(plan, steps: service.steps)
-            // Once the store has host files, other hosts find its keys and policy, and need not wait for this one.
-            let keepsLock = isLocked ? try await !self.readStore(plan).hasHostFiles : false
+            // Once the store has host files and a policy, other hosts need not wait for this one.
+            let keepsLock = isLocked ? try await !self.readStore(plan).hasHostFiles || plan.createsPolicy : false
             if !keepsLock { await release() }
             begun = service
             try await Self.blocking { try service.install() }
@@ -112,10 +112,12 @@ package struct Protection: Sendable {
     // MARK: Planning
 
     /// - Parameter running: The controller's clusters; nil if it does not respond.
-    private func prepare(running: [EtcdCluster]?) async throws -> (plan: ProtectionPlan, service: ProtectionService) {
+    private func prepare(
+        running: [EtcdCluster]?, isProvisional: Bool = false
+    ) async throws -> (plan: ProtectionPlan, service: ProtectionService) {
         try await Self.blocking {
             let unit = try ProtectionService.unit(on: self.system)
-            var plan = try self.plan()
+            var plan = try self.plan(isProvisional: isProvisional)
             let clusters = [plan.cluster, plan.effective] + self.host.otherClusters + (running ?? []).map(\.effective)
             var confinement: ServiceConfinement?
             if let managed = clusters.first(where: { $0.spec.external == nil }) {
@@ -128,7 +130,7 @@ package struct Protection: Sendable {
         }
     }
 
-    private func plan() throws -> ProtectionPlan {
+    private func plan(isProvisional: Bool) throws -> ProtectionPlan {
         let draft = try ProtectionPlan.draft(self.request, self.host)
         let (specPath, keyPath) = (ProtectionPlan.path("yaml", of: draft), ProtectionPlan.identityPath(of: draft))
         if self.host.spec == nil, try self.system.exists(specPath) {
@@ -138,11 +140,13 @@ package struct Protection: Sendable {
         let identity = try self.system.read(keyPath).map {
             IdentityFile(try AgeIdentity.all(in: $0, from: keyPath), contents: $0)
         }
+        let key = PolicyKey.read(
+            among: self.host.spec?.cluster.spec.external?.hostFiles ?? self.host.hostFiles, on: self.system.disk)
         let store = try self.environment.readStore(
-            for: draft, identities: self.request.identities.flatMap(\.identities) + (identity?.identities ?? []))
+            for: draft, identities: self.request.identities.flatMap(\.identities) + (identity?.identities ?? []), key: key)
         var local = ProtectionPlan.LocalFiles(
             identity: identity, controlPlane: HostFiles.read(self.host.hostFiles, host: "", on: self.system.disk).files,
-            missing: [])
+            missing: [], hasPolicyKey: key != nil)
         if case .inherited(let spec) = store.policy {
             let buckets = (spec.backup?.copies ?? []).compactMap(\.store.s3)
             let named =
@@ -150,7 +154,8 @@ package struct Protection: Sendable {
             let present = try self.system.existing(named)
             local.missing = named.filter { $0.hasPrefix("/") && !present.contains($0) }
         }
-        var plan = try ProtectionPlan(self.request, self.host, local, store, newIdentity: self.newIdentity)
+        var plan = try ProtectionPlan(
+            self.request, self.host, local, store, newIdentity: self.newIdentity, isProvisional: isProvisional)
         let (files, problems) = HostFiles.read(plan.effective.spec.external?.hostFiles ?? [], host: "", on: self.system.disk)
         plan.warnings += problems.map { "\($0)." }
         plan.warnings += [self.host.encryption?.missingKeys(in: files), self.host.encryption?.kmsAdvice].compactMap(\.self)
@@ -158,7 +163,7 @@ package struct Protection: Sendable {
     }
 
     private func readStore(_ plan: ProtectionPlan) async throws -> ProtectionStore {
-        try await Self.blocking { try self.environment.readStore(for: plan.cluster, identities: []) }
+        try await Self.blocking { try self.environment.readStore(for: plan.cluster, identities: [], key: nil) }
     }
 
     // MARK: Waiting

@@ -15,6 +15,8 @@ package struct ProtectionRequest: Sendable {
     package var usesInstanceProfile = false
     /// The value for `spec.backup.supersedes`.
     package var supersedes: String?
+    /// The command line after the program's name, for a refusal that prints the command to run instead.
+    package var arguments = ["protect"]
 
     package init(cluster: EtcdCluster) { self.cluster = cluster }
 }

@@ -32,6 +32,9 @@ extension ProtectionPlan {
         if self.effective.spec.external?.hostFiles.isEmpty == false, !store.hasHostFiles {
             return "the store has no host files, which the writer's spec.external.hostFiles must name"
         }
+        if self.createsPolicy, !status.isStandby, case .absent = store.policy {
+            return status.backup.policy.flatMap { $0.problem == nil ? nil : $0.message } ?? "the store has no policy yet"
+        }
         return nil
     }
 
@@ -69,7 +72,7 @@ extension ProtectionPlan {
         guard role == nil, limitation == nil, cluster.status.members.count > 1 else { return lines }
         let next = "For failover, run the same quorate protect command on the other control-plane hosts."
         let copy =
-            "Add --identity with a copy of the identity, so that they share the policy, and can verify and restore backups."
+            "Add --identity with a copy of the identity, so that they can verify and restore backups."
         return lines + ["", next] + (identityFile == nil ? [] : [copy])
     }
 }

@@ -17,6 +17,7 @@ package struct ProtectionPlan: Sendable {
         var controlPlane: HostFiles
         /// The paths that the stored policy names, and that this host does not have.
         var missing: [String]
+        var hasPolicyKey: Bool
     }
 
     /// The schedules and the retention of a generated spec, indented for `spec.backup`.
@@ -29,6 +30,8 @@ package struct ProtectionPlan: Sendable {
         """
 
     private let request: ProtectionRequest
+    /// Whether it is made before the store is locked, when another host may have a lease but no policy yet. Never installed.
+    private let isProvisional: Bool
     let host: ProtectionHost
     /// The cluster as its spec file will have it.
     package private(set) var cluster: EtcdCluster
@@ -42,6 +45,8 @@ package struct ProtectionPlan: Sendable {
     /// Why the backups have these recipients; nil for a new identity.
     package private(set) var recipientSource: String?
     package private(set) var inheritsPolicy = false
+    /// Whether further hosts will take their recipients from a policy that this host has yet to store.
+    private(set) var createsPolicy = false
 
     var paths: ClusterPaths { ClusterPaths(self.cluster, base: ProtectionService.workingDirectory) }
     package var store: String { self.paths.backups.path }
@@ -87,10 +92,11 @@ package struct ProtectionPlan: Sendable {
     /// - Parameter newIdentity: Used if neither the user, the host nor the store has a key.
     init(
         _ request: ProtectionRequest, _ host: ProtectionHost, _ local: LocalFiles, _ store: ProtectionStore,
-        newIdentity: IdentityFile
+        newIdentity: IdentityFile, isProvisional: Bool
     ) throws(CommandError) {
         let draft = try Self.draft(request, host)
         self.request = request
+        self.isProvisional = isProvisional
         self.host = host
         self.cluster = draft
         self.effective = draft
@@ -170,6 +176,11 @@ package struct ProtectionPlan: Sendable {
             self.effective.spec.external?.hostFiles.removeAll(where: local.missing.contains)
             self.inheritsPolicy = true
             self.recipientSource = "as in the store's policy"
+            // Turning encryption off is never inherited.
+            if self.host.spec == nil, self.recipients.isEmpty {
+                let recipients = try self.firstRecipients(store, local.identity, newIdentity: newIdentity)
+                self.effective.spec.backup?.encryption = BackupEncryptionSpec(recipients: recipients)
+            }
             if self.host.spec == nil { self.cluster.spec = self.effective.spec }
             if !local.missing.isEmpty {
                 self.warnings.append("This host lacks what the policy names: \(local.missing.joined(separator: ", "))")
@@ -181,6 +192,7 @@ package struct ProtectionPlan: Sendable {
             self.cluster.spec.backup?.encryption = BackupEncryptionSpec(recipients: recipients)
             self.cluster.spec.external?.hostFiles = self.host.hostFiles
             self.effective = self.cluster
+            if case .absent = store.policy { self.createsPolicy = local.hasPolicyKey }
         }
         if !self.recipients.isEmpty { try self.requireGivenIdentity(among: self.recipients) }
         let unused = self.request.recipients.filter { !self.recipients.contains($0) }
@@ -191,7 +203,7 @@ package struct ProtectionPlan: Sendable {
         }
     }
 
-    /// The recipients of a new spec that inherits no policy.
+    /// The recipients of a new spec that inherits none.
     private mutating func firstRecipients(
         _ store: ProtectionStore, _ local: IdentityFile?, newIdentity: IdentityFile
     ) throws(CommandError) -> [String] {
@@ -203,15 +215,19 @@ package struct ProtectionPlan: Sendable {
         if case .notAuthenticated = store.policy, !given.isEmpty || claimed.isEmpty && named.isEmpty {
             throw CommandError(
                 .unsafe,
-                "the policy in \(self.store) cannot be authenticated. Give the identity that the other hosts use with --identity, "
+                "the policy in \(self.store) cannot be authenticated. Give this host the current service account signing key, "
+                    + "or the identity that the other hosts use with --identity, "
                     + "or add its public key with --recipient. If that fails too, check who can write to the store, and delete "
                     + StoredPolicy.fileName(of: self.cluster.metadata.name))
         }
-        if store.record.lease != nil {
-            self.warnings.append(
-                "This host starts with the default schedule and retention, because "
-                    + (own.isEmpty ? "it needs --identity to authenticate the store's policy." : "the store has no policy yet.")
-            )
+        let cause =
+            switch store.policy {
+            case .absent: "the store has no policy"
+            case .notAuthenticated: "this host cannot authenticate the store's policy"
+            case .inherited: "the store's policy has no recipients"
+            }
+        if store.record.lease != nil, !self.inheritsPolicy {
+            self.warnings.append("This host starts with the default schedule and retention, because \(cause).")
         }
         let identified = claimed.isEmpty ? (given.isEmpty ? local?.recipients ?? [] : given) : own
         let trusted = named.isEmpty ? identified : named
@@ -225,11 +241,20 @@ package struct ProtectionPlan: Sendable {
             }
             return Set(trusted).sorted()
         }
-        guard claimed.isEmpty else {
-            self.recipientSource = "as the other hosts do, according to the store"
-            self.warnings.append("The store's public keys are not authenticated. Compare them with yours, or give --recipient.")
-            return claimed
+        guard claimed.isEmpty || self.isProvisional else {
+            let arguments = self.request.arguments + claimed.flatMap { ["--recipient", $0] }
+            throw CommandError(
+                .unsafe,
+                """
+                the recipients in \(self.store) are not authenticated, because \(cause).
+                Upgrade Quorate on the other hosts first, check that it runs there and that they have this host's service \
+                account signing key, and try again. Or add --identity FILE.
+                Or confirm the keys below, which anyone who can write to the store could have changed. Compare each with the \
+                output of age-keygen -y for your identity, and then run:
+                  sudo quorate \(arguments.map(EtcdRestore.quoted).joined(separator: " "))
+                """)
         }
+        self.recipientSource = nil
         var file = ProtectionService.File(
             Self.identityPath(of: self.cluster), newIdentity.contents ?? [], purpose: "a new age identity", isSecret: true)
         file.isIrreplaceable = true

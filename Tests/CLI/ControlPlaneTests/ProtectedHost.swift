@@ -25,6 +25,8 @@ final class ProtectedHost: HostSystem, ProtectionEnvironment {
         var effects = 0
         var failingEffect: Int?
         var failsTest = false
+        /// For how many more status requests the controller has not stored the policy.
+        var policyDelay = 0
     }
 
     static let spec = "/etc/quorate/cp.yaml"
@@ -42,18 +44,20 @@ final class ProtectedHost: HostSystem, ProtectionEnvironment {
         var fingerprint = ClusterFingerprint(clusterID: clusterID)
         fingerprint.kubeSystemUID = uid
         self.model = try ModelHost.controlPlane()
+        try self.model.put("PRIVATE KEY" + String(repeating: uid, count: 40), at: "/etc/kubernetes/pki/sa.key")
         self.name = name
         self.store = store
         self.fingerprint = fingerprint
     }
 
-    func protection(identity: String? = nil) throws -> Protection {
+    func protection(identity: String? = nil, recipients: [String] = []) throws -> Protection {
         var spec = EtcdClusterSpec()
         spec.external = ExternalSpec()
         spec.external?.endpoints = ["http://127.0.0.1:2379"]
         spec.backup = BackupSpec()
         spec.backup?.store.directory = DirectoryStoreSpec(path: "/mnt/backups")
         var request = ProtectionRequest(cluster: EtcdCluster(metadata: ObjectMeta(name: "cp"), spec: spec))
+        request.recipients = recipients
         if let bytes = identity.map({ Array($0.utf8) }) {
             request.identities = [IdentityFile(try AgeIdentity.all(in: bytes, from: "key"), contents: bytes)]
         }
@@ -120,11 +124,12 @@ final class ProtectedHost: HostSystem, ProtectionEnvironment {
     func showWaiting(_ state: String) {}
     func delete(_ cluster: EtcdCluster) async throws { try self.disk.remove(Self.object) }
 
-    func readStore(for cluster: EtcdCluster, identities: [AgeIdentity]) throws -> ProtectionStore {
+    func readStore(for cluster: EtcdCluster, identities: [AgeIdentity], key: PolicyKey?) throws -> ProtectionStore {
         var found = self.store.contents.withLock { $0 }
         guard case .inherited(let spec) = found.policy else { return found }
         let isAuthentic = identities.contains { spec.backup?.encryption?.recipients.contains("\($0.recipient)") == true }
-        found.policy = isAuthentic ? .inherited(cluster.spec.setting(spec.policyValues)) : .notAuthenticated
+        let hasKey = key != nil && found.record.current?.kubeSystemUID == self.fingerprint.kubeSystemUID
+        found.policy = isAuthentic || hasKey ? .inherited(cluster.spec.setting(spec.policyValues)) : .notAuthenticated
         return found
     }
 
@@ -135,12 +140,16 @@ final class ProtectedHost: HostSystem, ProtectionEnvironment {
 
     func cluster(named name: String) async throws -> EtcdCluster {
         guard var cluster = try await self.clusters().first else { throw CommandError(.failed, "not found") }
+        let storesPolicy = self.state.withLock { state in
+            state.policyDelay -= 1
+            return state.policyDelay < 0
+        }
         self.store.contents.withLock { [spec = cluster.spec] contents in
+            if storesPolicy, case .absent = contents.policy { contents.policy = .inherited(spec) }
             guard contents.record.lease == nil else { return }
             var lease = WriterLease(owner: StoreWriter(cluster: "default/cp", uid: "u", term: 1), holder: "u", host: self.name)
             lease.recipients = spec.backup?.encryption?.recipients ?? []
             contents.record = StoreRecord(current: self.fingerprint, lease: lease)
-            contents.policy = .inherited(spec)
             contents.hasHostFiles = true
         }
         cluster.status.backup.writer = BackupWriter(uid: "u", term: 1, host: self.name, isStandby: false)

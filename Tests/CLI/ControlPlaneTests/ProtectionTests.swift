@@ -111,6 +111,42 @@ struct ProtectionTests {
         #expect(try self.store.files.list("").isEmpty)
     }
 
+    @Test("A host that arrives between the first one's lease and its policy waits, and inherits")
+    func latePolicy() async throws {
+        let (first, second) = (try ProtectedHost("h1", self.store), try ProtectedHost("h2", self.store))
+        first.state.withLock { $0.policyDelay = 5 }
+        let run = Task { try await first.protect() }
+        for _ in 0..<1000 where self.store.contents.withLock({ $0.record.lease == nil }) {
+            try await Task.sleep(for: .milliseconds(10))
+        }
+        let (plan, expected) = (try await second.protect().plan, try await run.value.plan.recipients)
+        #expect(plan.inheritsPolicy && plan.recipients == expected)
+    }
+
+    @Test("Without an authentic policy, the user must confirm the lease's recipients", arguments: [false, true])
+    func confirmation(isAbsent: Bool) async throws {
+        let recipients = try await ProtectedHost("h1", self.store).protect().plan.recipients
+        self.store.contents.withLock { $0.policy = isAbsent ? .absent : .notAuthenticated }
+        let host = try ProtectedHost("h2", self.store)
+        await #expect(throws: CommandError.self) { try await host.protection().preview() }
+        let error = await #expect(throws: CommandError.self) { try await host.protect() }
+        #expect(error?.message.hasSuffix("sudo quorate protect --recipient \(recipients[0])") == true)
+        #expect(try self.store.files.list("").isEmpty && host.installed.isEmpty)
+        #expect(try await host.protection(recipients: recipients).run().plan.recipients == recipients)
+    }
+
+    @Test("The policy's key comes from a private key among the host files, or from etcd's CA without one")
+    func policyKey() throws {
+        let (host, pki) = (try ProtectedHost("h1", self.store), "/etc/kubernetes/pki")
+        try host.model.put("PRIVATE KEY" + String(repeating: "etcd", count: 40), at: "\(pki)/etcd/ca.key")
+        var file = StoredPolicy(of: "cp", text: "text")
+        file.authenticate(with: PolicyKey.read(among: ["\(pki)/etcd"], on: host.disk))
+        #expect(!file.isAuthentic(for: PolicyKey.read(among: [pki], on: host.disk)))
+        try host.model.put("", at: "\(pki)/sa.key")
+        #expect(file.isAuthentic(for: PolicyKey.read(among: [pki], on: host.disk)))
+        #expect(PolicyKey.read(among: ["/srv"], on: host.disk) == nil)
+    }
+
     @Test("A second cluster with the same cluster ID is refused, and so is a restored copy")
     func secondCluster() async throws {
         let key = try await self.protectFirst()
@@ -119,8 +155,8 @@ struct ProtectionTests {
         await self.expectRefusal(try ProtectedHost("spare", self.store, clusterID: "b2"), identity: key, saying: "--supersedes")
     }
 
-    @Test("A further host inherits the policy, and is told which of its files it lacks")
-    func inheritance() async throws {
+    @Test("A further host inherits the policy, and is told which of its files it lacks", arguments: [false, true])
+    func inheritance(hasIdentity: Bool) async throws {
         let key = try await self.protectFirst()
         self.store.contents.withLock { contents in
             guard case .inherited(var spec) = contents.policy else { return }
@@ -128,7 +164,7 @@ struct ProtectionTests {
             spec.external?.hostFiles.append("/etc/extra")
             contents.policy = .inherited(spec)
         }
-        let outcome = try await ProtectedHost("h2", self.store).protect(identity: key)
+        let outcome = try await ProtectedHost("h2", self.store).protect(identity: hasIdentity ? key : nil)
         #expect(outcome.cluster.spec.backup?.retention.keepLast == 500 && outcome.cluster.spec.backup?.archive != nil)
         #expect(outcome.cluster.spec.external?.hostFiles.contains("/etc/extra") == false)
         #expect(outcome.plan.warnings.contains { $0.contains("/etc/extra") })

@@ -14,6 +14,7 @@ internal import YAML
 private final class PolicyHost {
     var cluster: EtcdCluster
     var identities: [AgeIdentity]
+    var key: PolicyKey?
     var inForce: BackupSpec? { self.cluster.effective.spec.backup }
 
     init(_ name: String, _ key: AgeIdentity, isMigrating: Bool = false) {
@@ -44,7 +45,8 @@ private final class PolicyHost {
         var status = try #require(self.cluster.status.backup.policy)
         status.recordEdits(of: self.cluster.spec, isFromFile: self.cluster.hasRestrictedFieldsFromFile, host: name, at: now)
         self.cluster.status.backup.policy = status
-        let result = PolicyExchange(cluster: self.cluster, identities: self.identities, host: name, now: now).run(in: files)
+        let result = PolicyExchange(cluster: self.cluster, identities: self.identities, key: self.key, host: name, now: now)
+            .run(in: files)
         status.merge(result.policy)
         if result.isAgreed { status.isMigrating = false }
         self.cluster.status.backup.policy = status
@@ -213,6 +215,42 @@ final class SharedPolicyTests {
         #expect(self.b.inForce?.retention.keepLast == 500)
         #expect(try self.turns(self.b, self.a, in: MemoryFiles()) == [])
         #expect(self.a.inForce == self.b.inForce)
+    }
+
+    private func hostKey(_ name: String) -> PolicyKey? {
+        PolicyKey(pem: Array("PRIVATE KEY\n\(String(repeating: name, count: 40))\n".utf8))
+    }
+
+    @Test("Upgraded hosts without an identity share the policy, also across a rotation of their key")
+    func withoutIdentity() throws {
+        for host in [self.a, self.b] {
+            host.identities = []
+            host.key = self.hostKey("old")
+            host.cluster.status.backup.policy?.isMigrating = true
+        }
+        self.b.edit { $0.backup?.retention.keepLast = 500 }
+        #expect(try self.turns(self.a, self.b, self.a) == [])
+        #expect(self.a.inForce == self.b.cluster.spec.backup)
+        self.a.key = self.hostKey("new")
+        #expect(try self.turns(self.a, self.b) == [])
+        for key in [self.a.key, self.b.key] {
+            let found = try StoredPolicy.inherit(into: self.a.cluster, from: self.files, identities: [], key: key)
+            #expect(found == .inherited(self.b.cluster.spec, requiredFiles: []))
+        }
+        self.b.edit { $0.backup?.encryption?.recipients.append("\(self.otherKey.recipient)") }
+        self.a.edit { $0.backup?.retention.daily = 9 }
+        #expect(try self.turns(self.b, self.a) == [.notAuthenticated])
+        #expect(self.a.inForce?.encryption?.recipients == ["\(self.key.recipient)"])
+        self.b.key = self.a.key
+        #expect(try self.turns(self.b, self.a, self.b) == [])
+        #expect(self.a.inForce?.encryption?.recipients.count == 2 && self.b.inForce?.retention.daily == 9)
+    }
+
+    @Test("A stored host MAC authenticates only its text", arguments: ["text", "other"])
+    func hostSample(text: String) throws {
+        let mac = "4561829f6328f9be6bf98d7c8bfcfade016c886d8f96dfa2689fb8907d6a4ee4"
+        _ = try self.files.put(Self.file, Array(#"{"policy":"\#(text)","hostMacs":["\#(mac)"]}"#.utf8), if: .always)
+        #expect(try self.stored().isAuthentic(for: self.hostKey("old")) == (text == "text"))
     }
 
     @Test("The stored sample is authentic")

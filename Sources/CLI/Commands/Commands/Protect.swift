@@ -22,7 +22,8 @@ struct Protect: AsyncParsableCommand {
             takes over within a minute if it stops.
 
             Backups are encrypted. The first host creates an age identity, unless you give a --recipient or an --identity. A \
-            further host that has the identity inherits the retention, schedules, copies and recipients from the store.
+            further host inherits the retention, schedules, copies and recipients from the store. The cluster's service \
+            account signing key or the identity authenticates them.
 
             A later run keeps your edits of the spec. It installs an --identity, and gives the service access to the paths \
             that the spec names.

@@ -32,6 +32,7 @@ struct LiveProtection: Sendable {
         var request = ProtectionRequest(cluster: try Self.cluster(command, access.spec, existing: spec?.cluster))
         request.recipients = command.recipient
         request.supersedes = command.supersedes
+        request.arguments = Array(CommandLine.arguments.dropFirst())
         request.usesInstanceProfile = ProcessEnvironment.variable("AWS_EC2_METADATA_DISABLED") == "false"
         request.authority = try command.keyring.s3Cacert.map(InputFile.read)
         request.credentials = try command.keyring.s3Credentials.map(InputFile.read)
@@ -166,7 +167,7 @@ struct LiveProtection: Sendable {
 extension LiveProtection: ProtectionEnvironment {
     var files: any BackupFiles { self.store.files }
 
-    func readStore(for cluster: EtcdCluster, identities: [AgeIdentity]) throws -> ProtectionStore {
+    func readStore(for cluster: EtcdCluster, identities: [AgeIdentity], key: PolicyKey?) throws -> ProtectionStore {
         try inStore { () throws(BackupError) in
             let hostFiles = HostFileStore(of: cluster.metadata.name, in: self.files)
             // A listing fails for a missing bucket, where a missing file is no error.
@@ -175,7 +176,7 @@ extension LiveProtection: ProtectionEnvironment {
             found.hasHostFiles = newest != nil
             if let newest, !identities.isEmpty { found.hostFiles = try? hostFiles.read(newest, with: identities) }
             found.record = try StoreRecord.read(of: cluster.metadata.name, in: self.files)
-            switch try StoredPolicy.inherit(into: cluster, from: self.files, identities: identities) {
+            switch try StoredPolicy.inherit(into: cluster, from: self.files, identities: identities, key: key) {
             case .absent: found.policy = .absent
             case .notAuthenticated: found.policy = .notAuthenticated
             case .inherited(let spec, _): found.policy = .inherited(spec)

@@ -37,7 +37,8 @@ extension PolicyExchange {
         switch result.problem {
         case .notAuthenticated?:
             result.message =
-                "This host cannot authenticate \(uri), so it neither receives nor shares edits. Add the identity that the "
+                "This host cannot authenticate \(uri), so it neither receives nor shares edits. If the service account "
+                + "signing key is being rotated, finish that on every host. Otherwise, add the identity that the "
                 + "other hosts use to the file in spec.backup.encryption.identityFile. If no host can authenticate the "
                 + "policy, check who can write to the store, and delete that file."
         case .notFromSpecFile?:
@@ -117,7 +118,9 @@ extension ExternalTasks {
     private func exchange(_ cluster: EtcdCluster, with stores: [BackupLocation]) -> PolicyResult {
         let paths = ClusterPaths(cluster)
         let identities = paths.identity?.readIfAvailable(self.disk, self.buckets) ?? []
-        let exchange = PolicyExchange(cluster: cluster, identities: identities, host: self.host, now: self.clock.now())
+        let key = PolicyKey.read(among: cluster.declared.spec.external?.hostFiles ?? [], on: self.disk)
+        let exchange = PolicyExchange(
+            cluster: cluster, identities: identities, key: key, host: self.host, now: self.clock.now())
         let results = stores.map { store -> PolicyResult in
             do throws(BackupError) {
                 let files = try self.files(of: store)

@@ -20,6 +20,7 @@ struct PolicyExchange: Sendable {
     /// With the host's own spec, whose edits are recorded in the status.
     let cluster: EtcdCluster
     let identities: [AgeIdentity]
+    let key: PolicyKey?
     let host: String
     let now: Timestamp
 
@@ -35,14 +36,15 @@ struct PolicyExchange: Sendable {
             let store = ClusterPaths(self.cluster).backups.path
             let isRelated = policy.id.isEmpty || stored.id == policy.id || [policy.origin, store].contains(stored.origin)
             let authors = Set(self.activeKeys(status) + (isFromFile ? self.recipients(status) : []))
-            if isRelated, file.isAuthentic(for: self.identities, authors: authors) {
+            if isRelated, file.isAuthentic(for: self.key) || file.isAuthentic(for: self.identities, authors: authors) {
                 policy = policy.merging(stored)
                 decision.learned = permitted(stored)
                 status.merge(decision.learned)
                 if !isFromFile, differing.contains(where: \.isRestricted) { decision.problem = .notFromSpecFile }
             } else if policy.merging(stored).settings != policy.settings || !self.mayWrite(status) {
                 // It may be the work of a host with a newer key, so it is neither applied nor overwritten.
-                return Decision(problem: differing.isEmpty && self.identities.isEmpty ? nil : .notAuthenticated)
+                let hasNoKey = self.identities.isEmpty && self.key == nil
+                return Decision(problem: differing.isEmpty && hasNoKey ? nil : .notAuthenticated)
             }
         } else if file != nil, policy.id.isEmpty {
             // Only a host that knows the policy can repair a damaged file.
@@ -59,6 +61,7 @@ struct PolicyExchange: Sendable {
         // A host that has only a retired key must learn that it is retired.
         let retired = status.retiredRecipients.compactMap { AgeRecipient($0) }
         updated.authenticate(as: self.identities, to: self.recipients(status) + retired)
+        updated.authenticate(with: self.key)
         decision.file = updated == file ? nil : updated
         decision.agreed = permitted(policy)
         return decision
@@ -74,7 +77,7 @@ struct PolicyExchange: Sendable {
 
     private func mayWrite(_ status: BackupPolicyStatus) -> Bool {
         let recipients = self.recipients(status)
-        return self.activeKeys(status).contains { recipients.isEmpty || recipients.contains($0) }
+        return self.key != nil || self.activeKeys(status).contains { recipients.isEmpty || recipients.contains($0) }
     }
 
     /// Gives initial values to the fields that have none. Before the policy was shared, any host's spec could be in force, so a
@@ -119,20 +122,21 @@ extension StoredPolicy {
     package enum Inheritance: Sendable, Hashable {
         /// The store has no policy.
         case absent
-        /// It has one that the identities do not authenticate. Nothing of it may be used.
+        /// It has one that neither the identities nor the key authenticate. Nothing of it may be used.
         case notAuthenticated
         /// The spec with the store's retention, schedules, copies, host files and recipients, and the files that it needs on
         /// this host: host files, and the credentials and CAs of copies.
         case inherited(EtcdClusterSpec, requiredFiles: [String])
     }
 
-    /// Merges the store's policy into a generated spec. Its author must be one of the identities, or a recipient in that spec,
-    /// so the spec must have no recipients that were read from the store. Blocks, and changes nothing.
+    /// Merges the store's policy into a generated spec. Its author must have the key, or be one of the identities or a
+    /// recipient in that spec, so the spec must have no recipients that were read from the store. Blocks, and changes nothing.
     package static func inherit(
-        into cluster: EtcdCluster, from files: any BackupFiles, identities: [AgeIdentity]
+        into cluster: EtcdCluster, from files: any BackupFiles, identities: [AgeIdentity], key: PolicyKey? = nil
     ) throws(BackupError) -> Inheritance {
         guard let file = try self.read(of: cluster.metadata.name, in: files).policy else { return .absent }
-        guard file.isAuthentic(for: identities, authors: Set(identities.map(\.recipient) + cluster.spec.ageRecipients)),
+        let authors = Set(identities.map(\.recipient) + cluster.spec.ageRecipients)
+        guard file.isAuthentic(for: key) || file.isAuthentic(for: identities, authors: authors),
             let policy = BackupPolicy(text: file.text)
         else { return .notAuthenticated }
         let spec = cluster.spec.setting(policy.values).withoutCopyInOwnStore(of: cluster.metadata)

@@ -22,6 +22,7 @@ extension EndToEnd {
                     try await host.run("if [ -e \(Self.key) ]; then cp \(Self.key) keys/\(host.name); fi")
                 }
                 try await hosts[0].run("ls keys | wc -l | grep -x 1")
+                try await hosts[0].run("grep -l 'as in the store' cp-?.out | wc -l | grep -x 2")
                 for host in hosts {
                     let report = try await host.run("quorate protect --identity keys/* --approve; cmp keys/* \(Self.key)")
                     #expect(report.contains("1 Secret can be decrypted"), "\(report)")
