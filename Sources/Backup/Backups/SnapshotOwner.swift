@@ -31,6 +31,13 @@ public struct SnapshotOwner: Sendable, Hashable {
     package var retentionPolicy: RetentionPolicy?
     package var retentionApprovals: Set<String> = []
 
+    /// The writer, which is refused by any store but the one with ``storeID``.
+    package var boundWriter: StoreWriter {
+        var writer = self.writer
+        writer.requiredStoreID = self.storeID
+        return writer
+    }
+
     /// The mark of its snapshots.
     public var uid: String { self.writer.uid }
     /// `default/orders`: the mark once the cluster was deleted, for the next one of that name.
@@ -121,19 +128,19 @@ extension SnapshotStore {
         let mayMark = all.conflict == nil && (owner.claimsStore || owner.succession == .shares)
         for snapshot in all.snapshots where mayMark && owner.mayTake(snapshot) {
             // A snapshot that cannot be marked now, as on a full disk, still counts, and is marked later.
-            try? await self.fenced(for: owner.writer).mark(snapshot, as: owner.uid)
+            try? await self.fenced(for: owner.boundWriter).mark(snapshot, as: owner.uid)
         }
         var listing = owner.share(of: all)
         for name in listing.snapshots.map(\.name) where mayMark {
             // A pin that cannot be written now is tried again with the next listing.
             guard let isPinned = owner.pinChanges[name], isPinned != listing.pinned.contains(name),
-                let store = self.fenced(for: owner.writer) as? FileSnapshotStore,
+                let store = self.fenced(for: owner.boundWriter) as? FileSnapshotStore,
                 (try? await store.setPinned(isPinned, name)) != nil
             else { continue }
             listing.pinned.formSymmetricDifference([name])
         }
         for name in listing.brokenPins.sorted() where mayMark && owner.pinChanges[name] == false {
-            let store = self.fenced(for: owner.writer) as? FileSnapshotStore
+            let store = self.fenced(for: owner.boundWriter) as? FileSnapshotStore
             if (try? await store?.setPinned(false, name)) != nil { listing.brokenPins.remove(name) }
         }
         return listing
@@ -145,7 +152,8 @@ extension SnapshotStore {
         if let conflict = try await self.conflict(of: owner, among: try await self.list().snapshots, claiming: true) {
             throw BackupError(.refused, "the backup store is not written to, because \(conflict)")
         }
-        return (self as? FileSnapshotStore)?.fenced(for: owner.writer, isClaimRequired: true) ?? self.fenced(for: owner.writer)
+        return (self as? FileSnapshotStore)?.fenced(for: owner.boundWriter, isClaimRequired: true)
+            ?? self.fenced(for: owner.boundWriter)
     }
 
     /// Leaves the snapshots of a deleted cluster to the next one of its name, and removes its record and its ownership. Does
@@ -153,7 +161,7 @@ extension SnapshotStore {
     public func release(_ owner: SnapshotOwner) async throws(BackupError) {
         let all = try await self.list().snapshots
         guard try await self.conflict(of: owner, among: all, claiming: false) == nil else { return }
-        let store = self.fenced(for: owner.writer)
+        let store = self.fenced(for: owner.boundWriter)
         // An earlier attempt may have marked some.
         for snapshot in all where snapshot.labels.uid != owner.key && (owner.took(snapshot) || owner.mayTake(snapshot)) {
             try await store.mark(snapshot, as: owner.key)

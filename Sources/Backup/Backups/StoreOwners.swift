@@ -113,6 +113,12 @@ public struct StoreOwners: Sendable, Hashable {
         return .claim(self.claimed(by: writer, superseding: self.entries + predecessors))
     }
 
+    /// False if either ID is unknown: earlier versions drop the store's, and the next claim puts it back.
+    package func isOtherStore(than expected: String?) -> Bool {
+        guard let expected, let storeID else { return false }
+        return storeID != expected && !self.formerStoreIDs.contains(expected)
+    }
+
     /// Whether this is the store that the cluster has used before.
     private func isStore(of owner: SnapshotOwner, snapshots: [SnapshotManifest]) -> Bool {
         guard let expected = owner.storeID, let storeID else {

@@ -39,6 +39,8 @@ package struct WriterElection: Sendable {
         package var supersedes: String?
         /// The cluster at its endpoints; nil if that could not be read.
         package var cluster: ClusterFingerprint?
+        /// The ID of the store that had its cluster's last snapshot; nil if any store will do.
+        package var storeID: String?
 
         package init(_ lease: WriterLease, role: Role?, supersedes: String? = nil) {
             self.lease = lease
@@ -139,7 +141,15 @@ package struct WriterElection: Sendable {
         do throws(BackupError) {
             try StoreOwners.update(in: files) { (owners) throws(BackupError) in
                 next = before
-                return try next.decide(candidate, &owners, files, at: uptime)
+                let isChanged = try next.decide(candidate, &owners, files, at: uptime)
+                // A takeover in a copy that is mounted in the store's place would fence the real writer there.
+                if case .writer? = next.outcome, owners.isOtherStore(than: candidate.storeID) {
+                    throw BackupError(
+                        .refused,
+                        "\(files.uri): another store is in its place. Mount the right one, or go on in this one with "
+                            + "quorate backups \(FileName(candidate.lease.owner.cluster).leaf) --accept-empty-store")
+                }
+                return isChanged
             }
         } catch {
             if case .standby? = next.outcome { self.outcome = next.outcome }

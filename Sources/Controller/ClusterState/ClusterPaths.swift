@@ -41,7 +41,9 @@ public struct ClusterPaths: Sendable, Hashable {
     package let bucketSpool: String
 
     /// Whose snapshots there are this cluster's, and on what terms it writes to the store.
-    public let snapshotOwner: SnapshotOwner
+    public private(set) var snapshotOwner: SnapshotOwner
+    /// The copies that have had a snapshot at their present location, by name, each with its store's ID if that is known.
+    private var usedCopies: [String: String?] = [:]
 
     /// - Parameter base: Where relative paths start if nothing was recorded yet.
     public init(_ cluster: EtcdCluster, base: String = "/") {
@@ -101,6 +103,31 @@ public struct ClusterPaths: Sendable, Hashable {
             store?.s3.map { .s3(S3Location($0, of: cluster.metadata, base: base)) } ?? .directory(self.backupDirectory)
         self.copies = (spec.backup?.copies ?? []).map { CopyLocation($0, of: cluster.metadata, base: base) }
         self.snapshotOwner = SnapshotOwner(cluster, at: self.cluster, store: self.backups)
+        for copy in cluster.status.backup.copies where copy.lastSnapshotTime != nil {
+            guard self.copies.contains(where: { $0.name == copy.name && $0.store.path == copy.store }) else { continue }
+            self.usedCopies[copy.name] = .some(copy.storeID)
+        }
+    }
+
+    /// On what terms the cluster writes to a copy.
+    package func snapshotOwner(in copy: CopyLocation) -> SnapshotOwner {
+        var owner = self.snapshotOwner
+        owner.hasUsedStore = self.usedCopies[copy.name] != nil
+        owner.storeID = self.usedCopies[copy.name] ?? nil
+        owner.storeIDSeed = copy.name
+        return owner
+    }
+
+    /// The same paths with a copy in place of the first store.
+    package func reading(copy name: String?) throws(BackupError) -> ClusterPaths {
+        guard let name else { return self }
+        guard let copy = self.copies.first(where: { $0.name == name }) else {
+            throw BackupError(.notFound, "spec.backup.copies no longer has \(name)")
+        }
+        var paths = self
+        paths.backups = copy.store
+        paths.snapshotOwner = self.snapshotOwner(in: copy)
+        return paths
     }
 
     /// The file with the heartbeat's URL; nil if the spec names none.

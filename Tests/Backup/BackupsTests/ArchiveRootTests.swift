@@ -72,7 +72,7 @@ import WALArchive
     @Test func namesAreThoseOfDirectories() {
         let location = ArchiveLocation(clusterID: 0xabc, base: 0x1f)
         #expect(location.name == "abc-000000000000001f" && ArchiveLocation(location.name) == location)
-        for name in ["abc", "abc-1f", "0abc-000000000000001f", ".abc-000000000000001f.removed", "abc-000000000000001f-1"] {
+        for name in ["abc", "abc-1f", "0abc-000000000000001f", ".abc-000000000000001f.removed", "abc-000000000000001f-x"] {
             #expect(ArchiveLocation(name) == nil, "\(name)")
         }
     }

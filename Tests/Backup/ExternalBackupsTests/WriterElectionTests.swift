@@ -416,6 +416,20 @@ extension WriterElectionTests {
         #expect(throws: BackupError.self) { try fenced.remove(["piece"]) }
     }
 
+    @Test("A standby does not take over in another store until that is accepted")
+    mutating func takeoverInSwappedStore() throws {
+        self.run([0, 1], seconds: 20)
+        let text = #"{"storeID": "copy", "owners": [{"cluster": "default/cp", "uid": "a", "term": 0}]}"#
+        try self.files.put(".owners.json", Array(text.utf8), if: .always)
+        self.all[1].candidate.storeID = "own"
+        self.run([1], seconds: 120)
+        #expect(try StoreOwners(reading: self.files)["a"]?.term == 0)
+        #expect(self.all[1].term == nil)
+        self.all[1].candidate.storeID = nil
+        self.run([1], seconds: 40)
+        #expect(self.all[1].term == 1)
+    }
+
     @Test("A standby repairs a damaged record if the writer is lost too")
     mutating func damagedWithoutWriter() throws {
         self.run([0, 1], seconds: 20)

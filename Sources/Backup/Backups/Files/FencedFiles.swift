@@ -10,8 +10,7 @@ extension StoreWriter {
     /// - Parameter isClaimRequired: Whether to refuse a store that does not list this writer, such as an empty mount point.
     package func requireOwnership(of files: any BackupFiles, isClaimRequired: Bool) throws(BackupError) {
         let owners = try StoreOwners(reading: files)
-        // Earlier versions drop the ID, and the next claim puts it back.
-        if let requiredStoreID, let found = owners.storeID, !(owners.formerStoreIDs + [found]).contains(requiredStoreID) {
+        if owners.isOtherStore(than: self.requiredStoreID) {
             throw BackupError(OwnershipConflict.missing, in: files.uri)
         }
         guard let entry = owners[self.uid] else {

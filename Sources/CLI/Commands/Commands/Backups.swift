@@ -157,7 +157,9 @@ struct BackupsCommand: ControllerCommand {
 
     private func acceptStore(in context: Context) async throws {
         let cluster = try await context.client.get(EtcdCluster.self, self.name)
-        guard cluster.status.conditions.contains(where: { $0.reason == EmptyStoreAcceptance.reason }) else {
+        // A standby reports another store as the reason why it cannot take over.
+        let reasons = [EmptyStoreAcceptance.reason, BackupWriter.unavailableReason]
+        guard cluster.status.conditions.contains(where: { reasons.contains($0.reason) }) else {
             return context.print("\(cluster.reference): its backup store is not missing")
         }
         let lost = EmptyStoreAcceptance.value(for: cluster.status.backup.lastSnapshot)

@@ -61,14 +61,9 @@ struct CopyJob: Sendable {
             && status.rollbackID == nil && paths.snapshotOwner.claimsStore
             && status.backup[verificationOf: location.name]?.damage(isCopy: true) == nil
 
-        var owner = paths.snapshotOwner
+        var owner = paths.snapshotOwner(in: location)
         owner.claimsStore = owner.claimsStore && self.mayCopy
         owner.retentionPolicy = cluster.spec.backup.map { RetentionPolicy($0, status, copy: location.name) }
-        owner.hasUsedStore = status.backup.copies.contains {
-            $0.name == location.name && $0.store == location.store.path && $0.lastSnapshotTime != nil
-        }
-        owner.storeID = owner.hasUsedStore ? status.backup.copies.first { $0.name == location.name }?.storeID : nil
-        owner.storeIDSeed = location.name
         // A pin follows its snapshot. An unpin applies to the copy only by the annotation, like any other removal.
         for name in listing?.pinned ?? [] where owner.pinChanges[name] == nil { owner.pinChanges[name] = true }
         self.owner = owner

@@ -319,7 +319,7 @@ extension LiveExecutor {
         let (owner, isCopy) = (places.snapshotOwner, labels.destinationCopy != nil)
         // A copy is never claimed here, because the first store cannot confirm the owner.
         let opened = self.store(places.backups)
-        let store = isCopy ? opened.fenced(for: owner.writer) : try await opened.claimed(by: owner)
+        let store = isCopy ? opened.fenced(for: owner.boundWriter) : try await opened.claimed(by: owner)
         let listing = try await store.list(of: owner)
         if isCopy, let conflict = listing.conflict ?? (listing.snapshots.isEmpty ? .missing : nil) {
             throw BackupError(conflict, in: places.backups.path)

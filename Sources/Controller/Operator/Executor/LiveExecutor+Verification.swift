@@ -65,7 +65,7 @@ extension LiveExecutor {
         var known = VerificationStatus()
         known.proofs = (earlier?.proofs ?? []).filter { $0.snapshot != proof.snapshot } + [proof]
         let damage = known.damage(isCopy: isCopy)?.message ?? proof.damagedSegments.first.map { "\($0.path): \($0.message)" }
-        let writer = places.snapshotOwner.writer
+        let writer = places.snapshotOwner.boundWriter
         var record = VerificationRecord(snapshot: proof.snapshot, time: proof.time, damage: damage)
         record.results = known.document
         record.writer = VerificationRecord.id(of: writer)
@@ -142,19 +142,6 @@ extension LiveExecutor {
         guard let response = try? await connection.hashKV(HashKVRequest(revision: revision)) else { return nil }
         // etcd says -1 where nothing is compacted.
         return MemberHash(revision: revision, compactRevision: max(0, response.compactRevision), hash: response.hash)
-    }
-}
-
-extension ClusterPaths {
-    /// The same paths with a copy in place of the first store.
-    func reading(copy name: String?) throws(BackupError) -> ClusterPaths {
-        guard let name else { return self }
-        guard let copy = self.copies.first(where: { $0.name == name }) else {
-            throw BackupError(.notFound, "spec.backup.copies no longer has \(name)")
-        }
-        var paths = self
-        paths.backups = copy.store
-        return paths
     }
 }
 

@@ -29,7 +29,7 @@ extension ExternalTasks {
         let own = candidate.lease
         let input = [
             store.path, "\(own.owner.term) \(own.access)", candidate.role.map { "\($0)" }, own.clusterID, own.timelineID,
-            own.rollbackID, candidate.supersedes, candidate.cluster?.description,
+            own.rollbackID, candidate.supersedes, candidate.cluster?.description, candidate.storeID,
         ]
         let state = await self.elections.result(for: cluster.metadata.uid, input: input.map { $0 ?? "" }) { last in
             let before = last.flatMap { $0.store == store ? $0 : nil } ?? ElectionState(store: store)
@@ -100,6 +100,7 @@ extension ExternalTasks {
             lease, role: status.backup.writer.map { $0.isStandby ? .standby : .writer },
             supersedes: cluster.spec.backup?.supersedes)
         candidate.cluster = observed.fingerprint
+        candidate.storeID = paths.snapshotOwner.hasUsedStore ? status.backup.storeID : nil
         return candidate
     }
 

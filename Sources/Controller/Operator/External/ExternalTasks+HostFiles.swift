@@ -73,8 +73,7 @@ extension ExternalTasks {
         let paths = ClusterPaths(cluster)
         let store = Self.destination(paths) + listing.snapshots.suffix(1).map(\.name)
         guard before.recorded?.record != record || before.recorded?.store != store else { return before }
-        var writer = paths.snapshotOwner.writer
-        writer.requiredStoreID = paths.snapshotOwner.storeID
+        let writer = paths.snapshotOwner.boundWriter
         let files = FencedFiles(files: try self.files(of: paths.backups), writer: writer, isClaimRequired: true)
         // What an earlier writer found about the keys holds until the cluster responds.
         if before.encryption == nil, let earlier = try? HostFilesRecord(of: writer.cluster, in: files) {
@@ -110,8 +109,7 @@ extension ExternalTasks {
         let since = before.seen.flatMap { $0.files == files ? $0.since : nil } ?? self.clock.now()
         state.seen = (files, since)
         do throws(BackupError) {
-            var writer = paths.snapshotOwner.writer
-            writer.requiredStoreID = paths.snapshotOwner.storeID
+            let writer = paths.snapshotOwner.boundWriter
             let fenced = FencedFiles(files: try self.files(of: paths.backups), writer: writer, isClaimRequired: true)
             let store = HostFileStore(of: writer.cluster, in: fenced)
             let (recipients, destination) = (paths.encoding.recipients, Self.destination(paths))

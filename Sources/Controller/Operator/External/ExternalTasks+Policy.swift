@@ -124,7 +124,8 @@ extension ExternalTasks {
         let results = stores.map { store -> PolicyResult in
             do throws(BackupError) {
                 let files = try self.files(of: store)
-                return exchange.run(in: FencedFiles(files: files, writer: paths.snapshotOwner.writer, isClaimRequired: true))
+                let owner = paths.copies.first { $0.store == store }.map(paths.snapshotOwner(in:)) ?? paths.snapshotOwner
+                return exchange.run(in: FencedFiles(files: files, writer: owner.boundWriter, isClaimRequired: true))
             } catch {
                 var result = PolicyResult()
                 result.fail(error.message)

@@ -41,7 +41,7 @@ final class RetentionRecorder: Sendable {
         let (change, uptime) = (record.change, self.clock.uptime())
         guard listing.retentionRecords?[owner.uid] != .readable(record) else { return listing }
         var updated = listing
-        do { try await store.write(record, of: owner.writer) } catch {
+        do { try await store.write(record, of: owner.boundWriter) } catch {
             updated.retentionFailure = "\(error)"
             return updated
         }

@@ -3,7 +3,7 @@ extension BackupPolicy.Setting: Fielded {
 
     package mutating func fields(_ list: inout Fields) {
         list.field("field", &self.field, .text, "The path of the field in the spec.", .required)
-        list.field("value", &self.value, .text, "Its value, as JSON.", .required)
+        list.field("value", &self.value, .text, "The value of that field, encoded as JSON.", .required)
         list.field("revision", &self.revision, .integer, "The higher revision wins. It is negative until the first edit.")
         list.field("host", &self.host, .text, "The host that set the value.")
     }
@@ -15,7 +15,9 @@ extension BackupPolicy: Fielded {
     package mutating func fields(_ list: inout Fields) {
         list.field("id", &self.id, .text, "The policy's ID, once it has been stored.", isOmitted: self.id.isEmpty)
         list.field("origin", &self.origin, .text, "The store in which it was created.", isOmitted: self.origin.isEmpty)
-        list.field("settings", &self.settings, .list(of: .object), "The shared fields.", isOmitted: self.settings.isEmpty)
+        list.field(
+            "settings", &self.settings, .list(of: .object), "The fields of spec.backup that all hosts share.",
+            isOmitted: self.settings.isEmpty)
     }
 }
 
