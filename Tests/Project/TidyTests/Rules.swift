@@ -104,7 +104,9 @@ enum Rules {
     /// The repository speaks of itself alone, and holds wherever it is cloned to.
     static func wording(_ file: SourceFile) -> [Complaint] {
         // Put together here so that this file does not hold them.
-        let paths = ["wo" + "rk", "ro" + "ot"].map { "/" + $0 }
+        var paths = ["wo" + "rk", "ro" + "ot"].map { "/" + $0 }
+        // The service's sandbox hides root's home directory on the user's host.
+        if file.path.contains("/ServiceConfinement") { paths.removeLast() }
         let phrases = ["iss" + "ue #", "-Oun" + "checked"]
         return file.lines.enumerated().flatMap { index, bytes -> [Complaint] in
             let line = String(decoding: bytes, as: UTF8.self)
