@@ -72,7 +72,8 @@ struct ScratchAPIServer: Sendable {
             - {name: cluster, connection: \(connection)}
             - {name: controlplane, connection: \(connection)}
             """
-        let signingKey = try process.file(KeyPair().privateKey)
+        // kube-apiserver reads a public key from a certificate, but not from an ECDSA key in PKCS #8.
+        let signingKey = self.tls.certificateFile
         let encryption = self.contents.decryption.configuration.withoutKMS
         var flags: [String: String] = [
             "etcd-servers": self.etcdURL, "etcd-cafile": self.tls.authorityFile, "etcd-certfile": self.tls.certificateFile,
