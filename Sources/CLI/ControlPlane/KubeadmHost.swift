@@ -59,6 +59,15 @@ package struct KubeadmHost: Sendable {
         }
     }
 
+    /// The `member` directory or, after a crash between the two renames of an exchange, the one that was moved aside last.
+    func lastUsedData() throws(CommandError) -> String? {
+        let member = "\(self.dataDirectory)/member"
+        guard try !self.system.exists(member), try self.isInterrupted() else { return member }
+        func time(_ path: String) -> Substring { path.dropFirst(member.count).drop { $0 != "-" } }
+        return try self.keptData(includingUndone: true)
+            .filter { $0.hasPrefix("\(member).before-") || $0.hasPrefix("\(member).undone-") }.max { time($0) < time($1) }
+    }
+
     /// Chooses the data that an undo brings back. It is named by its cluster ID, so that the same command means the same on
     /// every host, and when it is repeated.
     /// - Parameters:

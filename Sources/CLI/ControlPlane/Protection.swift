@@ -94,7 +94,9 @@ package struct Protection: Sendable {
                 : ["The backups were not restored, because this host has no identity. To try, add --identity FILE."]
             try Task.checkCancellation()
             try await Self.blocking { try service.enable() }
-            return Outcome(plan: plan, cluster: cluster, checks: checks)
+            // The writer may have changed during the test.
+            let latest = (try? await self.environment.cluster(named: self.name)) ?? cluster
+            return Outcome(plan: plan, cluster: latest, checks: checks)
         } catch {
             var failure =
                 error as? CommandError ?? CommandError(.failed, error is CancellationError ? "interrupted" : "\(error)")

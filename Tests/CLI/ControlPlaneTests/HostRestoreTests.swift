@@ -224,6 +224,78 @@ struct HostRestoreTests {
         #expect(try self.restores().count == 1 && model.output.contains("Run this on cp-2, cp-3"))
     }
 
+    @Test("A failed restore to the latest point takes the new one, or names what it loses", arguments: [false, true])
+    func laterWrites(hasPeerJoined: Bool) throws {
+        let model = try RestoreModel(1, self.files)
+        let first = model.now.seconds
+        model.peers = try (2...3).map { try RestoreModel($0, self.files) }
+        model.beforeStop = { throw CommandError(.failed, "injected") }
+        #expect(throws: CommandError.self) { try model.restore() }
+        if hasPeerJoined { try model.peers[0].restore() }
+        model.backedUp = first + 10
+        try model.restore()
+        #expect(try self.restores().last?.parameters["revision"] == "\(hasPeerJoined ? first : first + 10)")
+        #expect(model.output.contains("Revisions \(first + 1) to \(first + 10)") == hasPeerJoined)
+        if !hasPeerJoined { try model.peers[0].restore() }
+        #expect(model.data == model.peers[0].data)
+    }
+
+    @Test("After a power loss between the renames, a survivor is still restored from its own data")
+    func powerLoss() throws {
+        let (model, kept) = (try RestoreModel(1, self.files), "/mnt/etcd/member.before-2")
+        try model.host.put("b0", at: "/mnt/etcd/member.undone-1/snap/db")
+        try model.host.disk.rename("\(StaticPod.directory)/etcd.yaml", to: "\(StaticPod.directory)/.etcd.yaml.restoring")
+        try model.host.disk.rename("/mnt/etcd/member", to: kept)
+        model.backedUp = 5
+        try model.restore { $0.members = ["cp-1"] }
+        #expect(model.lastBuild?.ownData == kept && model.data != nil && model.clusterID(of: kept) == RestoreModel.original)
+    }
+
+    @Test("An undo refuses data whose key was removed since", arguments: [false, true])
+    func undoWithoutKey(isOverridden: Bool) throws {
+        let model = try RestoreModel(1, self.files)
+        try model.restore()
+        model.values[Self.secretKey] = Self.secret
+        var options = HostRestoreOptions()
+        options.isApproved = true
+        let error = #expect(throws: CommandError.self) { try HostRestore.undo(options, destination: nil, io: model) }
+        #expect(error?.message.contains("lacks secretbox:v1:key1") == true && model.data != RestoreModel.original)
+        options.allowsUnreadableSecrets = isOverridden
+        if !isOverridden { try model.host.put(RestoreModel.keys("key1"), at: RestoreModel.keysPath) }
+        try HostRestore.undo(options, destination: nil, io: model)
+        #expect(model.data == RestoreModel.original)
+    }
+
+    @Test("A completed relative rollback is repeated only on request, or after an hour", arguments: [false, true])
+    func repeatedRelativeTime(isLate: Bool) throws {
+        let (model, files) = (try RestoreModel(1, self.files), MemoryFiles())
+        func run(isNew: Bool = false) throws {
+            try model.restore { options in
+                options.ago = .seconds(600)
+                options.selection.target = .time(model.now - Duration.seconds(600))
+                options.beginsNewRestore = isNew
+            }
+        }
+        try run()
+        var restore = try #require(try self.restores().last)
+        restore.state = .completed
+        try StoreRecord.record(restore, of: "cp", after: StoreRecord(), in: files)
+        model.store = LineageStore(path: "/store", cluster: "cp") { files }
+        try run()
+        #expect(model.data == restore.clusterID && model.output.contains("use --new-restore"))
+        if isLate { model.now = model.now + .seconds(3600) }
+        try run(isNew: !isLate)
+        #expect(model.data != restore.clusterID)
+    }
+
+    @Test("A new host asks for a timeline before it waits for the writer")
+    func ambiguousTimeline() throws {
+        let model = try RestoreModel(4, self.files, isNew: true)
+        model.hasUnacceptedRollback = true
+        model.tick = { Issue.record("waited for the writer") }
+        #expect(try self.refusal(on: model) == "choose a timeline")
+    }
+
     @Test("Without a shared record, a second host does not begin its own restore")
     func unrecorded() throws {
         let model = try RestoreModel(2, self.files)

@@ -25,6 +25,8 @@ final class ProtectedHost: HostSystem, ProtectionEnvironment {
         var effects = 0
         var failingEffect: Int?
         var failsTest = false
+        /// How many more statuses name this host as the writer, whichever has the lease.
+        var staleStatuses = 0
         /// For how many more status requests the controller has not stored the policy.
         var policyDelay = 0
     }
@@ -152,7 +154,12 @@ final class ProtectedHost: HostSystem, ProtectionEnvironment {
             contents.record = StoreRecord(current: self.fingerprint, lease: lease)
             contents.hasHostFiles = true
         }
-        cluster.status.backup.writer = BackupWriter(uid: "u", term: 1, host: self.name, isStandby: false)
+        let holder = self.store.contents.withLock { $0.record.lease?.host } ?? self.name
+        let isStale = self.state.withLock { state in
+            state.staleStatuses -= 1
+            return state.staleStatuses >= 0
+        }
+        cluster.status.backup.writer = BackupWriter(uid: "u", term: 1, host: isStale ? self.name : holder, isStandby: false)
         cluster.status.conditions = [
             Condition(
                 type: "BackupReady", status: .true, reason: "", message: "", observedGeneration: 1,

@@ -100,6 +100,13 @@ struct ProtectionTests {
         #expect(host.model.text(at: ProtectedHost.key) == earlier + key && recipients.count == 1 && key.contains(recipients[0]))
     }
 
+    @Test("A status from before another host's takeover is not reported")
+    func staleWriter() async throws {
+        let (key, host) = (try await self.protectFirst(), try ProtectedHost("h2", self.store))
+        host.state.withLock { $0.staleStatuses = 3 }
+        #expect(try await host.protect(identity: key).cluster.status.backup.writer?.host == "h1")
+    }
+
     @Test("Three hosts at once end with one key")
     func concurrentHosts() async throws {
         let hosts = try (1...3).map { try ProtectedHost("h\($0)", self.store) }

@@ -35,6 +35,12 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
     var responding = ["cp-1", "cp-2", "cp-3"]
     /// Runs before the control plane is stopped.
     var beforeStop: (() throws -> Void)?
+    /// The other hosts whose etcd can be reached.
+    var peers: [RestoreModel] = []
+    /// The last revision in the backups of the original cluster.
+    var backedUp: Int64?
+    var hasUnacceptedRollback = false
+    private(set) var lastBuild: MemberBuild?
     var liveNodes = ["cp-1"]
     var values = ["/registry/namespaces/kube-system": Array(RestoreModel.uid.utf8), "/registry/minions/cp-1": []]
     /// The stored host files, in the order in which they are tried.
@@ -102,6 +108,11 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
     var system: any HostSystem { System(host: self.host, tick: self.tick) }
 
     func observe(_ endpoints: String) -> LiveCluster {
+        if let peer = self.peers.first(where: { endpoints.contains(".\($0.hostName.suffix(1)):") }),
+            endpoints.hasPrefix("https")
+        {
+            return peer.observe("127.0.0.1")
+        }
         var live = LiveCluster()
         guard endpoints.hasPrefix("127."), let data else { return live }
         live.fingerprint = ClusterFingerprint(clusterID: data, kubeSystem: Array(self.liveUID.utf8))
@@ -118,6 +129,12 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
         try work()
     }
 
+    func decryption(of member: String, with configuration: EncryptionConfiguration) -> SecretDecryption {
+        var result = SecretDecryption(configuration: configuration)
+        for (key, value) in self.values { result.add(key: Array(key.utf8), value: value) }
+        return result
+    }
+
     func isAPIServerReady(at url: String) -> Bool { true }
     func clusterID(of member: String) -> String? { self.host.text(at: "\(member)/snap/db") }
     func print(_ lines: [String]) { self.output += lines.map { "\($0)\n" }.joined() }
@@ -126,7 +143,12 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
 
     // MARK: HostRestoreSource
 
+    func checkTimeline(of selection: HostRestoreOptions.Selection) throws {
+        if self.hasUnacceptedRollback { throw CommandError(.unsafe, "choose a timeline") }
+    }
+
     func build(_ request: MemberBuild) throws -> RestoredMember {
+        self.lastBuild = request
         let interruption = self.duringBuild.take()
         try interruption?()
         // The cluster keeps taking writes, so whatever is not pinned differs between hosts.
@@ -152,6 +174,8 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
         self.versions.first(where: isAcceptable) ?? self.versions.first
     }
 
-    func lastRevision(continuedBy member: String, of clusterID: String) -> Int64? { nil }
+    func lastRevision(continuedBy member: String, of clusterID: String) -> Int64? {
+        clusterID == Self.original ? self.backedUp : nil
+    }
     func timeline(of clusterID: String) -> String? { clusterID == Self.original ? "f1" : nil }
 }

@@ -63,6 +63,10 @@ struct LocalRestoreIO: HostRestoreIO {
         LogIdentity.clusterID(ofLog: "\(member)/wal", RealDisk()).map { String($0, radix: 16) }
     }
 
+    func decryption(of member: String, with configuration: EncryptionConfiguration) throws -> SecretDecryption {
+        try SecretDecryption(database: "\(member)/snap/db", disk: RealDisk(), configuration: configuration)
+    }
+
     func withoutInterruption(_ work: () throws -> Void) throws {
         let handlers = [SIGINT, SIGHUP, SIGTERM, SIGPIPE].map { ($0, signal($0, SIG_IGN)) }
         defer { for (number, handler) in handlers { signal(number, handler) } }

@@ -56,6 +56,14 @@ struct StoredControlPlane: HostRestoreSource {
         return (source, id)
     }
 
+    func checkTimeline(of selection: HostRestoreOptions.Selection) throws {
+        guard selection.timeline == nil, selection.snapshot == nil else { return }
+        let catalog = CatalogReader(self.listed, disk: self.access.disk).catalog
+        let plan = RestorePlanner(catalog, current: self.listed.currentClusterID, divergences: []).plan(to: selection.target)
+        guard case .refused(let refusal, _) = plan, refusal.reason == .rolledBack else { return }
+        try Output.standard().run { _ throws(RecoveryError) in throw RecoveryError(.refused, "", refusal.message) }
+    }
+
     func build(_ build: MemberBuild) throws -> RestoredMember {
         let (disk, selection) = (RealDisk(), build.selection)
         let cluster: NewCluster
@@ -93,8 +101,8 @@ struct StoredControlPlane: HostRestoreSource {
             throw CommandError(.failed, "the restore needs more space in \(scratch): \(shortage)")
         }
         try disk.makeDirectory(build.readsOwnData ? copy : scratch)
-        if build.readsOwnData {
-            try LocalHost().run(["cp", "-a", "--reflink=auto", "\(build.dataDirectory)/member", "\(copy)/"])
+        if let member = build.ownData {
+            try LocalHost().run(["cp", "-a", "--reflink=auto", member, "\(copy)/member"])
         }
         let report = try Output.standard().run { progress throws(RecoveryError) in
             try Recovery.Restore.run(request, disk: access.disk, progress: progress)

@@ -144,10 +144,11 @@ extension HostRestore {
             isStaged: self.options.isApproved, etcd: host.etcd, lastSeen: situation.live.revision)
         if alone, !situation.live.hasQuorum, selection.target == .latest, selection.snapshot == nil,
             !self.options.allowsOtherCluster,
-            let id = situation.clusterID, let backedUp = self.source.lastRevision(continuedBy: host.name, of: id)
+            let member = try host.lastUsedData(), let id = self.io.clusterID(of: member),
+            let backedUp = self.source.lastRevision(continuedBy: host.name, of: id)
         {
             var own = request
-            own.readsOwnData = true
+            own.ownData = member
             do {
                 let data = try self.source.build(own)
                 if data.revision >= backedUp { return data }
@@ -183,7 +184,24 @@ extension HostRestore {
             warnings.append(
                 "a member has revision \(live.revision). \(self.options.isApproved ? "Its old data is kept" : advice)")
         }
-        self.io.print(field: "Warning", warnings)
+        self.io.print(field: "Warning", warnings + self.writesLostByJoining(plan))
+    }
+
+    /// A restore to the latest point is fixed when its first host records it, while the old cluster may go on.
+    private func writesLostByJoining(_ plan: Plan) -> [String] {
+        let (situation, revision) = (plan.situation, plan.data.revision)
+        guard let joined = situation.lineage.record.restores.last, joined.clusterID == plan.data.clusterID, joined.isToLatest
+        else { return [] }
+        let backedUp = joined.replacedClusterID.flatMap { self.source.lastRevision(continuedBy: situation.host.name, of: $0) }
+        // A member that is restored already reports the bumped revision.
+        let live = situation.live.revision - revision < plan.data.bump ? situation.live.revision : 0
+        let reached = max(live, backedUp ?? 0)
+        let lost = reached > revision ? "Revisions \(revision + 1) to \(reached), and any later ones," : "Any later writes"
+        return [
+            "revision \(revision) was the latest when \(joined.summary). \(lost) are not restored. To get those that are backed "
+                + "up, restore the end of the old timeline on every host: "
+                + self.command(optionalFlag("--timeline", plan.data.timeline) + ["--new-restore"])
+        ]
     }
 
     /// What the restore leaves to do.

@@ -39,9 +39,10 @@ extension HostRestore {
         }
         if situation.clusterID == last.clusterID {
             let isWaiting = last.state == .pending && (own.target != .latest || names.count > 1 && !situation.live.hasQuorum)
-            // A target such as "10m" means a new point once the cluster serves, but not while this member is still starting.
-            let isStarting = names.count > 1 && !situation.live.hasQuorum && last.target == self.options.targetText
-            return agrees && (own.snapshot != nil || isRecent && (isWaiting || isStarting || self.options.hasFixedTarget))
+            // Repeating "10m" would roll this host back alone. Only "latest" means a new point once the cluster serves.
+            let isStarting = names.count > 1 && !situation.live.hasQuorum
+            let isRepeated = last.target == self.options.targetText && (isStarting || own.target != .latest)
+            return agrees && (own.snapshot != nil || isRecent && (isWaiting || isRepeated || self.options.hasFixedTarget))
                 ? .alreadyRestored(clusterID: last.clusterID) : .begin
         }
         guard names != [situation.host.name], try self.keptData(of: last.clusterID, on: situation.host) == nil else {
@@ -52,6 +53,12 @@ extension HostRestore {
             return .begin
         }
         if last.state != .pending, try !self.awaitsThisHost(last, situation) { return .begin }
+        // The cluster has kept taking writes since this host's failed attempt.
+        if agrees, own.target == .latest, own.snapshot == nil, own.token == nil, last.isToLatest, last.state == .pending,
+            last.host == self.io.hostName, self.noPeerHasJoined(last, situation)
+        {
+            return .begin
+        }
         let isExact = own.target != .latest && self.options.ago == nil
         guard agrees, isRecent || isExact && last.state == .pending else {
             throw CommandError(
@@ -115,6 +122,15 @@ extension HostRestore {
         }
         guard case .alive(let lease) = try self.liveness(in: situation.lineage.store) else { return false }
         return lease.access == .quorum && lease.clusterID == restore.clusterID
+    }
+
+    /// Whether every other member still responds with its old data. One that does not respond may be waiting for a quorum.
+    private func noPeerHasJoined(_ restore: RecordedRestore, _ situation: Situation) -> Bool {
+        let members = InitialCluster(restore.members)
+        return members.names.filter { $0 != situation.host.name }.allSatisfy { name in
+            let peer = self.io.observe(members.clientURLs(of: name))
+            return peer.responding.contains(name) && peer.fingerprint.map { $0.clusterID != restore.clusterID } == true
+        }
     }
 
     private func peers(in members: InitialCluster, serve cluster: ClusterFingerprint, _ situation: Situation) -> Bool {

@@ -19,6 +19,7 @@ extension HostRestore {
         let newest = try NewControlPlane(newestFiles, name: node, address: address, on: system)
         let lineage = try self.readLineage(preferring: nil)
         if let last = lineage.record.restores.last, last.host != self.io.hostName { try self.requireNoRival(last) }
+        try self.source.checkTimeline(of: self.options.selection)
         // The service outlives a `kubeadm reset` of its host.
         try self.requireNoWriter(in: lineage.store) { $0.access == .unreachable && $0.host == self.io.hostName }
 

@@ -18,6 +18,8 @@ extension HostRestore {
             if options.isApproved { try self.recordUndo(on: host, in: destination, io) }
             return
         }
+        try self.requireReadable(kept, options, io)
+        let override = options.allowsUnreadableSecrets ? " --allow-unreadable-secrets" : ""
         let pin = io.clusterID(of: kept).map { " --cluster-id \($0)" } ?? ""
         let watchers =
             "The revision goes back, so clients see no changes until they restart: afterwards, restart the kubelet on every "
@@ -29,7 +31,7 @@ extension HostRestore {
                 This would restart the control plane on this host with \(kept), and keep the present data as \(aside).
                 Writes since the restore are lost. \(watchers)
                 A restore with --timeline does not need that. To go on, run this on every restored host:
-                  sudo quorate restore-host --undo\(pin) --approve
+                  sudo quorate restore-host --undo\(pin)\(override) --approve
                 """)
         }
         try io.withoutInterruption { try host.replaceData(with: kept, keepingAs: aside, note: io.note) }
@@ -38,6 +40,32 @@ extension HostRestore {
             "The restored data is in \(host.dataDirectory)/\(aside).", watchers,
         ])
         try self.recordUndo(on: host, in: destination, io)
+    }
+
+    /// Refuses kept data that needs an encryption key which was removed after the restore.
+    private static func requireReadable(_ member: String, _ options: HostRestoreOptions, _ io: any HostRestoreIO) throws {
+        guard let server = try StaticPod.read("kube-apiserver", on: io.system) else { return }
+        let path = server.encryptionConfigurationFile
+        var problems: [String]
+        do {
+            let configuration = try path.map { try EncryptionConfiguration(try io.system.read($0) ?? [], path: $0) }
+            let result = try io.decryption(of: member, with: configuration ?? EncryptionConfiguration())
+            io.print(field: "Verified", result.checks)
+            io.print(field: "Not checked", result.skippedChecks)
+            problems = result.problems
+            if result.missing.isEmpty { return io.print(field: "Warning", problems) }
+        } catch {
+            problems = ["the Secrets could not be checked: \(error)"]
+        }
+        if options.allowsUnreadableSecrets { return io.print(field: "Warning", problems) }
+        throw CommandError(
+            .unsafe,
+            """
+            kube-apiserver may be unable to read \(member), so no data was changed:
+              \(problems.joined(separator: "\n  "))
+            Add any missing keys to \(path ?? "kube-apiserver's --encryption-provider-config"), or restore with --timeline, which \
+            adds them from the backups. To undo anyway, add --allow-unreadable-secrets.
+            """)
     }
 
     private static func recordUndo(on host: KubeadmHost, in store: LineageStore?, _ io: any HostRestoreIO) throws {

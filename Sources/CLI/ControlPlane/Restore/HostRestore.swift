@@ -122,6 +122,9 @@ package struct HostRestore {
 }
 
 extension RecordedRestore {
+    /// Whether it was meant to keep every write.
+    var isToLatest: Bool { self.target == RestoreTarget.latest.description }
+
     /// `cp-1 began a restore at 2027-01-02T03:04:05Z (target: revision 418)`
     var summary: String { "\(self.host) began a restore\(self.time.map { " at \($0)" } ?? "") (target: \(self.target))" }
 }

@@ -12,6 +12,8 @@ package protocol HostRestoreIO {
     func isAPIServerReady(at url: String) -> Bool
     /// The cluster ID in the WAL of a `member` directory.
     func clusterID(of member: String) -> String?
+    /// Decrypts the current values in the database of a `member` directory that is not in use.
+    func decryption(of member: String, with configuration: EncryptionConfiguration) throws -> SecretDecryption
     /// Runs work that neither Ctrl-C nor a lost terminal may interrupt, because the control plane is stopped meanwhile.
     func withoutInterruption(_ work: () throws -> Void) throws
     func print(_ lines: [String])
@@ -25,6 +27,8 @@ package protocol HostRestoreIO {
 package protocol HostRestoreSource {
     var store: LineageStore { get }
     var commands: HostRestoreCommands { get }
+    /// Refuses, without reading any data, a selection that does not identify one timeline.
+    func checkTimeline(of selection: HostRestoreOptions.Selection) throws
     /// Restores the data into a scratch directory, which the caller removes. A failure leaves none.
     func build(_ request: MemberBuild) throws -> RestoredMember
     /// Visits the current value of every key.
@@ -97,8 +101,10 @@ package struct MemberBuild: Sendable {
     package var etcd: StaticPod?
     /// The highest revision that a running member reports.
     package var lastSeen: Int64 = 0
-    /// Whether to read a copy of the member's own data instead of the backups. It must have no quorum.
-    package var readsOwnData = false
+    /// The `member` directory to read a copy of, instead of the backups. Its cluster must have no quorum.
+    package var ownData: String?
+
+    package var readsOwnData: Bool { self.ownData != nil }
 }
 
 /// A member's restored data, before it is put in place.
