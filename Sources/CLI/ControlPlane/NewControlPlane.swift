@@ -64,7 +64,7 @@ package struct NewControlPlane: Sendable {
     }
 
     /// Files that the API server needs, and that kubeadm does not create.
-    private var apiServerFiles: [String] {
+    var apiServerFiles: [String] {
         let generated = ["apiserver", "apiserver-etcd-client", "apiserver-kubelet-client", "front-proxy-client"]
         let known = (generated.flatMap { ["\($0).crt", "\($0).key"] } + Self.authorities + Self.serviceAccountKeys)
         let paths = Set(self.apiServer?.configurationFiles ?? []).subtracting(known.map { "\(Self.pki)/\($0)" })

@@ -70,7 +70,9 @@ package struct ServiceConfinement: Sendable {
         let within = HiddenPaths.isWithin
         var (readable, writable) = (Set(Self.system), Set([ProtectionService.workingDirectory, "/run/quorate"]))
         var (emptied, secrets, warnings) = (Self.emptied, Self.secrets, [String]())
-        for need in needs {
+        // systemd creates the service's own directories at its first start. Until then they would be taken for files.
+        let own = writable
+        for need in needs where !own.contains(need.path) {
             guard let area = emptied.first(where: { within(need.path, $0) }) else { continue }
             let parent = parentDirectory(of: need.path)
             let isInHome = parentDirectory(of: parent) == "/home"

@@ -192,6 +192,13 @@ struct HostRestoreTests {
         #expect(new.output.contains("\(path) \(path)\n") && new.host.text(at: path) == nil)
     }
 
+    @Test("After a total loss, the files that joining hosts need are named")
+    func filesForJoining() throws {
+        let model = try RestoreModel(4, self.files, isNew: true)
+        try model.restore()
+        #expect(model.output.contains("on the new one:\n  \(RestoreModel.keysPath)\n  /srv/audit/policy.yaml\n"))
+    }
+
     @Test("A new host does not get kubeadm's steps for K3s")
     func otherDistribution() throws {
         let model = try RestoreModel(4, self.files, isNew: true)

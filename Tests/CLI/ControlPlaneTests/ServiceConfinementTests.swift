@@ -19,6 +19,12 @@ struct ServiceConfinementTests {
         #expect(confinement.unit.contains("BindPaths=\"-\(store)\"\n") && confinement.warnings.isEmpty)
     }
 
+    @Test("The service's own directories expose nothing before they exist", arguments: ["/var/lib/quorate", "/run/quorate"])
+    func freshHost(directory: String) {
+        let confinement = ServiceConfinement(needs: [.init(directory, .file)])
+        #expect(confinement.unit == ServiceConfinement(needs: []).unit && confinement.warnings.isEmpty)
+    }
+
     @Test("A file in a home directory does not expose the SSH keys", arguments: ["/root", "/home/sre"])
     func home(directory: String) {
         let paths = ServiceConfinement(needs: [.init("\(directory)/kubeadm.yaml", .file)]).paths

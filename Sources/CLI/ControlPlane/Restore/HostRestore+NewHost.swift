@@ -68,6 +68,10 @@ extension HostRestore {
             "  " + result.commands.map { Self.shell(["sudo"] + $0) }.joined(separator: " && "), "",
             "Then delete the lost hosts' Nodes, join new hosts, and restart the kubelet on nodes that joined after the recovery point.",
         ])
+        if !plane.apiServerFiles.isEmpty {
+            self.io.print(["Before kubeadm join --control-plane, copy these from this host to the same paths on the new one:"])
+            self.io.print(plane.apiServerFiles.map { "  \($0)" })
+        }
         self.io.print(self.stepsToResumeBackups(of: data.clusterID, recordFailure: failure))
     }
 
