@@ -97,6 +97,9 @@ package struct WriterElection: Sendable {
     private var watch: Watch?
     /// The uptime at which another controller's lease was last seen to change. It outlasts an error, unlike the watch.
     private var renewedAt: Duration?
+    /// The position that this controller saw last, and the uptime at which it last found the cluster unreachable or behind that.
+    private var position: WriterLease.Position?
+    private var interruptedAt: Duration?
     /// The previous writer's last position, until it has been compared with the cluster.
     private var inherited: WriterLease.Position?
     private var continuity = Continuity.unknown
@@ -135,6 +138,7 @@ package struct WriterElection: Sendable {
     /// spool has what was written meanwhile.
     package mutating func step(_ candidate: Candidate, in files: any BackupFiles, at uptime: Duration) throws(BackupError) {
         self.seen = candidate.cluster ?? self.seen
+        self.noteInterruption(in: candidate.lease, at: uptime)
         let (before, limitation) = (self, files.limitation)
         var next = self
         self.watch = nil
@@ -161,6 +165,16 @@ package struct WriterElection: Sendable {
         self = next
         // Only a conditional write shows whether the store supports them, and the lease must say so.
         if limitation == nil, files.limitation != nil { try self.step(candidate, in: files, at: uptime) }
+    }
+
+    /// A restored cluster can outrun the previous writer's last position, so a comparison with that position counts only if the
+    /// cluster has been in sight ever since.
+    private mutating func noteInterruption(in own: WriterLease, at uptime: Duration) {
+        defer { self.position = own.position ?? self.position }
+        guard own.access == .unreachable || self.position.flatMap({ own.position?.continues($0) }) == false else { return }
+        self.interruptedAt = uptime
+        self.inherited = nil
+        self.continuity = .unknown
     }
 
     /// Lets a standby take over at once. Call it after the last upload. Blocks.
@@ -283,7 +297,8 @@ package struct WriterElection: Sendable {
             self.watch = watch
             return isExpired ? .expired : silence < Self.leaseDuration && admission == .member ? .renewing : .notSeen
         }
-        self.inherited = silence < Self.maxSilence && admission == .member ? lease.position : nil
+        let wasInSight = self.interruptedAt.map { uptime - $0 > silence + Self.pollInterval } ?? true
+        self.inherited = wasInSight && silence < Self.maxSilence && admission == .member ? lease.position : nil
         self.continuity = self.inherited == nil ? .unknown : .pending
         return nil
     }

@@ -430,6 +430,22 @@ extension WriterElectionTests {
         #expect(self.all[1].term == 1)
     }
 
+    @Test(
+        "A cluster that is restored during a failover does not continue the archive by outrunning it", arguments: [true, false])
+    mutating func restoredDuringFailover(isSeenDown: Bool) {
+        self.run([0, 1], seconds: 60)
+        self.all[1].candidate.lease.access = isSeenDown ? .unreachable : .quorum
+        self.all[1].candidate.lease.position = isSeenDown ? nil : .init(revision: 6, raftIndex: 4, raftTerm: 2)
+        self.run([1], seconds: 5)
+        self.all[1].candidate.lease.access = .quorum
+        self.all[1].candidate.lease.position = .init(revision: 30, raftIndex: 40, raftTerm: 2)
+        self.run([1], seconds: 60)
+        guard case .writer(_, .unknown)? = self.all[1].election.outcome else {
+            Issue.record("\(self.all[1].election)")
+            return
+        }
+    }
+
     @Test("A standby repairs a damaged record if the writer is lost too")
     mutating func damagedWithoutWriter() throws {
         self.run([0, 1], seconds: 20)
