@@ -13,8 +13,11 @@ extension BackupRules {
     mutating func reportSnapshots() {
         guard self.input.observed.snapshots != nil else { return }
         let snapshots = self.catalog.usableSnapshots
-        if let last = snapshots.last { self.rememberStore(of: last) }
-        self.state.backup.lastSnapshot = snapshots.last?.artifact ?? self.status.backup.lastSnapshot
+        // The last snapshot names what an acceptance is for, so that of another store could revive a used one.
+        if let last = snapshots.last, self.input.observed.snapshots?.conflict != .missing {
+            self.rememberStore(of: last)
+            self.state.backup.lastSnapshot = last.artifact
+        }
         self.state.backup.oldestSnapshot = snapshots.first?.labels.takenAt
         // A restore may have read another cluster's.
         let last = self.memory.verification.flatMap { last in snapshots.contains { $0.uri == last.uri } ? last.time : nil }

@@ -17,7 +17,7 @@ extension BackupRules {
 
     /// Remembers the store's ID together with the last snapshot, whose URI says at which location that ID is expected.
     mutating func rememberStore(of snapshot: SnapshotManifest) {
-        guard let listing = self.input.observed.snapshots, listing.conflict != .missing,
+        guard let listing = self.input.observed.snapshots,
             listing.storeID != nil || snapshot.uri != self.status.backup.lastSnapshot?.uri
         else { return }
         // A standby lists any store. Only a new snapshot shows that the writer has accepted another one at this location.
