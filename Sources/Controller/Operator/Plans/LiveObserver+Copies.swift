@@ -15,7 +15,7 @@ extension LiveObserver {
             // Nobody should wait for a copy that is known to be down, unless a removal from it may have to be approved.
             let isFailing = cluster.status.backup.copies.contains { $0.name == location.name && $0.reason == "CopyFailed" }
             if isFailing, !cluster.status.backup.pendingRemovals.contains(where: { $0.copy == location.name }) { continue }
-            let (store, owner) = (self.store(location.store), paths.snapshotOwner)
+            let (store, owner) = (self.store(location.store), paths.snapshotOwner(in: location))
             let result = await self.listings(location.store).look(at: location.store, for: owner) { () throws(BackupError) in
                 try await store.list(of: owner)
             }
