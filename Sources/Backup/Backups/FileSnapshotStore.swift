@@ -70,7 +70,7 @@ public struct FileSnapshotStore: SnapshotStore {
     }
 
     public func keep(_ record: [UInt8], of writer: StoreWriter) async throws(BackupError) {
-        let files = FencedFiles(files: self.directory.files, writer: writer)
+        let files = FencedFiles(files: self.directory.files, writer: writer, isClaimRequired: writer.requiredStoreID != nil)
         try await self.threads.store.run { () throws(BackupError) in try RecordFile.write(record, of: writer, to: files) }
     }
 

@@ -81,8 +81,11 @@ struct StoreOwnershipTests {
         var input = play.input
         input.cluster.status.backup.lastSnapshot?.uri = "file:///backups/orders/a.snapshot"
         #expect(ClusterPaths(input.cluster).snapshotOwner.hasUsedStore)
-        input.observed.snapshots?.snapshots = []
         input.observed.snapshots?.conflict = .missing
+        // The snapshots of another store in its place must not revive an acceptance that names one of them.
+        input.observed.snapshots?.snapshots[0].uri = "file:///backups/orders/older.snapshot"
+        #expect(decide(input).status.backup.lastSnapshot == input.cluster.status.backup.lastSnapshot)
+        input.observed.snapshots?.snapshots = []
         let decision = decide(input)
         let ready = try #require(Self.condition("BackupReady", decision))
         #expect(ready.status == .false && ready.reason == "StoreMissing" && ready.message.contains("--accept-empty-store"))

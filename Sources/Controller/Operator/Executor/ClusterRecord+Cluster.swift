@@ -120,7 +120,7 @@ extension LiveExecutor {
         // Every step of a restore changes the record, and clients have no cluster meanwhile.
         let isUrgent = places.backups.isInBucket && cluster.status.operation?.type == .restore
         await self.listings.wait(atMost: isUrgent ? .zero : .milliseconds(250)) {
-            let kept: Void? = try? await store.keep(record.fileBytes, of: places.snapshotOwner.writer)
+            let kept: Void? = try? await store.keep(record.fileBytes, of: places.snapshotOwner.boundWriter)
             self.sentRecords.end(sent, isKept: kept != nil, now: self.clock.uptime())
         }
     }
