@@ -91,6 +91,26 @@ struct HostFilesTests {
             lease.host == "cp-2" && lease.owner.term == 1 && lease.timelineID == "6b3652b87d14cdfc" && lease.supportsFailover)
     }
 
+    @Test("The stored sample's lineage, policy and distribution are read")
+    func storedRecords() throws {
+        let directory = try TemporaryDirectory()
+        let sample = Repository.path("Tests/Project/EndToEndTests/Stored/7ea759f.bucket.tgz")
+        try #require(try Command.runAndWait("/usr/bin/tar", ["-xzf", sample, "-C", directory.path]).status == 0)
+        let identities = try AgeIdentity.all(inFile: "\(directory.path)/identity", on: RealDisk())
+        let (name, files) = ("default/control-plane", DirectoryFiles(path: "\(directory.path)/bucket", disk: RealDisk()))
+        let record = try StoreRecord.read(of: name, in: files)
+        #expect(record.storeID == "ad74decf67ee926b" && record.lease?.host == "cp")
+        #expect(record.current?.clusterID == "159f412c5ab51d4a")
+        #expect(record.restores.map(\.replacedClusterID) == ["1c45a069f3a1d796"])
+        let policy = try #require(try StoredPolicy.read(of: name, in: files).policy)
+        #expect(policy.isAuthentic(for: identities, authors: Set(identities.map(\.recipient))))
+        let key = PolicyKey(pem: try RealDisk().bytes(of: "\(directory.path)/sa.key", limit: 4096))
+        #expect(policy.isAuthentic(for: key))
+        #expect(try HostFilesRecord(of: name, in: files).isRequired)
+        let store = HostFileStore(of: name, in: files)
+        #expect(try store.versions().map { try store.read($0, with: identities) }.last?.distribution == "kubeadm")
+    }
+
     @Test("Files are unpacked below a new directory")
     func unpacking() throws {
         try self.files.unpack(into: "/out", on: self.disk)

@@ -9,6 +9,7 @@ import Synchronization
 import TestSupport
 import Testing
 import WALArchive
+import YAML
 
 /// Buckets as earlier versions left them: see `Tests/Project/EndToEndTests/Stored`.
 @Suite struct StoredBucketTests {
@@ -248,6 +249,18 @@ import WALArchive
         #expect(listing.retentionRecords?.values.first == .readable(RetentionRecord(policy: policy)))
         let report = try Restore.resolve(RestoreRequest(from: [store], to: "\(directory.path)/out"), disk: RealDisk())
         #expect(report.revision == 3 && report.hashKV == 1_827_592_406)
+    }
+
+    @Test("A copy's branch archive restores a time that only it has a mark for")
+    func branchArchive() throws {
+        let directory = try TemporaryDirectory()
+        let bucket = try self.load("1e17157", in: directory)
+        #expect(try VerificationRecord(of: "default/c", in: bucket.memory)?.results?["proofs"]?.sequence?.count == 1)
+        var request = RestoreRequest(from: ["\(directory.path)/bucket"], to: "\(directory.path)/out")
+        let latest = try Restore.resolve(request, disk: RealDisk())
+        #expect(latest.revision == 10 && latest.hashKV == 2_339_430_240)
+        request.target = .time(Timestamp(seconds: 1_798_868_657))
+        #expect(try Restore.resolve(request, disk: RealDisk()).revision == 6)
     }
 
     @Test func theLogInPiecesIsRestoredToItsEnd() throws {
