@@ -31,6 +31,12 @@ extension PolicyExchange {
             result.policy = decision.agreed ?? decision.learned
             result.isAgreed = decision.agreed != nil
             result.problem = decision.problem
+            if let origin = decision.otherOrigin {
+                result.message =
+                    "\(uri) is the policy of another store, \(origin), so it is neither applied nor replaced. If that store "
+                    + "is lost, put the settings that you still want into the spec, and delete that file."
+                return result
+            }
         } catch {
             result.fail(error.message)
         }

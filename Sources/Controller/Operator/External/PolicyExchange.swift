@@ -15,6 +15,8 @@ struct PolicyExchange: Sendable {
         var agreed: BackupPolicy?
         var file: StoredPolicy?
         var problem: BackupPolicyStatus.Problem?
+        /// The store that the file was made for, if it is authentic but belongs to another policy.
+        var otherOrigin: String?
     }
 
     /// With the host's own spec, whose edits are recorded in the status.
@@ -36,7 +38,8 @@ struct PolicyExchange: Sendable {
             let store = ClusterPaths(self.cluster).backups.path
             let isRelated = policy.id.isEmpty || stored.id == policy.id || [policy.origin, store].contains(stored.origin)
             let authors = Set(self.activeKeys(status) + (isFromFile ? self.recipients(status) : []))
-            if isRelated, file.isAuthentic(for: self.key) || file.isAuthentic(for: self.identities, authors: authors) {
+            let isAuthentic = file.isAuthentic(for: self.key) || file.isAuthentic(for: self.identities, authors: authors)
+            if isRelated, isAuthentic {
                 policy = policy.merging(stored)
                 decision.learned = permitted(stored)
                 status.merge(decision.learned)
@@ -44,7 +47,9 @@ struct PolicyExchange: Sendable {
             } else if policy.merging(stored).settings != policy.settings || !self.mayWrite(status) {
                 // It may be the work of a host with a newer key, so it is neither applied nor overwritten.
                 let hasNoKey = self.identities.isEmpty && self.key == nil
-                return Decision(problem: differing.isEmpty && hasNoKey ? nil : .notAuthenticated)
+                return Decision(
+                    problem: differing.isEmpty && hasNoKey ? nil : .notAuthenticated,
+                    otherOrigin: isAuthentic ? stored.origin : nil)
             }
         } else if file != nil, policy.id.isEmpty {
             // Only a host that knows the policy can repair a damaged file.
