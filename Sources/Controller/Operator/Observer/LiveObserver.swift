@@ -247,7 +247,7 @@ extension LiveExecutor {
 
     private var followedArchives: FollowedArchives { FollowedArchives(archives: self.archives, connector: self.connector) }
 
-    private func observer(_ archives: any ArchiveReader) -> LiveObserver {
+    func observer(_ archives: any ArchiveReader) -> LiveObserver {
         let (store, recorder) = (self.store, self.retentionRecorder)
         var observer = LiveObserver(
             runtime: ClaimingRuntimeReader(runtime: self.runtime), connector: self.connector,

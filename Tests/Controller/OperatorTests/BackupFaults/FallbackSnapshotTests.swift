@@ -1,4 +1,5 @@
 import Backups
+import ClusterState
 import Domain
 import FakeBackupStore
 import Platform
@@ -25,6 +26,14 @@ struct FallbackSnapshotTests {
 
     private static func fallbackCount(in world: BackupFaultWorld) throws -> Int {
         try world.copy.list("").count { $0.name.contains("-fallback-") && $0.name.hasSuffix(".snapshot") }
+    }
+
+    @Test("A report does not take a copy for a swapped first store")
+    func report() async throws {
+        let world = try await Self.start(seed: 12)
+        defer { world.killController() }
+        let listing = try #require(await world.controller?.listCopies(of: world.stored.cluster).first?.snapshots)
+        #expect(listing.conflict == nil && listing.storeID != world.status.backup.storeID)
     }
 
     // A managed cluster with a directory, an external one with an encrypted bucket, and a bucket that can still be listed.

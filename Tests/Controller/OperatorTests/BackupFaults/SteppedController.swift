@@ -45,6 +45,11 @@ final class SteppedController {
     /// - Returns: Their messages for the log.
     func stepArchive(readsBack: Bool) async -> [String] { await self.archive.step(readsBack: readsBack) }
 
+    /// Lists the copies as `quorate backups` does.
+    func listCopies(of cluster: EtcdCluster) async -> [CopyObservation] {
+        await self.executor.observer(self.archive).observeCopies(of: cluster)
+    }
+
     /// Reads one stride of the watch stream of a managed cluster.
     func stepWatch() async { await self.archive.watch() }
 
