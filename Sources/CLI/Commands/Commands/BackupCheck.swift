@@ -82,7 +82,8 @@ struct BackupCheck {
             let limit = self.maxAge ?? (isArchived ? Self.archiveAge : Self.snapshotAge)
             self.add(name, "the newest restorable point", at: isIdle ? self.now : latest, limit: limit)
         } else {
-            self.add(name, "nothing can be restored", isGood: false)
+            let place = status.backup.copies.isEmpty ? "" : " from the first store"
+            self.add(name, "nothing can be restored\(place)", isGood: false)
         }
         let findings = status.reportedBackupFindings
         for finding in findings {
