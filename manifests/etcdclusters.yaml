@@ -1328,7 +1328,7 @@ spec:
                     description: Where backups are stored.
                   supersedes:
                     type: string
-                    description: "The uid of an earlier cluster of this name with backups in the store. This cluster may then start empty and take over the store; the earlier backups are kept."
+                    description: "The uid of an earlier cluster of this name with backups in the store. This cluster may then start empty and take over the store; the earlier backups are kept. For an external cluster, the value that BackupReady names."
                   sharedWith:
                     type: array
                     items:
@@ -2382,6 +2382,9 @@ spec:
                           type: boolean
                           description: Whether the archive may have been read from it since.
                     description: Members whose data differed, until a snapshot records which backups came from them.
+                  storeID:
+                    type: string
+                    description: The ID of the store that has the last snapshot.
                   writer:
                     type: object
                     required:
@@ -2401,6 +2404,66 @@ spec:
                         type: boolean
                         description: Whether that is another controller.
                     description: For an external cluster, which of its controllers writes the backups.
+                  policy:
+                    type: object
+                    properties:
+                      shared:
+                        type: object
+                        properties:
+                          id:
+                            type: string
+                            description: "The policy's ID, once it has been stored."
+                          origin:
+                            type: string
+                            description: The store in which it was created.
+                          settings:
+                            type: array
+                            items:
+                              type: object
+                              required:
+                              - field
+                              - value
+                              properties:
+                                field:
+                                  type: string
+                                  description: The path of the field in the spec.
+                                value:
+                                  type: string
+                                  description: The value of that field, encoded as JSON.
+                                revision:
+                                  type: integer
+                                  format: int64
+                                  description: The higher revision wins. It is negative until the first edit.
+                                host:
+                                  type: string
+                                  description: The host that set the value.
+                            description: The fields of spec.backup that all hosts share.
+                        description: "The policy in force. It overrides this host's spec."
+                      declared:
+                        type: object
+                        additionalProperties:
+                          type: string
+                        description: "This host's own values, as JSON. A change of them is an edit."
+                      migrating:
+                        type: boolean
+                        description: "Whether this host's settings from before an upgrade are yet to be added."
+                      retiredRecipients:
+                        type: array
+                        items:
+                          type: string
+                        description: Former recipients, whose identities may no longer change the policy.
+                      missingFiles:
+                        type: array
+                        items:
+                          type: string
+                        description: Files that the policy names, and that this host lacks.
+                      problem:
+                        type: string
+                        description: Why this host and the store do not agree.
+                      message:
+                        type: string
+                        description: The cause and the remedy.
+                    description: For an external cluster, the backup policy that its controllers share.
                   findings:
                     type: array
                     items:
@@ -2440,6 +2503,9 @@ spec:
                         store:
                           type: string
                           description: "The copy's path or URI, as a restore takes it."
+                        storeID:
+                          type: string
+                          description: The ID of the store that was found there.
                         ready:
                           type: string
                           description: "Whether it is up to date: True, False or Unknown."
