@@ -263,6 +263,23 @@ import YAML
         #expect(try Restore.resolve(request, disk: RealDisk()).revision == 6)
     }
 
+    @Test("A lost manifest and a lost segment of another timeline do not fail every restore")
+    func unrelatedLosses() throws {
+        let (directory, disk) = (try TemporaryDirectory(), RealDisk())
+        _ = try self.load("1e17157", in: directory)
+        let files = DirectoryFiles(path: "\(directory.path)/bucket", disk: disk)
+        let copies = [
+            ".snapshot": "orphan.snapshot",
+            "/0000000000000001": "archive/abc-0000000000000001/0000000000000000-0000000000000001.wal.open/0000000000000001",
+        ]
+        for (suffix, name) in copies {
+            let file = try #require(try files.list("").first { $0.name.hasSuffix(suffix) })
+            try files.put(name, try files.read(file, at: 0, count: Int(file.size)), if: .absent)
+        }
+        let request = RestoreRequest(from: ["\(directory.path)/bucket"], to: "\(directory.path)/out")
+        #expect(try Restore.resolve(request, disk: disk).revision == 10)
+    }
+
     @Test func theLogInPiecesIsRestoredToItsEnd() throws {
         let disk = RealDisk()
         let directory = try TemporaryDirectory()

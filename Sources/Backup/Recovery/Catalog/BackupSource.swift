@@ -49,7 +49,11 @@ public struct BackupSource: Sendable, Hashable {
         for (file, manifest) in zip(files, manifests) {
             // A manifest under another name describes another snapshot, and must not stand in for that one.
             guard var manifest, manifest.name + ".snapshot" == file else {
-                unlabelled.append("\(path)/\(file)")
+                if cold[file] == nil {
+                    unlabelled.append("\(path)/\(file)")
+                } else {
+                    self.notes.append("\(path)/\(file) has no manifest and is in cold storage, and is skipped")
+                }
                 continue
             }
             manifest.coldStorageClass = cold[file]
@@ -217,8 +221,13 @@ public struct BackupSource: Sendable, Hashable {
     private func archivedClusters(_ disk: any Disk) throws(RecoveryError) -> [ArchivedCluster] {
         let inventory = self.inventory(on: disk)
         var clusters: [String: ArchivedCluster] = [:]
+        // An external cluster's entries name no members, so its WAL need not be read.
+        var external = Set(self.snapshots.filter { $0.labels.unit == .revisions }.map(\.labels.clusterID))
         for root in self.archiveRoots {
             for segment in try RecoveryError.inStore({ () throws(BackupError) in try inventory.list(root, of: nil) }) {
+                // A segment that is known to be unreadable must not fail the restores that do not need it.
+                let isLost = segment.damage != nil && segment.last == segment.after
+                if isLost || segment.coldStorageClass != nil || external.contains(segment.clusterID) { continue }
                 var cluster = clusters[segment.clusterID] ?? .init(id: segment.clusterID, entries: segment.after...segment.last)
                 cluster.entries = min(cluster.entries.lowerBound, segment.after)...max(cluster.entries.upperBound, segment.last)
                 do throws(RecoveryError) {
@@ -231,7 +240,10 @@ public struct BackupSource: Sendable, Hashable {
                                 cluster.proposers.insert(UInt16(id >> 48))
                             }
                         })
-                    if facts.hasRevisionRecords { continue }
+                    if facts.hasRevisionRecords {
+                        external.insert(segment.clusterID)
+                        continue
+                    }
                 } catch {
                     guard error.code != .disk else { throw error }
                 }
