@@ -133,6 +133,26 @@ struct ChangingArchiveTests {
         #expect(try Restore.resolve(request, disk: disk).revision == 6)
     }
 
+    @Test("A listing's windows leave out an outage in the middle of the archive")
+    func listedOutage() async throws {
+        let disk = SimulatedDisk(seed: 1)
+        let backups = try await Self.backups(on: disk)
+        let outage = backups.now + .seconds(30)
+        backups.now = backups.now + .seconds(60)
+        try backups.put("k", bytes: 1)
+        let marked = FileName(try #require(try backups.segments().last))
+        try DirectoryFiles(path: String(marked.folder.dropLast()), disk: disk).put("\(marked.leaf).jump", [1], if: .absent)
+        for _ in 0..<12 { try backups.put("k", bytes: 800) }
+        var reader = CatalogReader(try #require(try BackupSource(store: backups.path, disk: disk)), disk: disk)
+        func isOffered() -> Bool {
+            let plan = RestorePlanner(reader.catalog, current: nil, divergences: []).plan(to: .time(outage))
+            return if case .files = plan { true } else { false }
+        }
+        #expect(isOffered())
+        try reader.readTimesNearJumps()
+        #expect(!isOffered())
+    }
+
     @Test("A segment that does not continue the one before it is damage, though each is sound by itself")
     func brokenChecksumChain() async throws {
         let disk = SimulatedDisk(seed: 1)

@@ -14,7 +14,7 @@ final class ScriptedBackups {
     let path: String
     /// The last entry, and when it was archived.
     private(set) var index: UInt64 = 0
-    private(set) var now = Timestamp(seconds: 1_800_000_000)
+    var now = Timestamp(seconds: 1_800_000_000)
     private let disk: any Disk
     private let logPath: String
     private let log: WriteAheadLog

@@ -109,6 +109,18 @@ public struct CatalogReader {
         }
     }
 
+    /// Reads the time marks around each recorded outage, without which a recovery window would span it.
+    package mutating func readTimesNearJumps() throws(RecoveryError) {
+        let segments = self.contents.segments
+        let paths = Set(segments.indices.filter { Self.isNearTimeJump($0, in: segments) }.map { segments[$0].path })
+        _ = try self.readTimes { paths.contains($0.path) }
+    }
+
+    /// A jump can lie between two segments, so the marks of a marked segment's neighbours are needed too.
+    package static func isNearTimeJump(_ place: Int, in segments: [SegmentSummary]) -> Bool {
+        segments[max(0, place - 1)..<min(segments.count, place + 2)].contains(where: \.hasTimeJump)
+    }
+
     private mutating func readTimes(where isWanted: (SegmentSummary) -> Bool) throws(RecoveryError) -> Bool {
         let segments = self.contents.segments
         let places = segments.indices.filter {

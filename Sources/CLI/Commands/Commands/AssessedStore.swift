@@ -19,10 +19,11 @@ struct AssessedStore {
         (source.clusterNames.isEmpty ? [path] : source.clusterNames).map { name in
             var own = source
             if source.clusterNames.count > 1 { own.select(cluster: name) }
-            let reader = CatalogReader(own, disk: access.disk, comparesManifests: true)
+            var reader = CatalogReader(own, disk: access.disk, comparesManifests: true)
             var errors = reader.unreadableRoots.map { "The WAL archive cannot be read: \($0)" }
             var (verification, hostFiles): (VerificationRecord?, HostFilesRecord?) = (nil, nil)
             do {
+                try reader.readTimesNearJumps()
                 let files = try OfflineStore(path).files
                 if readsVerification { verification = try VerificationRecord(of: name, in: files) }
                 hostFiles = try HostFileStore(of: name, in: files).record()

@@ -1,5 +1,6 @@
 internal import Backups
 internal import ClusterState
+internal import Recovery
 internal import Runtimes
 internal import Synchronization
 internal import WALArchive
@@ -33,7 +34,7 @@ final class SegmentTimesCache: Sendable {
         for place in unread { segments[place].runs = known[segments[place].path] ?? [] }
         let recent = unread.suffix(Self.recentCount).first ?? 0
         let wanted = unread.filter { place in
-            let isNearJump = segments[max(0, place - 1)..<min(segments.count, place + 2)].contains(where: \.hasTimeJump)
+            let isNearJump = CatalogReader.isNearTimeJump(place, in: segments)
             return segments[place].runs.isEmpty && (place >= recent || isNearJump || includesUnmarked)
         }.suffix(maxReads)
         let read = (try? inventory.addingTimes(to: wanted.map { segments[$0] })) ?? []
