@@ -91,6 +91,12 @@ struct StoreOwnershipTests {
         #expect(ready.status == .false && ready.reason == "StoreMissing" && ready.message.contains("--accept-empty-store"))
         #expect(decision.action == nil && decision.events.map(\.reason) == ["StoreMissing"])
 
+        var unpinning = input
+        unpinning.cluster.metadata.annotations[PinRequest.unpinAnnotation] = "a"
+        #expect(decide(unpinning).status.backup.completedUnpins == [])
+        unpinning.observed.snapshots?.conflict = nil
+        #expect(decide(unpinning).status.backup.completedUnpins == ["a"])
+
         var cluster = input.cluster
         for (accepted, isUsed) in [("older.snapshot", true), ("a.snapshot", false)] {
             cluster.metadata.annotations[EmptyStoreAcceptance.annotation] = accepted

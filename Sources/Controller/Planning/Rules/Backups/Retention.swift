@@ -68,7 +68,9 @@ extension BackupRules {
     /// An annotation outlasts its request. Meanwhile a spec file or another writer may have pinned the snapshot again.
     private mutating func followUnpins() {
         let (observed, completed) = (self.input.observed, self.status.backup.completedUnpins)
-        let listings = [observed.storeTrouble == nil ? observed.snapshots : nil] + observed.copies.map(\.snapshots)
+        // A volume that is not mounted shows no pins.
+        let listings = ([observed.storeTrouble == nil ? observed.snapshots : nil] + observed.copies.map(\.snapshots))
+            .map { $0?.conflict == .missing ? nil : $0 }
         self.state.backup.completedUnpins = PinRequest(in: self.cluster.metadata).unpinned.filter { name in
             completed.contains(name)
                 || listings.allSatisfy { $0?.pinned.contains(name) == false && $0?.brokenPins.contains(name) == false }
