@@ -49,16 +49,19 @@ let sources: KeyValuePairs<String, [Module]> = [
             "Backups Bolt Digests Domain EtcdWire KineTable KubernetesStorage Platform Store WALArchive WriteAheadLog YAML"),
         Module(
             "ExternalBackups", "Backups Codecs Digests KubernetesStorage Platform YAML", isCore ? "" : "Crypto CryptoExtras"),
-        Module("ObjectRecovery", "Domain EtcdAPI EtcdWire KubernetesStorage Platform Recovery YAML"),
     ],
     "Controller": [
         Module("Resources", "Codecs Domain Platform YAML"),
-        Module("ClusterState", "Backups Codecs Domain EtcdWire Platform Resources Runtimes YAML"),
+        Module("ClusterState", "Backups Codecs Domain EtcdAPI EtcdWire Platform Resources Runtimes YAML"),
         Module("ClusterModel", "Backups ClusterState Domain EtcdWire Platform Resources Runtimes"),
         Module("Detectors", "ClusterState Domain Platform Resources"),
         Module("BackupHealth", "Backups ClusterState Domain Platform Resources"),
         Module(
             "Planning", "BackupHealth Backups ClusterModel ClusterState Detectors Domain EtcdWire Platform Resources Runtimes"),
+        Module(
+            "ObjectRecovery",
+            "Backups ClusterState Digests Domain EtcdAPI EtcdWire KubernetesStorage Platform Recovery Resources Runtimes",
+            "WALArchive YAML"),
         Module("Monitoring", "Planning YAML"),
         Module("ControllerRuntime", "EtcdAPI EtcdWire Platform Logging"),
         Module("EmbeddedStore", "Bolt EtcdAPI EtcdWire Platform Store WriteAheadLog DequeModule"),
@@ -198,6 +201,10 @@ let tests: KeyValuePairs<String, [Module]> = [
             "BackupHealth Backups Bolt CSQLite ClusterModel ClusterState Codecs ControllerRuntime Detectors Digests Domain EmbeddedStore",
             "EtcdAPI EtcdWire FakeBackupStore KubernetesStorage ObjectRecovery Operator Planning Platform Recovery Resources",
             "ExternalBackups Runtimes Store TestSupport WALArchive WriteAheadLog YAML Logging"),
+        Module(
+            "ObjectRecoveryTests",
+            "Domain EmbeddedStore EtcdAPI EtcdWire KubernetesStorage ObjectRecovery Platform Recovery TestSupport",
+            "WriteAheadLog YAML"),
         Module("ResourcesTests", "Domain ManifestGenerator Platform Resources YAML"),
     ],
     "Runtimes": [

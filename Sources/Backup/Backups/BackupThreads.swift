@@ -62,3 +62,10 @@ final class BlockingQueue: Sendable {
         }
     }
 }
+
+/// Runs work that blocks on a thread of its own.
+package func blocking<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws -> Value {
+    try await withCheckedThrowingContinuation { continuation in
+        startThread(named: "restore") { continuation.resume(with: Result { try work() }) }
+    }
+}

@@ -194,10 +194,3 @@ extension RestoreOptions {
         return question
     }
 }
-
-/// Runs work that blocks on a thread of its own.
-func blocking<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws -> Value {
-    try await withCheckedThrowingContinuation { continuation in
-        startThread(named: "restore") { continuation.resume(with: Result { try work() }) }
-    }
-}

@@ -1,3 +1,4 @@
+internal import ObjectRecovery
 internal import Backups
 internal import ClusterState
 internal import EtcdAPI

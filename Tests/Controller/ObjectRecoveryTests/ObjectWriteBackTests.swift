@@ -2,12 +2,11 @@ import EmbeddedStore
 import EtcdAPI
 import EtcdWire
 import KubernetesStorage
-import ObjectRecovery
 import Platform
 import Recovery
 import Testing
 
-@testable import Operator
+@testable import ObjectRecovery
 
 @Suite("Undeleting and reverting Kubernetes objects")
 struct ObjectWriteBackTests {

@@ -4,19 +4,18 @@ internal import Domain
 internal import EtcdAPI
 internal import EtcdWire
 internal import KubernetesStorage
-internal import ObjectRecovery
-internal import Planning
 internal import Platform
 internal import Recovery
-public import Resources
+package import Resources
 internal import Runtimes
 
-extension LiveExecutor: KeyUndeleter {
-    public func undelete(_ order: UndeleteRequest, in cluster: EtcdCluster) -> AsyncStream<[UndeleteEvent]> {
+extension RunningCluster {
+    /// Finds the missing keys under a prefix, and writes them if that is approved. The work ends with the stream.
+    package func undelete(_ order: UndeleteRequest) -> AsyncStream<[UndeleteEvent]> {
         AsyncStream { stream in
-            let work = UndeleteWork(executor: self.scoped(to: cluster), order: order, cluster: cluster) { stream.yield($0) }
+            let work = PrefixRestore(running: self, order: order) { stream.yield($0) }
             let task = Task {
-                await self.holdingBackups(of: ClusterPaths(cluster), and: order.from) { await work.run() }
+                await self.holdingBackups(and: order.from) { await work.run() }
                 stream.finish()
             }
             stream.onTermination = { _ in task.cancel() }
@@ -28,10 +27,9 @@ extension LiveExecutor: KeyUndeleter {
 ///
 /// A snapshot of the running cluster says what is missing; it has everything that was acknowledged before. The moment comes
 /// from that snapshot's own history, or from the backups. Nothing but the missing keys is written, and nothing is stopped.
-private struct UndeleteWork: Sendable {
-    let executor: LiveExecutor
+private struct PrefixRestore: Sendable {
+    let running: any RunningCluster
     let order: UndeleteRequest
-    let cluster: EtcdCluster
     let tell: @Sendable ([UndeleteEvent]) -> Void
 
     /// Keys that are told at once.
@@ -47,7 +45,7 @@ private struct UndeleteWork: Sendable {
     }
 
     private var sources: HistorySources {
-        HistorySources(executor: self.executor, cluster: self.cluster) { phase, done, total in
+        HistorySources(running: self.running) { phase, done, total in
             self.tell([.progress(phase, done: done, total: total)])
         } note: {
             self.tell([.note($0)])
@@ -61,7 +59,7 @@ private struct UndeleteWork: Sendable {
         let candidates = try await self.find(members, scratch)
         let checks = ObjectChecks(skipping: self.order.skippedChecks)
         var objects = try await blocking { try PrefixRestoreChecks(candidates, checks: checks) }
-        try await objects.check(against: self.executor.connect(members.endpoints))
+        try await objects.check(against: self.running.connect(members.endpoints))
         var found = candidates
         found.holdBack(objects.conflicts)
         self.report(found, warnings: objects.warnings)
@@ -105,20 +103,19 @@ private struct UndeleteWork: Sendable {
     /// Only the WAL archive's times show where a burst of deletions under a prefix began.
     private var needsArchivedTimes: Bool {
         guard case .beforeDelete(let key) = self.order.target else { return false }
-        return key.hasSuffix("/") && self.cluster.spec.backup?.archive != nil
-            && self.cluster.status.backup.recoveryWindow != nil
+        return key.hasSuffix("/") && self.running.resource.spec.backup?.archive != nil
+            && self.running.resource.status.backup.recoveryWindow != nil
     }
 
     /// The snapshots and archives that lead to the moment.
     private func backups(_ members: HistorySources.Members) async throws -> (paths: [String], backups: BackupSource?) {
         var backups: BackupSource
         if let from = self.order.from {
-            let places = ClusterPaths(self.cluster)
-            let listing = try await self.executor.store(places.backups).list(of: places.snapshotOwner)
+            let listing = try await self.running.snapshots()
             let path = try SnapshotLocation.parse(from).path
-            let known = (listing.snapshots + listing.others).first { (try? SnapshotLocation.parse($0.uri).path) == path }
+            let known = (listing.own + listing.others).first { (try? SnapshotLocation.parse($0.uri).path) == path }
             guard let known else { return ([path], nil) }
-            backups = places.backupSource([known], current: nil)
+            backups = self.running.backupSource([known], currentTimeline: nil)
         } else {
             backups = try await self.sources.backups(members, includesEarlierTimelines: true)
             if self.order.target == .latest, backups.snapshots.isEmpty {
@@ -160,7 +157,7 @@ private struct UndeleteWork: Sendable {
     // MARK: Writing
 
     private func write(_ found: Undeletion, _ objects: PrefixRestoreChecks, to endpoints: [String]) async throws {
-        let writer = UndeleteWriter(client: self.executor.connect(endpoints), clock: self.executor.clock)
+        let writer = UndeleteWriter(client: self.running.connect(endpoints), clock: self.running.clock)
         let families = try await blocking { try found.families() }
         let keys = Array(families.joined())
         let numbers = families.enumerated().flatMap { Array(repeating: $0, count: $1.count) }

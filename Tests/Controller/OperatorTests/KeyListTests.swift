@@ -189,7 +189,11 @@ private final class ArchivedHistory {
             let revisions = (0..<2).map { _ in Int64.random(in: 5...last, using: &self.random) }.sorted()
             let until = self.random.chance(0.5) ? times[1] : nil
             func request(_ verb: ObjectRequest.Verb, _ change: (inout ObjectRequest) -> Void) -> Question {
-                var request = ObjectRequest(verb, "cm/\(name)", change)
+                var request = ObjectRequest(verb)
+                request.resource = "cm"
+                request.name = name
+                request.namespace = "shop"
+                change(&request)
                 if [.changes, .list, .undo].contains(verb) { (request.resource, request.name) = (nil, nil) }
                 return .objects(request)
             }

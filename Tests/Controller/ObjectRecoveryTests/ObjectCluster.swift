@@ -3,7 +3,6 @@ import EmbeddedStore
 import EtcdAPI
 import EtcdWire
 import KubernetesStorage
-import ObjectRecovery
 import Platform
 import Recovery
 import Synchronization
@@ -12,7 +11,7 @@ import Testing
 import WriteAheadLog
 import YAML
 
-@testable import Operator
+@testable import ObjectRecovery
 
 /// A store of Kubernetes objects, and a member's WAL with the writes that the test made. Paths are keys without `/registry/`.
 /// An object's UID is its path, unless another is given.

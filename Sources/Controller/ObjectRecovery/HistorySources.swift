@@ -3,7 +3,6 @@ internal import ClusterState
 internal import Domain
 internal import EtcdAPI
 internal import EtcdWire
-internal import Planning
 internal import Platform
 internal import Recovery
 internal import Resources
@@ -24,13 +23,13 @@ struct HistorySources: Sendable {
     /// How long to wait for the WAL archive to catch up with the cluster.
     private static let archiveTimeout: Duration = .seconds(20)
 
-    let executor: LiveExecutor
-    let cluster: EtcdCluster
+    let running: any RunningCluster
     let progress: @Sendable (_ phase: String, _ done: Int64, _ total: Int64) -> Void
     let note: @Sendable (String) -> Void
 
+    var cluster: EtcdCluster { self.running.resource }
     private var paths: ClusterPaths { ClusterPaths(self.cluster) }
-    var backupDisk: any Disk { self.executor.backupDisk(for: self.paths) }
+    var backupDisk: any Disk { self.running.backupDisk }
 
     /// What to tell the user about an error, and whether the request was refused as unsafe.
     static func failure(_ error: any Error) -> (message: String, isRefusal: Bool) {
@@ -48,18 +47,18 @@ struct HistorySources: Sendable {
                 .refused, "",
                 "a restore of the whole cluster is in progress; wait until `quorate get er` shows that it has finished")
         }
-        let (disk, directory) = (self.executor.disk, self.paths.cluster.dataDirectory)
+        let (disk, directory) = (self.running.disk, self.paths.cluster.dataDirectory)
         return try await blocking { try UndeleteScratch(in: directory, disk) }
     }
 
     func makeProgressReport() -> @Sendable (RecoveryProgress) -> Void {
-        let pace = Pace(self.executor.clock)
+        let pace = Pace(self.running.clock)
         return { if pace.isDue { self.progress($0.step.rawValue, $0.done, $0.total) } }
     }
 
     /// - Throws: Also if the scratch directory has no room for their database.
     func members() async throws -> Members {
-        let observed = await self.executor.observe(self.cluster)
+        let observed = await self.running.observe()
         func term(_ member: ObservedMember) -> UInt64 {
             guard let status = member.status, status.leader == status.header.memberID else { return 0 }
             return status.raftTerm
@@ -73,7 +72,7 @@ struct HistorySources: Sendable {
                 "no member of \(name) responds\(failure). Keys can be restored only into a running cluster; `quorate restore "
                     + "\(name)` restores the whole cluster, and `quorate objects` reads its backups with --from.")
         }
-        let connection = self.executor.connect([first])
+        let connection = self.running.connect([first])
         // A linearizable read makes the member catch up.
         _ = try await connection.range(RangeRequest(key: [0], keysOnly: true))
         var status = try await connection.status()
@@ -86,10 +85,10 @@ struct HistorySources: Sendable {
 
     /// - Returns: The path of a new snapshot.
     func snapshot(_ members: Members, in scratch: UndeleteScratch) async throws -> String {
-        let (path, disk) = ("\(scratch.path)/now.snapshot", self.executor.disk)
+        let (path, disk) = ("\(scratch.path)/now.snapshot", self.running.disk)
         let file = ReceivedFile(try disk.open(path, .createNew))
-        let pace = Pace(self.executor.clock)
-        try await self.executor.connect([members.endpoints[0]]).snapshot { chunk in
+        let pace = Pace(self.running.clock)
+        try await self.running.connect([members.endpoints[0]]).snapshot { chunk in
             let done = try await file.append(chunk.blob)
             if pace.isDue { self.progress("Reading the cluster", done, members.status.dbSize) }
         }
@@ -106,35 +105,35 @@ struct HistorySources: Sendable {
     func awaitArchive(_ members: Members) async throws -> Bool {
         let status = members.status
         let index = self.cluster.spec.external == nil ? status.raftIndex : UInt64(clamping: status.header.revision)
-        let start = self.executor.clock.uptime()
+        let start = self.running.clock.uptime()
         while let archive = await self.archive() {
             // What has not arrived in a bucket is read from the spool.
             let last = (archive.spool?.position ?? archive.position).index
             guard last < index else { return true }
-            guard self.executor.clock.uptime() - start < Self.archiveTimeout else {
+            guard self.running.clock.uptime() - start < Self.archiveTimeout else {
                 self.note(
                     "the WAL archive still lacks entries \(last + 1) to \(index)\(archive.failure.map { ": \($0)" } ?? "")")
                 break
             }
             self.progress("Waiting for the WAL archive", 0, 0)
-            try await self.executor.clock.sleep(for: .milliseconds(300))
+            try await self.running.clock.sleep(for: .milliseconds(300))
         }
         return false
     }
 
     /// The key lists of the revisions that the members had, and that the backup store has no list of yet.
     func recentKeyLists(_ members: Members) async -> [KeyList] {
-        await self.executor.archives.recentKeyLists(of: self.cluster.storeKey, through: members.status.header.revision)
+        await self.running.archives.recentKeyLists(of: self.running.key, through: members.status.header.revision)
     }
 
     /// The cluster's own snapshots and WAL archives.
     func backups(_ members: Members, includesEarlierTimelines: Bool) async throws -> BackupSource {
         let timeline = self.cluster.status.timelineID ?? String(members.status.header.clusterID, radix: 16)
-        let listing = try await self.executor.store(self.paths.backups).list(of: self.paths.snapshotOwner)
+        let snapshots = try await self.running.snapshots().own
         // A gap begins a new timeline of an external cluster, whose keys may have been deleted before it.
         let usesAll = includesEarlierTimelines || self.cluster.spec.external != nil
-        var backups = self.paths.backupSource(
-            listing.snapshots.filter { usesAll || $0.labels.clusterID == timeline }, current: timeline)
+        var backups = self.running.backupSource(
+            snapshots.filter { usesAll || $0.labels.clusterID == timeline }, currentTimeline: timeline)
         backups.results = self.cluster.status.backup.verification?.results(for: []) ?? VerificationResults()
         backups.skipsDamagedSnapshots = true
         return backups
@@ -165,7 +164,7 @@ struct HistorySources: Sendable {
     /// Members may be on the same disk, and must not run out of space.
     private func checkRoom(for size: Int64) throws(RecoveryError) {
         let directory = self.paths.cluster.dataDirectory
-        let copies = 3 * max(1, UndeleteScratch.count(in: directory, self.executor.disk))
+        let copies = 3 * max(1, UndeleteScratch.count(in: directory, self.running.disk))
         guard let free = freeBytes(at: directory), free < Int64(copies) * size + 64 << 20 else { return }
         throw RecoveryError(
             .refused, "",
@@ -176,8 +175,8 @@ struct HistorySources: Sendable {
     /// Observing tells the archiver a member's commit index. For an external cluster it could restore an outdated timeline.
     private func archive() async -> ArchiveObservation? {
         self.cluster.spec.external == nil
-            ? await self.executor.observe(self.cluster).archive
-            : await self.executor.archives.observation(of: self.cluster.storeKey)
+            ? await self.running.observe().archive
+            : await self.running.archives.observation(of: self.running.key)
     }
 }
 

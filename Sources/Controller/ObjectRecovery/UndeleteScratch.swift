@@ -1,18 +1,18 @@
-internal import Platform
+package import Platform
 internal import Runtimes
 
 /// A directory for the files of one run, held by a lock. What ended runs left is removed when the next one begins.
-struct UndeleteScratch: Sendable {
+package struct UndeleteScratch: Sendable {
     private static let defaultPrefix = ".undelete-"
     private static let lockName = "lock"
 
-    let path: String
+    package let path: String
     private let lock: any DiskFile
     private let disk: any Disk
 
     /// Blocks.
     /// - Parameter prefix: What the directory's name begins with, by the kind of run.
-    init(in directory: String, _ disk: any Disk, named prefix: String = Self.defaultPrefix) throws(DiskError) {
+    package init(in directory: String, _ disk: any Disk, named prefix: String = Self.defaultPrefix) throws(DiskError) {
         try disk.makeDirectory(directory)
         for name in try disk.list(directory) where name.hasPrefix(prefix) {
             Self.removeAbandoned("\(directory)/\(name)", disk)
@@ -30,7 +30,7 @@ struct UndeleteScratch: Sendable {
     }
 
     /// Blocks.
-    func remove() {
+    package func remove() {
         Self.removeFiles(self.path, self.disk)
         try? self.lock.close()
     }

@@ -6,7 +6,7 @@ import Synchronization
 import TestSupport
 import Testing
 
-@testable import Operator
+@testable import ObjectRecovery
 
 /// A store that refuses what etcd's members refuse by default, and now and then loses an answer.
 private final class Members: KeyValueClient {

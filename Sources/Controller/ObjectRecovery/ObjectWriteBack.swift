@@ -1,8 +1,8 @@
+internal import Backups
 internal import Digests
 internal import EtcdAPI
 internal import EtcdWire
 internal import KubernetesStorage
-internal import ObjectRecovery
 internal import Platform
 internal import Recovery
 

@@ -1,36 +1,33 @@
+internal import Backups
 internal import WALArchive
 internal import ClusterState
 internal import Domain
 internal import EtcdAPI
 internal import EtcdWire
 internal import KubernetesStorage
-package import ObjectRecovery
 internal import Platform
 internal import Recovery
-package import Resources
+internal import Resources
 internal import Runtimes
 
-/// Reads and recovers the Kubernetes objects of running clusters.
-package protocol ObjectService: Sendable {
-    /// The work ends with the stream. Its events must not be logged, because objects can hold secrets.
-    func run(_ request: ObjectRequest, in cluster: EtcdCluster) -> AsyncStream<ObjectEvent>
-}
-
-extension LiveExecutor: ObjectService {
-    package func run(_ request: ObjectRequest, in cluster: EtcdCluster) -> AsyncStream<ObjectEvent> {
+extension RunningCluster {
+    /// Serves one request. The work ends with the stream.
+    package func run(_ request: ObjectRequest) -> AsyncStream<ObjectEvent> {
         AsyncStream { stream in
-            let sources = HistorySources(executor: self.scoped(to: cluster), cluster: cluster) { phase, done, total in
+            let sources = HistorySources(running: self) { phase, done, total in
                 stream.yield(.progress(phase: phase, done: done, total: total))
             } note: {
                 stream.yield(.note(text: $0))
             }
             let work = ObjectWork(sources: sources, request: request) { stream.yield($0) }
             let task = Task {
-                do {
-                    try await self.holdingBackups(of: ClusterPaths(cluster), and: nil) { try await work.run() }
-                } catch {
-                    let (message, isRefusal) = HistorySources.failure(error)
-                    stream.yield(.failure(message: message, isRefusal: isRefusal))
+                await self.holdingBackups(and: nil) {
+                    do {
+                        try await work.run()
+                    } catch {
+                        let (message, isRefusal) = HistorySources.failure(error)
+                        stream.yield(.failure(message: message, isRefusal: isRefusal))
+                    }
                 }
                 stream.finish()
             }
@@ -53,7 +50,7 @@ private struct ObjectWork: Sendable {
         let scratch = try await self.sources.makeScratch()
         defer { scratch.remove() }
         let members = try await self.sources.members()
-        let client = self.sources.executor.connect(members.endpoints)
+        let client = self.sources.running.connect(members.endpoints)
         let live = LiveObjects(client, self.request.layout)
         let definitions = self.request.namesCustomResource ? try await live.definitions() : []
 
@@ -82,8 +79,7 @@ private struct ObjectWork: Sendable {
             return try await self.read(files, snapshot, scratch.path, definitions) { try $0.read() }.forEach(self.emit)
         }
         let past = try await self.read(files, snapshot, scratch.path, definitions) { try $0.pastObjects() }
-        let recovery = ObjectWriteBack(self.request, past, client: client, clock: self.sources.executor.clock, emit: self.emit)
-        {
+        let recovery = ObjectWriteBack(self.request, past, client: client, clock: self.sources.running.clock, emit: self.emit) {
             try self.sources.checkQuota(for: $0, members)
         }
         try await recovery.run()
@@ -132,7 +128,7 @@ private struct ObjectWork: Sendable {
     }
 
     private func reindex(_ files: HistoryInput, _ scratch: String) async throws {
-        guard let writer = try self.sources.executor.archives.keyListWriter(of: self.sources.cluster.storeKey) else {
+        guard let writer = try self.sources.running.archives.keyListWriter(of: self.sources.running.key) else {
             throw RecoveryError(.refused, "", "this controller does not archive the cluster's WAL; see spec.backup.archive")
         }
         let (disk, progress) = (self.sources.backupDisk, self.sources.makeProgressReport())

@@ -1,8 +1,8 @@
+internal import Backups
 internal import Recovery
 internal import EtcdAPI
 internal import EtcdWire
 internal import KubernetesStorage
-internal import ObjectRecovery
 internal import Platform
 
 /// Reverts the objects that were edited in the period of an undo. Each is compared and checked again just before it is written,

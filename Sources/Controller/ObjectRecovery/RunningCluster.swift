@@ -1,0 +1,29 @@
+package import Backups
+package import ClusterState
+package import EtcdAPI
+package import Platform
+package import Recovery
+package import Resources
+package import WALArchive
+
+/// The controller's access to one cluster's members and backups.
+package protocol RunningCluster: Sendable {
+    var resource: EtcdCluster { get }
+    var clock: any WallClock { get }
+    /// The controller's own disk.
+    var disk: any Disk { get }
+    /// A disk that also reads and decodes the cluster's backups.
+    var backupDisk: any Disk { get }
+    var archives: LogArchives { get }
+    /// Identifies the cluster in ``archives``.
+    var key: String { get }
+
+    func observe() async -> ObservedCluster
+    func connect(_ endpoints: [String]) -> any EtcdConnection
+    /// The snapshots in the backup store: the cluster's own, and those of other clusters.
+    func snapshots() async throws -> (own: [SnapshotManifest], others: [SnapshotManifest])
+    /// These snapshots, together with the cluster's WAL archives.
+    func backupSource(_ snapshots: [SnapshotManifest], currentTimeline: String?) -> BackupSource
+    /// Keeps retention from removing the cluster's backups, and those at `source`, during `work`.
+    func holdingBackups(and source: String?, _ work: () async -> Void) async
+}
