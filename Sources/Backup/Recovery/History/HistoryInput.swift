@@ -30,6 +30,8 @@ package struct HistoryInput: Sendable, Hashable {
     package var recentKeyLists: [KeyList] = []
     /// Whether to replay the WAL archive even where it has key lists.
     package var ignoresKeyLists = false
+    /// A database to continue instead of a snapshot. With it, there need not be any sources or backups.
+    package var base: RestoreBase?
     package var cancellation: Cancellation?
 
     package init(_ sources: [String] = [], backups: BackupSource? = nil) {

@@ -7,14 +7,7 @@ internal import WALArchive
 /// A run starts after the last entry that the database has, and ends between two entries with everything committed. The file
 /// is the only state, so another run continues it to a later goal.
 struct Replay {
-    /// How far to go.
-    enum Goal: Hashable {
-        case latest
-        /// Not beyond this revision.
-        case revision(Int64)
-        /// Not beyond this entry.
-        case index(UInt64)
-    }
+    typealias Goal = ReplayGoal
 
     /// What one revision did to the watched keys.
     struct Change {

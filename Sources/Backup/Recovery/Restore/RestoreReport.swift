@@ -73,6 +73,8 @@ public struct RestoreReport: Sendable, Hashable {
     public var isAuthEnabled = false
     /// The size of the restored database as a member compares it with its quota, in bytes. The file may be longer.
     package var databaseBytes: Int64 = 0
+    /// Whether the restore continued the database of ``HistoryInput/base``. It then does not compute `hashKV`.
+    package var usesBuiltDatabase = false
     /// The last entry applied.
     public var index: UInt64 = 0
     public var term: UInt64 = 0

@@ -1,0 +1,88 @@
+internal import Backups
+package import Platform
+
+/// A database that ``Restore/materialize(_:disk:progress:)`` or a replica has built and checked, and that still has the old
+/// cluster's identity. A restore continues from it without another check or copy:
+///
+/// ```swift
+/// let (file, report) = try Restore.materialize(preview, disk: disk)
+/// let kept = try BuiltDatabase(path: file.path, timeline: report.clusterOfBackups).keep(at: "/data/staged.db", disk: disk)
+///
+/// var request = RestoreRequest(from: [], to: "/data/member", cluster: cluster)
+/// request.base = RestoreBase(kept)
+/// try Restore.run(request, disk: disk)
+/// ```
+///
+/// If the request also has sources or backups, their later entries are applied. `materialize` does that alone, and returns a
+/// database that can be kept again.
+///
+/// The restore renames the file, so nothing may have it open for writing. If reading the WAL fails, the file is put back, with
+/// the entries that were applied until then. After any other failure or a crash, it is either unchanged or gone.
+package struct BuiltDatabase: Sendable, Hashable {
+    package var path: String
+    /// The timeline that it was built from; see ``RestoreReport/clusterOfBackups``. Backups of another never continue it.
+    package var timeline: String?
+    /// Whether it is known to have every entry before the next revision. A restore to its revision then need not load its keys.
+    package var endsBeforeNextRevision = false
+
+    package init(path: String, timeline: String? = nil) {
+        self.path = path
+        self.timeline = timeline
+    }
+
+    /// Syncs the database, which a build does not, and renames it durably within its file system. Blocks.
+    @discardableResult
+    package func keep(at path: String, disk: any Disk) throws(RecoveryError) -> BuiltDatabase {
+        try RecoveryError.onDisk { () throws(DiskError) in
+            try disk.syncFile(at: self.path)
+            try disk.rename(self.path, to: path)
+            try disk.syncDirectory(parentDirectory(of: path))
+        }
+        var kept = self
+        kept.path = path
+        return kept
+    }
+}
+
+/// Where a replay ends, once a time or a deletion has been looked up.
+package enum ReplayGoal: Sendable, Hashable {
+    case latest
+    /// Before the entry that makes the next revision.
+    case revision(Int64)
+    /// After this entry. The entries of an external cluster are its revisions.
+    case index(UInt64)
+}
+
+/// Offers a restore a ``BuiltDatabase`` to start from instead of a snapshot; see ``HistoryInput/base``.
+///
+/// The restore is planned as without it, but the snapshot is not read. If the database is beyond the goal, or the planned WAL
+/// does not continue it, it stays where it is, and the restore starts from its other sources.
+/// ``RestoreReport/usesBuiltDatabase`` tells which happened. A restore with backups also survives the loss of the database.
+package final class RestoreBase: Sendable, Hashable {
+    /// Returns a database at or before the goal; nil if there is none. It may block, and is called for each plan that is tried.
+    /// The timeline is nil if the restore has no backups.
+    package typealias Provider = @Sendable (_ timeline: String?, _ goal: ReplayGoal) -> BuiltDatabase?
+
+    let provider: Provider
+
+    /// For an owner that prepares its database for the goal, as a replica does by rewinding.
+    package init(provider: @escaping Provider) {
+        self.provider = provider
+    }
+
+    package convenience init(_ database: BuiltDatabase) {
+        self.init { _, _ in database }
+    }
+
+    package static func == (left: RestoreBase, right: RestoreBase) -> Bool { left === right }
+    package func hash(into hasher: inout Hasher) { hasher.combine(ObjectIdentifier(self)) }
+}
+
+extension Disk {
+    /// Makes the content of a file durable.
+    func syncFile(at path: String) throws(DiskError) {
+        let file = try self.open(path, .readWrite)
+        try file.sync()
+        try file.close()
+    }
+}
