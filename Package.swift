@@ -203,7 +203,7 @@ let tests: KeyValuePairs<String, [Module]> = [
             "ExternalBackups Runtimes Store TestSupport WALArchive WriteAheadLog YAML Logging"),
         Module(
             "ObjectRecoveryTests",
-            "Domain EmbeddedStore EtcdAPI EtcdWire KubernetesStorage ObjectRecovery Platform Recovery TestSupport",
+            "Domain EmbeddedStore EtcdAPI EtcdWire KubernetesStorage ObjectRecovery Platform Recovery Resources TestSupport",
             "WriteAheadLog YAML"),
         Module("ResourcesTests", "Domain ManifestGenerator Platform Resources YAML"),
     ],

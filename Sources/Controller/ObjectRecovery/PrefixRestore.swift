@@ -23,7 +23,7 @@ extension RunningCluster {
     }
 }
 
-/// One run: looks, tells, and writes what was approved.
+/// One request: finds the missing keys, reports them, and writes them if that was approved.
 ///
 /// A snapshot of the running cluster says what is missing; it has everything that was acknowledged before. The moment comes
 /// from that snapshot's own history, or from the backups. Nothing but the missing keys is written, and nothing is stopped.
@@ -56,23 +56,53 @@ private struct PrefixRestore: Sendable {
         let scratch = try await self.sources.makeScratch()
         defer { scratch.remove() }
         let members = try await self.sources.members()
+        let uid = self.running.resource.metadata.uid
+        if let preview = self.running.prefixPreviews.take(of: uid),
+            try await preview.isValid(for: self.order, in: self.running.connect(members.endpoints)),
+            case let (found, objects) = try await self.check(preview.candidates, preview.checks, members),
+            found.list == self.order.list
+        {
+            self.report(found, warnings: objects.warnings)
+            return try await self.write(found, in: preview.families, objects, members) {
+                $0.compactMap { preview.values[$0.key] }
+            }
+        }
         let candidates = try await self.find(members, scratch)
-        let checks = ObjectChecks(skipping: self.order.skippedChecks)
-        var objects = try await blocking { try PrefixRestoreChecks(candidates, checks: checks) }
-        try await objects.check(against: self.running.connect(members.endpoints))
-        var found = candidates
-        found.holdBack(objects.conflicts)
+        let checks = try await blocking {
+            try PrefixRestoreChecks(candidates, checks: ObjectChecks(skipping: self.order.skippedChecks))
+        }
+        let (found, objects) = try await self.check(candidates, checks, members)
         self.report(found, warnings: objects.warnings)
-        guard self.order.isApproved, !found.missing.isEmpty else { return }
+        guard !found.missing.isEmpty else { return }
+        guard self.order.isApproved else {
+            let preview = try await blocking {
+                try PrefixPreview(
+                    self.order, clusterID: members.status.header.clusterID, candidates: candidates, checks: checks, found: found
+                )
+            }
+            if let preview { self.running.prefixPreviews.keep(preview, of: uid) }
+            return
+        }
         if let list = self.order.list, !found.isPart(of: list) {
             throw RecoveryError(
                 .refused, "", "nothing was written: the list now has keys that were not in the approved one, \(list)")
         }
-        try self.sources.checkQuota(for: found.missing.map { $0.size + $0.key.count }, members)
-        try await self.write(found, objects, to: members.endpoints)
+        try await self.write(found, in: try await blocking { try found.families() }, objects, members) {
+            try found.values(of: $0)
+        }
     }
 
-    // MARK: Looking
+    /// Holds back the Kubernetes objects that conflict with the cluster as it is now.
+    private func check(
+        _ candidates: Undeletion, _ checks: PrefixRestoreChecks, _ members: HistorySources.Members
+    ) async throws -> (Undeletion, PrefixRestoreChecks) {
+        var (found, objects) = (candidates, checks)
+        try await objects.check(against: self.running.connect(members.endpoints))
+        found.holdBack(objects.conflicts)
+        return (found, objects)
+    }
+
+    // MARK: Finding the keys
 
     private func find(_ members: HistorySources.Members, _ scratch: UndeleteScratch) async throws -> Undeletion {
         let snapshot = try await self.sources.snapshot(members, in: scratch)
@@ -128,7 +158,7 @@ private struct PrefixRestore: Sendable {
         return ([], backups)
     }
 
-    // MARK: Telling
+    // MARK: Reporting
 
     private func report(_ found: Undeletion, warnings: [String]) {
         let lists: [(UndeleteKey.Fate, [Undeletion.Key])] = [
@@ -156,9 +186,12 @@ private struct PrefixRestore: Sendable {
 
     // MARK: Writing
 
-    private func write(_ found: Undeletion, _ objects: PrefixRestoreChecks, to endpoints: [String]) async throws {
-        let writer = UndeleteWriter(client: self.running.connect(endpoints), clock: self.running.clock)
-        let families = try await blocking { try found.families() }
+    private func write(
+        _ found: Undeletion, in families: [[Undeletion.Key]], _ objects: PrefixRestoreChecks, _ members: HistorySources.Members,
+        read: @escaping @Sendable (ArraySlice<Undeletion.Key>) throws -> [[UInt8]]
+    ) async throws {
+        try self.sources.checkQuota(for: found.missing.map { $0.size + $0.key.count }, members)
+        let writer = UndeleteWriter(client: self.running.connect(members.endpoints), clock: self.running.clock)
         let keys = Array(families.joined())
         let numbers = families.enumerated().flatMap { Array(repeating: $0, count: $1.count) }
         var result = UndeleteResult()
@@ -166,7 +199,7 @@ private struct PrefixRestore: Sendable {
         for batch in UndeleteWriter.batches(keys.map { ($0.key.count, $0.size) }, families: numbers) {
             try Task.checkCancellation()
             let part = keys[batch]
-            let values = try await blocking { try found.values(of: part) }
+            let values = try await blocking { try read(part) }
             let items = try zip(part, values).map { key, value in
                 UndeleteWriter.Item(key: key.key, value: try objects.value(of: key.key, earlier: value), lease: key.lease)
             }

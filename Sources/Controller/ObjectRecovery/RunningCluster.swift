@@ -17,6 +17,7 @@ package protocol RunningCluster: Sendable {
     var archives: LogArchives { get }
     /// Identifies the cluster in ``archives``.
     var key: String { get }
+    var prefixPreviews: PrefixPreviews { get }
 
     func observe() async -> ObservedCluster
     func connect(_ endpoints: [String]) -> any EtcdConnection

@@ -119,11 +119,13 @@ extension EndToEnd {
             let deleted = try await keys.delete("/late/", to: "/late0")
             try await keys.put("/late/3", [3])
             _ = try await keys.connection.compact(CompactionRequest(revision: deleted + 1))
-            let done = try await stage.quorate(
-                "restore", "orders", "--prefix", "/late/", "--before-delete", "/late/1", "--approve", timeout: .seconds(60))
+            let preview = try await stage.quorate(
+                "restore", "orders", "--prefix", "/late/", "--before-delete", "/late/1", timeout: .seconds(60))
+            try await keys.put("/late/3", [4])
+            let done = try await Quorate.run(Self.approval(preview), in: stage.path, server: stage.controller.url)
             #expect(done.exitCode == 0 && done.text.contains("restored: 2 keys"), "\(done.text)")
             let found = try await keys.all()
-            let wanted: [(String, [UInt8])] = [("1", [1]), ("2", []), ("3", [3])]
+            let wanted: [(String, [UInt8])] = [("1", [1]), ("2", []), ("3", [4])]
             for (key, value) in wanted { #expect(found[Array("/late/\(key)".utf8)] == value, "\(key)") }
         }
     }

@@ -32,6 +32,8 @@ public struct Diff: Sendable {
     let deletedBefore: [Int64]
     /// Leases that are there in the later state.
     public let leases: Set<Int64>
+    /// How many of the compared keys the later state has.
+    let existingCount: Int
     private let old: PastState
 
     /// - Parameters:
@@ -66,6 +68,7 @@ public struct Diff: Sendable {
         }
         changes.sort { $0.key.lexicographicallyPrecedes($1.key) }
         self.old = old
+        self.existingCount = after.live.count
         self.changes = changes
         self.from = DiffPoint(old.file.path)
         self.to = DiffPoint(new.file.path)

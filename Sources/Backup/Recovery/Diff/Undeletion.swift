@@ -70,6 +70,9 @@ public struct Undeletion: Sendable {
     private let compactRevision: Int64
     private let diff: Diff
 
+    /// How many keys the range had at ``seenRevision``.
+    package var existingCount: Int { self.diff.existingCount }
+
     /// Looks for the moment in the history that the cluster itself has.
     /// - Parameter snapshot: The cluster as it is now.
     /// - Returns: Nil where its history does not go back so far, or does not know the moment.
@@ -122,11 +125,7 @@ public struct Undeletion: Sendable {
         if let until = question.deletedUntil, until < now.compactRevision {
             survivors = Set(try history.state(at: .revision(until)).rows { question.keys.contains($0) }.keys)
         }
-        let built = try history.build(question.target)
-        let (old, report) = (built.state, built.report)
-        let reasons =
-            [report.meaning].compactMap(\.self) + (report.time?.sentences ?? [])
-            + report.parts.map { "\($0.file): \($0.what)" } + report.omitted
+        let (old, reasons) = try history.explainedState(at: question.target)
         return try Undeletion(question, from: old, to: now, reasons, survivors: survivors, progress: progress)
     }
 

@@ -200,6 +200,33 @@ package final class HistoryReader {
         }
         guard case .beforeDelete(let text) = target else { return try self.build(target, before: nil) }
         let (key, earlierNotes) = (KeyText.bytes(text), self.notes.count)
+        let deletion = try self.requireDeletion(of: key, for: target)
+        var built = try self.build(target, before: deletion)
+        built.report.target = .beforeDelete(KeyText.printable(key))
+        built.report.explain(deletion.explanation)
+        for note in self.notes[earlierNotes...] where !built.report.omitted.contains(note) { built.report.omit(note) }
+        return built
+    }
+
+    /// The state at a target, with sentences that say how it was found. If the search for a deletion has replayed a store's
+    /// WAL, its database is used.
+    func explainedState(at target: RestoreTarget) throws(RecoveryError) -> (state: PastState, reasons: [String]) {
+        func sources(_ report: RestoreReport) -> [String] { report.parts.map { "\($0.file): \($0.what)" } + report.omitted }
+        // Only a catalog's snapshots are verified when they are opened.
+        guard case .beforeDelete(let text) = target, self.catalog?.files.isEmpty == true else {
+            let built = try self.build(target)
+            let report = built.report
+            return (built.state, [report.meaning].compactMap(\.self) + (report.time?.sentences ?? []) + sources(report))
+        }
+        let earlierNotes = self.notes.count
+        let deletion = try self.requireDeletion(of: KeyText.bytes(text), for: target)
+        let reasons = [deletion.explanation] + self.notes[earlierNotes...]
+        if let state = deletion.database?.at(deletion.revision - 1) { return (state, reasons) }
+        let built = try self.build(target, before: deletion)
+        return (built.state, reasons + sources(built.report).filter { !reasons.contains($0) })
+    }
+
+    private func requireDeletion(of key: [UInt8], for target: RestoreTarget) throws(RecoveryError) -> Deletion {
         let found = try self.withReplayFallback { () throws(RecoveryError) in try self.lastDeletion(ofKeyOrPrefix: key) }
         guard let deletion = found else {
             let what =
@@ -207,11 +234,7 @@ package final class HistoryReader {
             let error = RecoveryError(.unreachable, "", what)
             throw self.catalog?.explain(noDeletion: error, target) ?? error
         }
-        var built = try self.build(target, before: deletion)
-        built.report.target = .beforeDelete(KeyText.printable(key))
-        built.report.explain(deletion.explanation)
-        for note in self.notes[earlierNotes...] where !built.report.omitted.contains(note) { built.report.omit(note) }
-        return built
+        return deletion
     }
 
     private func build(_ target: RestoreTarget, before deletion: Deletion?) throws(RecoveryError) -> BuiltState {

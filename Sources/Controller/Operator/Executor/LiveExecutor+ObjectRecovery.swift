@@ -33,6 +33,7 @@ private struct ExecutorCluster: RunningCluster {
     var backupDisk: any Disk { self.executor.backupDisk(for: self.paths) }
     var archives: LogArchives { self.executor.archives }
     var key: String { self.resource.storeKey }
+    var prefixPreviews: PrefixPreviews { self.executor.prefixPreviews }
 
     func observe() async -> ObservedCluster { await self.executor.observe(self.resource) }
     func connect(_ endpoints: [String]) -> any EtcdConnection { self.executor.connect(endpoints) }

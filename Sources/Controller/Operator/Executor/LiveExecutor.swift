@@ -4,6 +4,7 @@ public import EtcdAPI
 internal import EtcdWire
 internal import ExternalBackups
 internal import Planning
+internal import ObjectRecovery
 public import Platform
 public import Resources
 public import Runtimes
@@ -37,6 +38,7 @@ public struct LiveExecutor: ActionExecutor {
     var credentials = Credentials()
     let clock: any WallClock
     let disk: any Disk
+    let prefixPreviews = PrefixPreviews()
     /// Reads the Secrets with identities; nil where there are none.
     var buckets: (any BackupStores)?
 
