@@ -44,7 +44,9 @@ import WALArchive
         let latest = try restore(.latest, "/latest")
         #expect(latest.hashKV == made.hashes[last]?.hash, "seed \(seed)")
         #expect(latest.unconfirmed == nil, "an archive holds nothing that was not committed")
-        #expect(latest.notes.contains { $0.contains("b.snapshot belongs to another cluster") }, "seed \(seed)")
+        #expect(
+            latest.notes.contains { $0.contains("b.snapshot has no manifest and may belong to another cluster") },
+            "seed \(seed)")
         #expect(latest.parts.map(\.file).first == "/backups/a.snapshot", "seed \(seed)")
         let at = try restore(.time(Timestamp(seconds: 5000)), "/at")
         #expect(at.index == last, "seed \(seed)")

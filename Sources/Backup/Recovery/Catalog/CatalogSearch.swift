@@ -88,7 +88,8 @@ final class CatalogSearch {
     }
 
     private static func leftOut(_ snapshot: SnapshotManifest) -> String {
-        "\((try? snapshot.path) ?? snapshot.uri) belongs to another cluster, and is skipped"
+        let reason = snapshot.hasManifest ? "belongs to another cluster" : "has no manifest and may belong to another cluster"
+        return "\((try? snapshot.path) ?? snapshot.uri) \(reason), and is skipped"
     }
 
     /// Calls `work` with each path of a plan until it returns a value. The plan is made again whenever reading shows damage.
