@@ -95,6 +95,9 @@ spec:
     archive:
       maxLag: 5s
       spoolLimit: 2Gi                # archiving pauses when this much WAL waits to be uploaded
+    # Replays the WAL archive onto a plaintext database on the controller's disk, and compares it with the cluster.
+    replica:
+      history: 2h                    # how far back restores can use it; default: 1h
     # Verifies snapshots: by default, each is restored into a scratch directory, and its hash is compared.
     verification:
       schedule: "0 5 * * *"          # in the time zone above

@@ -35,6 +35,8 @@ public struct ClusterPaths: Sendable, Hashable {
     public var spool: String { "\(self.backups.isInBucket ? self.backupDirectory : self.privateSpool)/archive" }
     /// Has the spool of a directory store. The spool is plaintext and is appended to, so it stays out of the store.
     package var privateSpool: String { "\(self.cluster.dataDirectory)/.spool" }
+    /// Has the warm replica, if there is one. See `HistoryInput.replicaDirectory`.
+    package var replicaDirectory: String { "\(self.cluster.dataDirectory)/.replica" }
     /// Where earlier versions had a bucket's spool, which is also the default directory store. Nil if the spool has not moved.
     package let formerSpool: String?
     /// Has the spool while the store is a bucket, unless a recovery chose another directory. It is outside of every store.

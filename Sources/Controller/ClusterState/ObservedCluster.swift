@@ -61,6 +61,8 @@ public struct ObservedCluster: Sendable, Hashable {
     package var isBackupStoreHeld = false
     /// One for each of `spec.backup.copies`; none in a plan.
     package var copies: [CopyObservation] = []
+    /// Nil unless this controller keeps a warm replica.
+    package var replica: ReplicaStatus?
     /// Why the last request of the heartbeat failed. It never has the URL.
     package var heartbeatFailure: String?
     /// Whether the identities of `spec.backup.encryption` can be read, and match none of its recipients.

@@ -43,6 +43,7 @@ extension EtcdClusterStatus {
         status.jobs = status.jobs.map { JobStatus(type: $0.type, target: $0.target, startedAt: Timestamp(seconds: 0)) }
         status.backup.recoveryWindow?.latest = Timestamp(seconds: 0)
         status.backup.lastAgreement = nil
+        status.backup.replica = self.backup.replica?.withoutMeasurements
         for index in status.backup.findings.indices { status.backup.findings[index].message = "" }
         for index in status.backup.copies.indices {
             status.backup.copies[index].recoveryWindow?.latest = Timestamp(seconds: 0)

@@ -184,6 +184,7 @@ public struct BackupSpec: Sendable, Hashable {
     public var encryption: BackupEncryptionSpec?
     package var copies: [BackupCopySpec] = []
     package var heartbeat: HeartbeatSpec?
+    package var replica: ReplicaSpec?
 
     public init() {}
 }

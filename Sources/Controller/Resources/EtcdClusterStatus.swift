@@ -175,6 +175,8 @@ public struct BackupStatus: Sendable, Hashable {
     /// The most severe first.
     package var findings: [BackupFinding] = []
     package var copies: [BackupCopyStatus] = []
+    /// Nil unless the controller keeps a warm replica.
+    @Indirect package var replica: ReplicaStatus? = nil
     package var pendingRemovals: [PendingRemoval] = []
     /// The names of the snapshots that planned and running restores begin with. Retention spares them in every store.
     package var restoreSnapshots: [String] = []

@@ -254,6 +254,7 @@ struct Maker {
             var backup = BackupSpec()
             backup.store = make.maybe { $0.store() } ?? BackupStoreSpec()
             backup.copies = make.maybe { [$0.copy()] } ?? []
+            backup.replica = make.maybe { $0.replica() }
             backup.heartbeat = make.maybe { $0.heartbeat(isInPods: isInPods) }
             backup.schedule = make.maybe { $0.pick(["* * * * *", "@daily", "*/30 1,2-4 * JAN-MAR mon"]) }
             backup.timeZone = make.maybe {
@@ -445,6 +446,7 @@ struct Maker {
         status.backup.missedRuns = self.int()
         status.backup.findings = self.list { $0.finding() }
         status.backup.copies = self.list { $0.copyStatus() }
+        status.backup.replica = self.maybe { $0.replicaStatus() }
         status.backup.completedUnpins = self.list { $0.text() }
         status.backup.restoreSnapshots = self.list { $0.text() }
         status.backup.pendingRemovals = self.list { $0.pendingRemoval() }

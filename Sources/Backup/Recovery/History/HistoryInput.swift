@@ -32,6 +32,9 @@ package struct HistoryInput: Sendable, Hashable {
     package var ignoresKeyLists = false
     /// A database to continue instead of a snapshot. With it, there need not be any sources or backups.
     package var base: RestoreBase?
+    /// The directory of a warm replica, which may be absent or in use by any process. If the replica has the target, a copy of
+    /// it takes the place of the snapshot and of the WAL that it has replayed.
+    package var replicaDirectory: String?
     package var cancellation: Cancellation?
 
     package init(_ sources: [String] = [], backups: BackupSource? = nil) {

@@ -276,6 +276,10 @@ extension BackupSpec: Fielded {
             "copies", &self.copies, .list(of: .object), "Further stores that the backups are copied to.",
             isOmitted: self.copies.isEmpty)
         list.rule("copies", message: self.copiesRefusal)
+        list.field(
+            "replica", &self.replica, .object,
+            "Keeps a warm replica in plaintext on the controller's disk, for fast restores and continuous verification.")
+        list.warning("replica", message: self.replica != nil && self.archive == nil ? "has no effect without archive" : nil)
         list.field("heartbeat", &self.heartbeat, .object, "A URL that is requested only while backups are good.")
         let isScheduled = self.schedule != nil || self.verification != nil
         list.warning("timeZone", message: self.timeZone != nil && !isScheduled ? "has no effect without schedule" : nil)

@@ -128,6 +128,7 @@ extension BackupStatus: Fielded {
         list.field(
             "findings", &self.findings, .list(of: .object), "The problems of the backups, the most severe first.",
             isOmitted: self.findings.isEmpty)
+        list.field("replica", &self.replica, .object, "The state of the warm replica.")
         list.field("copies", &self.copies, .list(of: .object), "Each copy of the backups.", isOmitted: self.copies.isEmpty)
         list.field(
             "pendingRemovals", &self.pendingRemovals, .list(of: .object),

@@ -68,6 +68,7 @@ struct FieldChange {
             Self("backup.timeZone", "Asia/Tokyo", given: scheduled), Self("backup.suspend", "true", hours, given: scheduled),
             Self("backup.archive.maxLag", "1s", hours, given: scheduled),
             Self("backup.archive.spoolLimit", "1Gi", .readAtEachUse, given: "backup: {archive: {}}"),
+            Self("backup.replica.history", "2h", .readAtEachUse, given: "backup: {archive: {}, replica: {}}"),
             Self("backup.verification.schedule", "'0 * * * *'", hours, given: scheduled),
             Self(
                 "backup.verification.level", "Checksum", hours,
