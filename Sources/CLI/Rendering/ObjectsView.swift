@@ -18,8 +18,8 @@ package struct ObjectsView {
         self.style = style
     }
 
-    /// - Parameter undo: Returns the command that undoes the deletions of a period.
-    package func lines(_ report: ChangeReport, undo: (ReportedPeriod) -> String) -> [String] {
+    /// - Parameter undo: Returns the command that undoes a burst of deletions.
+    package func lines(_ report: ChangeReport, undo: (ChangeReport.Burst) -> String) -> [String] {
         guard report.totalObjects > 0 else {
             let period = (self.request.since.map { " since \($0)" } ?? "") + (self.request.until.map { " until \($0)" } ?? "")
             return ["No \(self.request.isDeletedOnly ? "deletions" : "changes") found\(period)."]
@@ -41,17 +41,20 @@ package struct ObjectsView {
                 "A row sums up the period, and has the time of the last write or deletion; `objects history` lists each.")
         }
         lines += Self.undated(report.objects.map(\.time))
+        if let resources = report.routineResources {
+            lines += ["", "Some \(Self.some(resources)) are created and deleted all the time. No undo is suggested for those."]
+        }
         let bursts = report.bursts ?? []
-        for burst in bursts.suffix(Self.maxBursts) {
+        for burst in bursts.mostRelevant(Self.maxBursts) {
             let place = burst.namespaces.isEmpty ? "" : " in \(Self.some(burst.namespaces))"
             let types = burst.resources.map { String($0.prefix { $0 != "." }) }
             let time = burst.period.firstTime.map { " at \($0)" } ?? ""
             lines += [
                 "", "\(burst.deleted) objects were deleted together\(time): \(Self.some(types))\(place).",
-                "To preview the undo:  \(undo(burst.period))",
+                "To preview the undo:  \(undo(burst))",
             ]
         }
-        return lines + (bursts.count > Self.maxBursts ? ["", "-o json lists the earlier bursts of deletions too."] : [])
+        return lines + (bursts.count > Self.maxBursts ? ["", "-o json lists the other bursts of deletions too."] : [])
     }
 
     package func lines(_ report: ListReport) -> [String] {
@@ -83,7 +86,18 @@ package struct ObjectsView {
             return self.table([title, "OBJECTS", "SIZE", "WRITES", "WRITTEN"], cells) + [""]
         }
         let writes = report.writesSinceRevision.map { " Writes are counted from revision \($0)." } ?? ""
-        return table("RESOURCE", report.resources) + table("NAMESPACE", report.namespaces + [report.total])
+        let objects = (report.mostWritten ?? []).map { item -> [String] in
+            let (object, mark) = (item.object, item.isExact ? "" : "+")
+            return [
+                object.namespace, "\(object.resource)/\(object.name)", "\(item.writes)\(mark)",
+                Human.bytes(item.writtenBytes) + mark, item.managers.joined(separator: ", "),
+            ]
+        }
+        var lines = table("RESOURCE", report.resources) + table("NAMESPACE", report.namespaces + [report.total])
+        if !objects.isEmpty {
+            lines += self.table(["NAMESPACE", "OBJECT", "WRITES", "WRITTEN", "FIELD MANAGERS"], objects) + [""]
+        }
+        return lines
             + ["The \(self.request.limit) largest and the \(self.request.limit) most written; --limit shows more."]
             + ["Sizes are those at revision \(report.revision), without older versions and free pages.\(writes)"]
     }

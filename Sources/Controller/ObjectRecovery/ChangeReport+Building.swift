@@ -3,9 +3,8 @@ internal import Platform
 
 extension ChangeReport {
     init(_ changes: PeriodChanges, _ filter: ObjectFilter, _ request: ObjectRequest) {
-        let listed = changes.outcomes.filter {
-            filter.mayMatch($0.key) && (!request.isDeletedOnly || $0.outcome.deletion != nil)
-        }
+        let selected = changes.outcomes.filter { filter.mayMatch($0.key) }
+        let listed = selected.filter { !request.isDeletedOnly || $0.outcome.deletion != nil }
         var groups: [[String]: Group] = [:]
         for (key, outcome) in listed {
             let empty = Group(namespace: key.namespace, resource: key.resource.description)
@@ -23,14 +22,17 @@ extension ChangeReport {
         let items = recent.suffix(request.limit).map {
             Item(object: ReportedObject($0), change: $1.change, revision: $1.last.revision, time: $1.last.time?.rfc3339)
         }
-        let bursts = DeletionBurst.all(among: listed).filter { $0.revisions.count > 1 }.suffix(request.limit).map { burst in
+        let found = DeletionBurst.find(among: selected)
+        let bursts = found.bursts.filter { $0.revisions.count > 1 }.map { burst in
             Burst(
                 period: burst.period, deleted: burst.keys.count,
                 resources: Set(burst.keys.map(\.resource.description)).sorted(),
-                namespaces: Set(burst.keys.map(\.namespace)).subtracting([""]).sorted())
+                namespaces: Set(burst.keys.map(\.namespace)).subtracting([""]).sorted(),
+                excluded: burst.exclusions.isEmpty ? nil : burst.exclusions)
         }
         self.init(
             groups: Array(largest.prefix(request.limit)), totalGroups: groups.count, objects: items, totalObjects: listed.count,
-            bursts: bursts)
+            bursts: bursts.mostRelevant(request.limit),
+            routineResources: found.routine.isEmpty ? nil : Set(found.routine.map(\.resource.description)).sorted())
     }
 }

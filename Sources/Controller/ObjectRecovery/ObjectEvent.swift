@@ -94,6 +94,8 @@ package struct ChangeReport: Sendable, Hashable, Codable {
         package var deleted: Int
         package var resources: [String]
         package var namespaces: [String]
+        /// Values for `--exclude` that keep the routine deletions of the period out of its undo.
+        package var excluded: [String]?
     }
 
     /// Those with the most deletions first.
@@ -102,8 +104,10 @@ package struct ChangeReport: Sendable, Hashable, Codable {
     /// The most recent ones, oldest first.
     package var objects: [Item]
     package var totalObjects: Int
-    /// The most recent ones, oldest first. Older controllers send none.
+    /// The most recent ones and the largest, oldest first. Older controllers send none.
     package var bursts: [Burst]?
+    /// The resources of the objects that are in no burst because similar ones are created and deleted all the time.
+    package var routineResources: [String]?
 }
 
 /// The versions of one object.
@@ -136,6 +140,17 @@ package struct UsageReport: Sendable, Hashable, Codable {
         package var writtenBytes: Int64 = 0
     }
 
+    /// The writes of one object.
+    package struct Item: Sendable, Hashable, Codable {
+        package var object: ReportedObject
+        package var writes: Int64
+        package var writtenBytes: Int64
+        /// False if too many objects were written to count for all of them. The numbers are then lower bounds.
+        package var isExact: Bool
+        /// The field managers of its recent writes, the most frequent first.
+        package var managers: [String] = []
+    }
+
     package var revision: Int64
     /// The first revision whose writes are counted; nil if there are none.
     package var writesSinceRevision: Int64?
@@ -143,6 +158,8 @@ package struct UsageReport: Sendable, Hashable, Codable {
     /// The largest and the most written, by size.
     package var resources: [Row]
     package var namespaces: [Row]
+    /// The most written first. Older controllers send none.
+    package var mostWritten: [Item]?
 }
 
 /// What an undelete, a revert or an undo would write.

@@ -78,7 +78,11 @@ package struct ObjectHistoryReader {
             throw RecoveryError(.unreachable, "", "\(key.argument) cannot be shown, but can be recovered: \(error)")
         }
         var notes = object.unknown
-        if request.isForApply { object = object.cleanedForApply() }
+        if request.isForApply {
+            let cleaned = object.cleanedForApply()
+            object = cleaned.withoutIssuedToken()
+            if object != cleaned { notes.append("ServiceAccount tokens are left out, so that Kubernetes issues valid ones") }
+        }
         if !request.showsManagedFields { object = object.withoutManagedFields() }
         if object.isSecret, !request.showsSecrets {
             object = object.hidingSecretData()
@@ -157,7 +161,7 @@ package struct ObjectHistoryReader {
             period = HistoryPeriod(start: time - .seconds(30), end: time + .seconds(30))
         }
         let changes = try? PeriodChanges(self.history, during: period, self.request.layout, substitute: state)
-        return DeletionBurst.all(among: changes?.outcomes ?? [])
+        return DeletionBurst.find(among: changes?.outcomes ?? []).bursts
     }
 
     private func listOrExport() throws(RecoveryError) -> [ObjectEvent] {
@@ -190,22 +194,29 @@ package struct ObjectHistoryReader {
         return notes + [.list(report: ListReport(revision: state.revision, objects: items, totalObjects: found.count))]
     }
 
-    /// Namespaces and CRDs come first, so that the output can be applied.
+    /// Namespaces and CRDs come first.
     private func export(
         _ found: [(summary: ObjectSummary, row: PastState.Row)], from state: PastState
     ) throws(RecoveryError) -> [ObjectEvent] {
-        var objects = found.filter { !self.request.isForApply || !$0.summary.isGenerated }
-        objects = objects.filter(\.summary.key.isContainer) + objects.filter { !$0.summary.key.isContainer }
-        guard !objects.isEmpty else { throw RecoveryError(.notFound, "", "no object matches at revision \(state.revision)") }
+        var objects = found.filter(\.summary.key.isContainer) + found.filter { !$0.summary.key.isContainer }
+        var remarks: [String] = []
+        if self.request.isForApply {
+            let selection = ApplySelection(found.map(\.summary))
+            let byKey = Dictionary(found.map { ($0.summary.key, $0) }) { $1 }
+            objects = selection.objects.compactMap { byKey[$0.key] }
+            remarks = selection.notes
+        }
+        guard !objects.isEmpty else {
+            let reasons = ["no object matches at revision \(state.revision)"] + remarks
+            throw RecoveryError(.notFound, "", reasons.joined(separator: "; "))
+        }
         guard objects.reduce(0, { $0 + $1.summary.size }) <= Self.maxExportBytes else {
             throw RecoveryError(
                 .refused, "",
                 "these objects have more than \(Self.maxExportBytes >> 20) MiB; export fewer types or namespaces at a time")
         }
         var (events, notes, failed) = ([ObjectEvent](), Set<ObjectEvent>(), [String]())
-        if found.count > objects.count {
-            events.append(.note(text: "\(found.count - objects.count) objects that controllers create are left out"))
-        }
+        events += remarks.map { .note(text: $0) }
         var keys = objects.map(\.summary.key)[...]
         try state.read(objects.map(\.row)) { stored in
             let key = keys.removeFirst()
@@ -247,7 +258,7 @@ package struct ObjectHistoryReader {
                 collector.addWrite(of: $0.kv.key, at: $0.kv.modRevision, size: $0.kv.value.count)
             }
         }
-        return collector.report(at: state.revision)
+        return try collector.report(of: state)
     }
 
     // MARK: Types

@@ -99,9 +99,10 @@ struct ObjectWriteBack: Sendable {
             let others = try await self.missing(burst.keys.filter { !scope.contains($0) && !listed.contains($0) })
             let revisions = others.compactMap { burst.revisions[$0] }
             guard let first = revisions.min(), let last = revisions.max() else { continue }
+            let exclusions = burst.exclusions.map { " --exclude \($0)" }.joined()
             let reason =
                 "it does not depend on these, but was deleted at about the same time. `quorate objects undo --deleted "
-                + "--since-revision \(first) --until-revision \(last)` restores it"
+                + "--since-revision \(first) --until-revision \(last)\(exclusions)` restores it"
             items += others.map { .init($0, .skip, reason: reason) }
         }
         return items

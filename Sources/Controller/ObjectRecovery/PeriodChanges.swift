@@ -20,6 +20,10 @@ struct PeriodChanges {
         var deletion: Point?
         /// The first and the last of its changes that have no time.
         var undated: ClosedRange<Int64>?
+        /// Nil if it existed before the period.
+        var creation: Point?
+        /// How often its key was removed.
+        var deletionCount = 0
     }
 
     private(set) var outcomes: [(key: StorageKey, outcome: Outcome)] = []
@@ -89,7 +93,10 @@ struct PeriodChanges {
 
     private static func add(_ change: HistoryReader.Change, to outcome: inout Outcome?) {
         let (kind, point) = (ObjectChangeKind(change.kind), Point(revision: change.revision, time: change.time))
+        let isFirst = outcome == nil
         defer {
+            if isFirst, kind == .created { outcome?.creation = point }
+            if kind == .deleted { outcome?.deletionCount += 1 }
             if change.time == nil {
                 let undated = Self.range(outcome?.undated, with: change.revision)
                 outcome?.undated = undated

@@ -19,13 +19,24 @@ package struct PrefixRestoreChecks: Sendable {
     /// Reads the missing objects and their parents from the earlier state. Blocks.
     package init(_ found: Undeletion, checks: ObjectChecks) throws(RecoveryError) {
         var missing: [KeyLayout: [ObjectSummary]] = [:]
+        var servers: Set<KeyLayout>?
         for start in stride(from: 0, to: found.missing.count, by: Self.pageSize) {
             let page = found.missing[start...].prefix(Self.pageSize)
-            for (key, value) in zip(page, try found.values(of: page)) {
-                guard let layout = KeyLayout(inferredFrom: key.key, value: value), let parsed = layout.parse(key.key) else {
-                    continue
+            for (key, value) in zip(page, try found.values(of: page)) where key.key.first == UInt8(ascii: "/") {
+                // A value that says nothing about itself is an object if an API server stores its objects under that prefix.
+                let isOpaque = StoredFormat.all(of: value, in: .namespaces) == [.unrecognized]
+                if isOpaque, servers == nil { servers = try Self.apiServers(in: found.earlierState) }
+                let server = isOpaque ? servers?.filter { $0.parse(key.key) != nil }.max { $0.root < $1.root } : nil
+                guard let layout = server ?? KeyLayout(inferredFrom: key.key, value: value), let parsed = layout.parse(key.key)
+                else { continue }
+                var object = ObjectSummary(key: parsed, value: value)
+                if server != nil {
+                    object.isApplicationData = parsed.resource.kind == nil && parsed.definitionName == nil
+                } else if isOpaque {
+                    let isText = !value.contains(0) && String(validating: value, as: UTF8.self) != nil
+                    object.isApplicationData = isText || !object.hasCheckedContent
                 }
-                missing[layout, default: []].append(ObjectSummary(key: parsed, value: value))
+                missing[layout, default: []].append(object)
             }
         }
         for (layout, objects) in missing {
@@ -38,6 +49,10 @@ package struct PrefixRestoreChecks: Sendable {
             }
             self.planners[layout] = UndeletePlanner(restoring: objects, parents: parents, checks: checks)
         }
+    }
+
+    private static func apiServers(in state: PastState) throws(RecoveryError) -> Set<KeyLayout> {
+        Set(try state.rows { KeyLayout(systemNamespace: $0) != nil }.keys.compactMap { KeyLayout(systemNamespace: $0) })
     }
 
     /// Reads the running cluster, and sets ``conflicts`` and ``warnings``.

@@ -88,7 +88,6 @@ struct ObjectCheckTests {
         } after: { cluster in
             try await cluster.putEncrypted("namespaces/other")
         },
-        .unreadable("format", "damaged", "{", among: Self.plaintext),
         Conflict("format", "deviceclasses/old") { cluster, path in
             try await cluster.put(path, version: "resource.k8s.io/v1alpha3")
         } after: { cluster in

@@ -1,7 +1,7 @@
 /// Checks that kube-apiserver can read a value. A single one that it cannot read fails every list of the resource, and keeps a
 /// restarted kube-apiserver from becoming ready.
 extension ObjectCheck {
-    static let encryption = ObjectCheck("encryption") { write in
+    static let encryption = ObjectCheck("encryption", handlesUnreadable: true) { write in
         guard write.addsContent, let format = write.object.formats.first, format != .unrecognized else { return [] }
         let key = write.object.key
         let siblings = ObjectLookup.format(format, among: ObjectListing(key.resource, beside: key))
@@ -22,7 +22,7 @@ extension ObjectCheck {
             + "or add --allow-unused-key if the identity provider is still configured"
     }
 
-    static let format = ObjectCheck("format") { write in
+    static let format = ObjectCheck("format", handlesUnreadable: true) { write in
         let key = write.object.key
         return Self.doubtfulFormats(write).map { .format($0, among: ObjectListing(key.resource, beside: key)) }
     } _: { write, cluster in

@@ -5,7 +5,7 @@ extension ObjectCheck {
         write.addsContent ? [.list(ObjectListing(.serviceCIDRs, beside: write.object.key))] : []
     } _: { write, cluster in
         let ranges = cluster.all(.serviceCIDRs)
-        guard write.addsContent, !ranges.isEmpty, ranges.allSatisfy({ $0.metadata != nil }) else { return nil }
+        guard write.addsContent, !ranges.isEmpty, ranges.allSatisfy({ $0.isReadable }) else { return nil }
         let usable = ranges.filter { !$0.isTerminating }.flatMap(\.addresses)
         let added = write.object.addresses.filter { cluster.replaced(by: write)?.addresses.contains($0) != true }
         return added.first { address in !usable.contains { $0.canAllocate(address) } }.map {
@@ -29,6 +29,9 @@ extension ObjectCheck {
 
     /// A webhook that fails closed rejects every request that it matches, possibly also those that would start its own pods.
     /// An unavailable APIService fails discovery, which stalls the deletion of namespaces.
+    ///
+    /// A webhook for custom resources alone needs only its Service. It does not match its own pods, and operators such as
+    /// CloudNativePG do not start without it.
     static let backend = ObjectCheck(
         "backend", for: ["MutatingWebhookConfiguration", "ValidatingWebhookConfiguration", "APIService"]
     ) { write in
@@ -40,9 +43,10 @@ extension ObjectCheck {
     } _: { write, cluster in
         for backend in write.object.backends {
             let problem = cluster.serviceProblem(of: backend)
-            guard problem != nil || !cluster.mayRespond(backend.service) else { continue }
+            guard problem != nil || !backend.isForCustomResources && !cluster.mayRespond(backend.service) else { continue }
+            let alternative = problem == nil ? ". If it cannot start without this object, add --skip-check backend" : ""
             return "its backend \(backend.service.argument) \(problem ?? "has no ready endpoints"), so the API requests "
-                + "that depend on it would fail. Repeat the command once the backend is ready"
+                + "that depend on it would fail. Repeat the command once the backend is ready\(alternative)"
         }
         return nil
     }
@@ -57,13 +61,13 @@ extension CurrentObjects {
     }
 
     /// False if the Service is known to have no ready endpoint. Endpoints that are only being restored do not count.
-    fileprivate func mayRespond(_ service: StorageKey) -> Bool {
+    func mayRespond(_ service: StorageKey) -> Bool {
         if self.objects[service]?.details == .externalNameService { return true }
         let slices = self.all(.endpointSlices).filter { $0.key.namespace == service.namespace }
         let candidates = slices + [self.objects[service.sibling(.endpoints)]].compactMap(\.self)
         return candidates.contains { object in
             guard !self.assumed.contains(object.key) else { return false }
-            guard case .endpoints(let name, let isReady, _)? = object.details else { return object.encryptionKey != nil }
+            guard case .endpoints(let name, let isReady, _)? = object.details else { return !object.isReadable }
             return name == service.name && isReady
         }
     }

@@ -1,17 +1,22 @@
 /// Checks that protect the data of PersistentVolumes.
 extension ObjectCheck {
     /// An undelete avoids this conflict by writing the policy `Retain`; see ``UndeletePlanner/Step/retainsVolume``.
-    static let volumeReclaim = ObjectCheck("volume-reclaim", for: ["PersistentVolume"], isSkippable: false) { write in
+    static let volumeReclaim = ObjectCheck(
+        "volume-reclaim", for: ["PersistentVolume"], isSkippable: false, handlesUnreadable: true
+    ) { write in
         write.object.boundClaim.map { [.object($0)] } ?? []
     } _: { write, cluster in
         guard write.kind != .completed, cluster.wouldReclaim(write.object) else { return nil }
         return "that version has no bound claim and lacks the reclaim policy Retain, so Kubernetes would erase its data"
     }
 
-    static let encryptedVolume = ObjectCheck("encrypted-volume", for: ["PersistentVolume"]) { write, _ in
-        guard write.addsContent, write.object.encryptionKey != nil else { return nil }
-        return "it is encrypted, so its reclaim policy is unknown, and Kubernetes could erase its data. If the policy was "
-            + "Retain, add --skip-check encrypted-volume"
+    /// Also covers a volume that is unreadable for another reason than encryption.
+    static let encryptedVolume = ObjectCheck("encrypted-volume", for: ["PersistentVolume"], handlesUnreadable: true) {
+        write, _ in
+        guard write.addsContent, !write.object.isReadable else { return nil }
+        return
+            "it \(write.object.unreadableCause), so its reclaim policy is unknown, and Kubernetes could erase its data. If the "
+            + "policy was Retain and no other volume has its disk, add --skip-check encrypted-volume"
     }
 
     static let volumeBinding = ObjectCheck("volume-binding", for: ["PersistentVolumeClaim"]) { write in
@@ -35,7 +40,8 @@ extension ObjectCheck {
     }
 
     /// Deleting one detaches the volume, which may be attached to another node by now.
-    static let volumeAttachment = ObjectCheck("volume-attachment", for: ["VolumeAttachment"]) { write, _ in
+    static let volumeAttachment = ObjectCheck("volume-attachment", for: ["VolumeAttachment"], handlesUnreadable: true) {
+        write, _ in
         write.addsContent ? "its status may be out of date. Kubernetes creates a new one when a pod needs the volume" : nil
     }
 }
@@ -49,7 +55,7 @@ extension CurrentObjects {
         guard case .volume(let volume)? = object.details, volume.isDeletedOnRelease else { return false }
         if volume.isReleased { return true }
         guard volume.claimUID != nil else { return false }
-        guard let claim = volume.claim.flatMap({ self.objects[$0] }), claim.metadata != nil else { return true }
+        guard let claim = volume.claim.flatMap({ self.objects[$0] }), claim.isReadable else { return true }
         return claim.isTerminating || !volume.refers(to: claim) || claim.volumeKey ?? object.key != object.key
     }
 }

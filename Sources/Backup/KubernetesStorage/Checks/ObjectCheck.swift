@@ -11,16 +11,20 @@ package struct ObjectCheck: Sendable {
     /// The built-in kinds that it applies to; empty for all objects.
     let kinds: [String]
     package let isSkippable: Bool
+    /// Whether ``conflict`` is safe for values that cannot be read. Otherwise such a value holds the write back.
+    let handlesUnreadable: Bool
     let lookups: Lookups
     let conflict: Conflict
 
     init(
-        _ name: String, for kinds: [String] = [], isSkippable: Bool = true, reads lookups: @escaping Lookups = { _ in [] },
+        _ name: String, for kinds: [String] = [], isSkippable: Bool = true, handlesUnreadable: Bool = false,
+        reads lookups: @escaping Lookups = { _ in [] },
         _ conflict: @escaping Conflict
     ) {
         self.name = name
         self.kinds = kinds
         self.isSkippable = isSkippable
+        self.handlesUnreadable = handlesUnreadable
         self.lookups = lookups
         self.conflict = conflict
     }
@@ -42,7 +46,7 @@ package struct ObjectCheck: Sendable {
     ]
 
     /// The names that `--skip-check` accepts.
-    package static var skippableNames: [String] { Self.all.filter(\.isSkippable).map(\.name) }
+    package static var skippableNames: [String] { Self.all.filter(\.isSkippable).map(\.name) + [Self.unreadableName] }
 
     /// The name of the check that `--allow-unused-key` skips.
     package static var encryptionName: String { Self.encryption.name }
@@ -70,21 +74,47 @@ package struct ObjectChecks: Sendable {
         self.applying(to: write).flatMap { $0.lookups(write) }
     }
 
-    /// Why the write would harm the cluster, or be of no use; nil if nothing is known against it.
+    /// Why the write would harm the cluster, or be of no use; nil if it has passed every check that is not skipped.
     package func conflict(_ write: ProposedWrite, in cluster: CurrentObjects) -> String? {
         for check in self.applying(to: write) where !self.skipped.contains(check.name) {
             if let reason = check.conflict(write, cluster) { return "\(reason) (check: \(check.name))" }
         }
-        return nil
+        let name = ObjectCheck.unreadableName
+        guard !self.skipped.contains(name) else { return nil }
+        let isMissingClaim = write.kind == .create && write.object.key.resource == .claims
+        let consequence = isMissingClaim ? ". Without the claim, a StatefulSet creates an empty volume" : ""
+        return self.unreadable(write, in: cluster).map {
+            "\($0)\(consequence). If you know that it has no conflict, add --skip-check \(name) (check: \(name))"
+        }
     }
 
     /// A warning for each conflict that would hold the write back if its check were not skipped.
     package func skippedConflicts(_ write: ProposedWrite, in cluster: CurrentObjects) -> [String] {
-        self.applying(to: write).filter { self.skipped.contains($0.name) }.compactMap { check in
-            check.conflict(write, cluster).map {
-                "\(write.object.key.argument) is written although \($0) (skipped check: \(check.name))."
-            }
+        var conflicts = self.applying(to: write).filter { self.skipped.contains($0.name) }.compactMap { check in
+            check.conflict(write, cluster).map { (name: check.name, reason: $0) }
         }
+        if self.skipped.contains(ObjectCheck.unreadableName), let reason = self.unreadable(write, in: cluster) {
+            conflicts.append((ObjectCheck.unreadableName, reason))
+        }
+        return conflicts.map { "\(write.object.key.argument) is written although \($0.reason) (skipped check: \($0.name))." }
+    }
+
+    /// Why a check that is not skipped cannot be made.
+    private func unreadable(_ write: ProposedWrite, in cluster: CurrentObjects) -> String? {
+        // Skipping `format` for a damaged value accepts that it cannot be read.
+        if !write.object.isReadable, self.skipped.contains(ObjectCheck.format.name),
+            ObjectCheck.format.conflict(write, cluster) != nil
+        {
+            return nil
+        }
+        for check in self.applying(to: write) where !self.skipped.contains(check.name) {
+            guard let object = check.unreadableInput(of: write, in: cluster) else { continue }
+            guard object == write.object else {
+                return "the check \(check.name) needs the current \(object.key.argument), which \(object.unreadableCause)"
+            }
+            return "it \(object.unreadableCause), so it cannot be checked for conflicts"
+        }
+        return nil
     }
 
     private func applying(to write: ProposedWrite) -> [ObjectCheck] {

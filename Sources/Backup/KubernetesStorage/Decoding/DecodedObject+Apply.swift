@@ -42,6 +42,15 @@ extension DecodedObject {
         return result
     }
 
+    /// Without the token of a ServiceAccount's Secret. It is valid only for the account's old UID, and the token controller
+    /// issues a new one only if there is none.
+    package func withoutIssuedToken() -> DecodedObject {
+        guard self.isSecret, self.node["type"]?.string == "kubernetes.io/service-account-token" else { return self }
+        var result = self
+        result.node.remove(["token"], under: "data")
+        return result
+    }
+
     /// Removes a Service's cluster IPs, and the node ports that no client chose.
     private func removeAllocations(from service: inout Node) {
         if service["spec"]?["clusterIP"]?.string != "None" { service.remove(["clusterIP", "clusterIPs"], under: "spec") }

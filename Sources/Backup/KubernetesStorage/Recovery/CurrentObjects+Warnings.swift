@@ -64,6 +64,9 @@ extension CurrentObjects {
             risks.append(
                 "The \(key.resource) are encrypted, so they were not checked for a deletionTimestamp or for conflicts.")
         }
+        for backend in object.backends where backend.isForCustomResources && !self.mayRespond(backend.service) {
+            risks.append("\(key.argument) rejects writes of its custom resources until \(backend.service.argument) is ready.")
+        }
         if object.details == .webhookWithURL {
             risks.append("Check that the URLs of \(key.argument) respond, or the requests that it matches are rejected.")
         }

@@ -9,6 +9,8 @@ package struct CurrentObjects: Sendable {
     /// The objects that are only planned to be written.
     private(set) var assumed: Set<StorageKey> = []
     private var keysByResource: [APIResource: Set<StorageKey>] = [:]
+    /// The objects whose stored values cannot be read. Planned writes are not among them.
+    private var unreadable: [APIResource: Set<StorageKey>] = [:]
     /// The objects that hold each of ``ObjectSummary/allocations``.
     private var holders: [String: Set<StorageKey>] = [:]
     /// The create revision of each encrypted object that was seen with its earlier value.
@@ -21,7 +23,11 @@ package struct CurrentObjects: Sendable {
         self.objects = [:]
         self.keysByResource = [:]
         self.holders = [:]
-        for object in objects { self.insert(object) }
+        self.unreadable = [:]
+        for object in objects {
+            self.insert(object)
+            if !object.isReadable { self.unreadable[object.key.resource, default: []].insert(object.key) }
+        }
     }
 
     /// Applies a planned write, so that the following ones are checked against it.
@@ -53,6 +59,20 @@ package struct CurrentObjects: Sendable {
     /// The known objects of a resource, in no particular order.
     func all(_ resource: APIResource) -> [ObjectSummary] {
         self.keysByResource[resource]?.compactMap { self.objects[$0] } ?? []
+    }
+
+    /// The objects of a lookup whose stored values cannot be read, in no particular order.
+    func unreadableObjects(in lookup: ObjectLookup) -> [ObjectSummary] {
+        let keys: [StorageKey] =
+            switch lookup {
+            case .object(let key): self.unreadable[key.resource]?.contains(key) == true ? [key] : []
+            case .list(let listing):
+                self.unreadable[listing.resource, default: []].filter {
+                    ["", $0.namespace].contains(listing.namespace) && $0.name.hasSuffix(listing.nameSuffix)
+                }
+            case .format: []
+            }
+        return keys.compactMap { self.objects[$0] }
     }
 
     /// Whether the objects of a key's resource have a format; nil if that was not looked up.

@@ -37,6 +37,13 @@ package struct KeyLayout: Sendable, Hashable {
         self.init(prefix: root)
     }
 
+    /// The layout in which a key is that of the namespace `kube-system`, which every API server creates; nil for other keys.
+    package init?(systemNamespace key: [UInt8]) {
+        let suffix = "/namespaces/kube-system".utf8
+        guard key.suffix(suffix.count).elementsEqual(suffix) else { return nil }
+        self.init(prefix: String(decoding: key.dropLast(suffix.count), as: UTF8.self))
+    }
+
     /// Compares the roots, so that OpenShift's two prefixes give the same layout.
     package static func == (left: Self, right: Self) -> Bool { left.roots == right.roots }
 

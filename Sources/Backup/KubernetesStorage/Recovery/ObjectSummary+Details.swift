@@ -26,6 +26,8 @@ extension ObjectSummary {
     struct Backend: Sendable, Hashable {
         var service: StorageKey
         var port: Int128
+        /// Whether it is an admission webhook whose rules match no built-in resource.
+        var isForCustomResources = false
     }
 
     /// The binding and the reclaim policy of a PersistentVolume.
@@ -56,18 +58,25 @@ extension ObjectSummary {
     mutating func readDetails(_ value: [UInt8]) {
         if self.key.helmRecord != nil, ObjectContent(value).isUninstalled { self.details = .uninstalledRelease }
         if ["Job", "Pod"].contains(self.key.resource.kind), self.owners.isEmpty {
-            let hooks = (try? DecodedObject(value, revision: nil))?.node[path: ["metadata", "annotations", "helm.sh/hook"]]?
-                .string
-            self.isUninstallHook = hooks?.contains("-delete") == true
+            let object = (try? DecodedObject(value, revision: nil))?.node
+            self.isUninstallHook =
+                object?[path: ["metadata", "annotations", "helm.sh/hook"]]?.string?.contains("-delete") == true
+            self.hasFinished = ["Succeeded", "Failed"].contains(object?["status"]?["phase"]?.string)
         }
-        guard self.metadata != nil, let read = Self.readers[self.key.resource.kind ?? ""],
-            let object = try? DecodedObject(value, revision: nil).node
-        else { return }
-        read(&self, object)
+        guard self.metadata != nil, let read = Self.readers[self.key.resource.kind ?? ""] else { return }
+        // Of a protobuf version that is not in the schema, only these members are decoded.
+        let header = ["apiVersion", "kind", "metadata"]
+        guard let object = try? DecodedObject(value, revision: nil),
+            object.unknown.isEmpty || object.node.entries.contains(where: { !header.contains($0.key) })
+        else {
+            self.lacksDetails = true
+            return
+        }
+        read(&self, object.node)
     }
 
     /// Whether a check of this kind needs more than the key, and so cannot be made for an encrypted value.
-    var hasCheckedContent: Bool { Self.readers[self.key.resource.kind ?? ""] != nil }
+    package var hasCheckedContent: Bool { Self.readers[self.key.resource.kind ?? ""] != nil }
 
     private static let readers: [String: @Sendable (inout ObjectSummary, Node) -> Void] = [
         "Service": { $0.readService($1) },
@@ -95,9 +104,10 @@ extension ObjectSummary {
         return StorageKey(root: self.key.root, resource: resource, namespace: namespace, name: name)
     }
 
-    private mutating func addBackend(_ reference: Node?) {
+    private mutating func addBackend(_ reference: Node?, isForCustomResources: Bool = false) {
         guard let service = self.target(of: reference, .services) else { return }
-        self.backends.append(Backend(service: service, port: reference?["port"]?.int ?? 443))
+        self.backends.append(
+            Backend(service: service, port: reference?["port"]?.int ?? 443, isForCustomResources: isForCustomResources))
     }
 
     private mutating func readAPIService(_ object: Node) {
@@ -114,6 +124,7 @@ extension ObjectSummary {
         self.addresses = addresses.compactMap(IPRange.init)
         self.allocations = self.addresses.map { "cluster IP \($0.text)" }
         self.allocations += ports.compactMap { $0?.int }.filter { $0 != 0 }.map { "node port \($0)" }
+        self.hasManualEndpoints = spec["selector"]?.entries.isEmpty != false
         let servicePorts = (spec["ports"]?.sequence ?? []).compactMap { $0["port"]?.int }
         self.details = spec["type"]?.string == "ExternalName" ? .externalNameService : .service(ports: servicePorts)
     }
@@ -180,6 +191,7 @@ extension ObjectSummary {
         let isFinished = object["status"]?["conditions"]?.sequence?.contains {
             ["Complete", "Failed"].contains($0["type"]?.string) && $0["status"]?.string == "True"
         }
+        self.hasFinished = isFinished == true
         self.details = .job(isFinished: isFinished == true, hasTTL: object["spec"]?["ttlSecondsAfterFinished"] != nil)
     }
 
@@ -195,7 +207,9 @@ extension ObjectSummary {
         for webhook in object["webhooks"]?.sequence ?? [] where webhook["failurePolicy"]?.string != "Ignore" {
             // A webhook without rules is never called. Some controllers add the rules once they run.
             guard webhook["rules"]?[0] != nil else { continue }
-            self.addBackend(webhook["clientConfig"]?["service"])
+            let groups = (webhook["rules"]?.sequence ?? []).flatMap { Self.strings($0["apiGroups"]) }
+            let isCustom = groups.allSatisfy { $0.contains(".") && !$0.hasSuffix(".k8s.io") && !$0.hasSuffix(".openshift.io") }
+            self.addBackend(webhook["clientConfig"]?["service"], isForCustomResources: isCustom && !groups.isEmpty)
             if webhook["clientConfig"]?["url"]?.string != nil { self.details = .webhookWithURL }
         }
     }

@@ -10,7 +10,15 @@ package struct ObjectSummary: Sendable, Hashable {
     /// See ``StoredFormat/encrypted(key:)``; nil unless the value is encrypted.
     package var encryptionKey: String?
     private var isLeased: Bool
+    /// Whether the key only resembles that of an object, and its value belongs to another application.
+    package var isApplicationData = false
     var details: Details?
+    /// Whether its kind has details, and only its metadata could be decoded.
+    var lacksDetails = false
+    /// Whether it is a Job, or a Pod without an owner, that has succeeded or failed.
+    var hasFinished = false
+    /// Whether it is a Service without a selector, for which no controller creates Endpoints.
+    var hasManualEndpoints = false
     /// Whether it is a Job or a Pod that `helm uninstall` runs.
     var isUninstallHook = false
     /// What only one object of its kind may hold, such as `cluster IP 10.0.0.7` and `node port 30080`.
@@ -48,6 +56,12 @@ package struct ObjectSummary: Sendable, Hashable {
 
     package var isTerminating: Bool { self.metadata?.isTerminating == true }
     var owners: [ObjectMetadata.Owner] { self.metadata?.owners ?? [] }
+
+    /// Whether everything that the checks need of it was decoded.
+    var isReadable: Bool { self.metadata != nil && !self.lacksDetails }
+
+    /// Why it is not readable, as a predicate.
+    var unreadableCause: String { self.encryptionKey == nil ? "is damaged or in an unknown encoding" : "is encrypted" }
 
     var formats: [StoredFormat] {
         StoredFormat.all(encryptionKey: self.encryptionKey, metadata: self.metadata, in: self.key.resource)

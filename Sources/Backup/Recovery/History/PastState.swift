@@ -84,7 +84,9 @@ package struct PastState: Sendable {
     }
 
     /// Visits the versions that are not compacted, oldest first.
-    func forEachVersion(in keys: KeyRange, after revision: Int64 = 0, _ body: (WatchEvent) -> Void) throws(RecoveryError) {
+    package func forEachVersion(
+        in keys: KeyRange, after revision: Int64 = 0, _ body: (WatchEvent) -> Void
+    ) throws(RecoveryError) {
         try self.scan(after: revision) { row, entry throws(BoltError) in
             guard keys.contains(row.key) else { return }
             var event = try entry.event(row.revision, of: self.file.path)

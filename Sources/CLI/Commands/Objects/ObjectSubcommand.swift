@@ -136,8 +136,10 @@ extension ObjectSubcommand {
     }
 
     /// The command that previews the undo of a burst of deletions.
-    private func undoCommand(for period: ReportedPeriod) -> String {
+    private func undoCommand(for burst: ChangeReport.Burst) -> String {
+        let period = burst.period
         var request = self.request
+        request.excluded = (request.excluded ?? []) + (burst.excluded ?? [])
         // Revisions mean those of the current timeline, and a period that has an end may be in an earlier one.
         let times = [period.firstTime, period.lastTime].compactMap { $0.flatMap { Timestamp(rfc3339: $0) } }
         request.since = times.first.map { $0 - .seconds(1) }

@@ -37,8 +37,9 @@ extension ObjectsCommand {
         static let configuration = CommandConfiguration(
             abstract: "Print many objects as they were at a time or revision.",
             discussion: """
-                Selects objects as `list` does. With --for-apply, the objects that controllers create are left out. It exits \
-                with 1 if an object is encrypted at rest, after printing the others.
+                Selects objects as `list` does. With --for-apply, finished Jobs and the objects that controllers create are \
+                left out, and the rest is ordered for kubectl. It exits with 1 if an object is encrypted at rest, after \
+                printing the others.
 
                 Examples:
                   quorate objects export -n shop --from snapshot.db --for-apply

@@ -115,7 +115,7 @@ struct ObjectsCommand: ParsableCommand {
 
     struct Usage: ObjectSubcommand {
         static let configuration = CommandConfiguration(
-            abstract: "Show what fills the database and what is written most, by resource and namespace.",
+            abstract: "Show what fills the database, which objects are written most, and by whom.",
             discussion: """
                 Examples:
                   quorate objects usage --since 6h

@@ -51,6 +51,7 @@ final class Story {
             "edit a restore in a repository": self.editRestoreInRepository,
             "undelete": self.undelete,
             "recover Kubernetes objects": self.recoverObjects,
+            "find an incident among routine writes": self.inspectBusyCluster,
             "dashboard": self.dashboard,
             "decrypt Secrets in a rehearsal": self.rehearseDecryption,
             "lose quorum": self.loseQuorum,
@@ -71,6 +72,7 @@ final class Story {
         "report ignored requests": .pods, "unmount the store": .pods, "mount another store": .pods, "drill": .processes,
         "restore to the end of the archive": .processes, "edit a restore in a repository": .pods, "undelete": .processes,
         "recover Kubernetes objects": .pods, "dashboard": .pods, "delete many keys": .pods,
+        "find an incident among routine writes": .processes,
         "decrypt Secrets in a rehearsal": .processes,
         "pin and remove a snapshot": .processes, "check and heartbeat": .processes, "lose the site and its store": .processes,
     ]

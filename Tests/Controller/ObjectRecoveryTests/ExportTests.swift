@@ -1,0 +1,38 @@
+import ObjectRecovery
+import Testing
+import YAML
+
+@Suite("Exporting objects for kubectl apply")
+struct ExportTests {
+    @Test("Nothing runs again, what no controller brings back is kept, and each object follows what it needs")
+    func selectionAndOrder() async throws {
+        try await ObjectCluster.run { cluster in
+            let objects = [
+                "namespaces/shop": "", "serviceaccounts/shop/account": "", "statefulsets/shop/db": "", "jobs/shop/running": "",
+                "mutatingwebhookconfigurations/hook": "", "services/specs/default/kubernetes": "spec: {}",
+                "jobs/shop/migrate": "status: {conditions: [{type: Complete, status: 'True'}]}",
+                "jobs/shop/uninstall": "metadata: {annotations: {helm.sh/hook: pre-delete}}",
+                "pods/shop/once": "status: {phase: Succeeded}",
+                "secrets/shop/token": "type: kubernetes.io/service-account-token, data: {token: b2xk}",
+                "services/specs/shop/manual": "spec: {}", "services/endpoints/shop/manual": "",
+                "services/specs/shop/web": "spec: {selector: {app: web}}", "services/endpoints/shop/web": "",
+            ]
+            for (path, body) in objects { try await cluster.put(path, body) }
+            try await cluster.put("persistentvolumeclaims/shop/data", owners: ["statefulsets/shop/db"], "spec: {volumeName: a}")
+            try await cluster.put("persistentvolumeclaims/shop/scratch", owners: ["pods/shop/once"], "spec: {volumeName: b}")
+            try await cluster.put("secrets/shop/password", owners: ["statefulsets/shop/db"])
+            var request = ObjectRequest(.export)
+            request.isForApply = true
+            request.showsSecrets = true
+            var (names, notes) = ([String?](), "")
+            for event in try cluster.read(request) {
+                if case .note(let text) = event { notes += text }
+                guard case .object(let json) = event else { continue }
+                names.append(try Node.read(json: Array(json.utf8))["metadata"]?["name"]?.string)
+                #expect(!json.contains("b2xk") && !json.contains("ownerReferences"))
+            }
+            #expect(names == ["shop", "account", "data", "token", "manual", "manual", "web", "running", "db", "hook"])
+            for name in ["migrate", "once", "password", "data"] { #expect(notes.contains("/\(name) -n shop")) }
+        }
+    }
+}
