@@ -62,13 +62,14 @@ let sources: KeyValuePairs<String, [Module]> = [
             "ObjectRecovery",
             "Backups ClusterState Digests Domain EtcdAPI EtcdWire KubernetesStorage Platform Recovery Resources Runtimes",
             "WALArchive YAML"),
+        Module("WarmReplica", "Backups EtcdWire Platform Recovery Resources WALArchive"),
         Module("Monitoring", "Planning YAML"),
         Module("ControllerRuntime", "EtcdAPI EtcdWire Platform Logging"),
         Module("EmbeddedStore", "Bolt EtcdAPI EtcdWire Platform Store WriteAheadLog DequeModule"),
         Module(
             "Operator",
             "Backups ClusterState Codecs ControllerRuntime Digests Domain EtcdAPI EtcdWire ExternalBackups KubernetesStorage",
-            "ObjectRecovery Planning Platform Recovery Resources Runtimes WALArchive Logging"),
+            "ObjectRecovery Planning Platform Recovery Resources Runtimes WALArchive WarmReplica Logging"),
         Module("PKI", "Certificates ClusterState ControllerRuntime EtcdAPI Operator Platform Resources Runtimes"),
         Module(
             "DisasterRecovery",
@@ -200,7 +201,7 @@ let tests: KeyValuePairs<String, [Module]> = [
             "OperatorTests",
             "BackupHealth Backups Bolt CSQLite ClusterModel ClusterState Codecs ControllerRuntime Detectors Digests Domain EmbeddedStore",
             "EtcdAPI EtcdWire FakeBackupStore KubernetesStorage ObjectRecovery Operator Planning Platform Recovery Resources",
-            "ExternalBackups Runtimes Store TestSupport WALArchive WriteAheadLog YAML Logging"),
+            "ExternalBackups Runtimes Store TestSupport WALArchive WarmReplica WriteAheadLog YAML Logging"),
         Module(
             "ObjectRecoveryTests",
             "Domain EmbeddedStore EtcdAPI EtcdWire KubernetesStorage ObjectRecovery Platform Recovery Resources TestSupport",

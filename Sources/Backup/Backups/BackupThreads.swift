@@ -28,14 +28,14 @@ package struct BackupThreads: Sendable {
 
 /// Runs blocking calls in order, outside the cooperative thread pool. Unlike a `WorkerThread` it has a thread only while it
 /// has work, so there can be several for each of many stores.
-final class BlockingQueue: Sendable {
+package final class BlockingQueue: Sendable {
     private let name: String
     /// The calls that wait; nil while no thread is running.
     private let waiting = Mutex<[@Sendable () -> Void]?>(nil)
 
-    init(named name: String) { self.name = name }
+    package init(named name: String) { self.name = name }
 
-    func run<Value: Sendable, Failure>(
+    package func run<Value: Sendable, Failure>(
         _ call: @escaping @Sendable () throws(Failure) -> Value
     ) async throws(Failure) -> Value {
         let result: Result<Value, Failure> = await withCheckedContinuation { continuation in
@@ -44,7 +44,8 @@ final class BlockingQueue: Sendable {
         return try result.get()
     }
 
-    private func submit(_ call: @escaping @Sendable () -> Void) {
+    /// Queues a call without waiting for it.
+    package func submit(_ call: @escaping @Sendable () -> Void) {
         let needsThread = self.waiting.withLock { waiting in
             defer { waiting = (waiting ?? []) + [call] }
             return waiting == nil

@@ -95,6 +95,7 @@ package enum Controller {
                         _ = await (drills, hosts, pods)
                     }
                     _ = await (tended, checked)
+                    executor.stopReplicas()
                     await archives.end(sendingFor: self.archiveFlushTimeout)
                     if Task.isShuttingDownGracefully { await executor.releaseLeases() }
                 }

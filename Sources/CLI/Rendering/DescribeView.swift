@@ -199,6 +199,7 @@ package struct DescribeView {
         if let proof = status.verification?.proofs.last {
             lines.append(self.field("Verified", "\(proof.snapshot), \(self.moment(proof.time)): \(proof.words)", indent: 2))
         }
+        if let replica = status.replica { lines.append(self.field("Replica", replica.summary(at: self.now), indent: 2)) }
         if let failure = status.lastFailure { lines.append(self.field("Last failure", failure, indent: 2)) }
         guard let last = status.lastSnapshot else {
             return self.section("Backup", lines + [self.field("Last", "none yet", indent: 2)])

@@ -37,7 +37,7 @@ package struct BackupWriterState {
     var findings: [BackupFinding] {
         let single = [
             self.firstStore, self.rollback, self.verification, self.heartbeat, self.election, self.retentionDiffers,
-            self.policyDiffers,
+            self.policyDiffers, self.replayMismatch, self.replicaFailure,
         ]
         return single.compactMap(\.self) + self.copies + self.retention
             + self.status.backup.copies.compactMap(self.verificationFailure)
@@ -220,6 +220,26 @@ package struct BackupWriterState {
 
     private var heartbeat: BackupFinding? {
         self.observed.heartbeatFailure.map { BackupFinding(.critical, "RequestFailed", $0, condition: HeartbeatSpec.condition) }
+    }
+
+    // MARK: The warm replica
+
+    private var replayMismatch: BackupFinding? {
+        guard let mismatch = self.status.backup.replica?.lastMismatch else { return nil }
+        let fact =
+            "At \(mismatch.time), replaying the backups to revision \(mismatch.revision) did not give the cluster's HashKV."
+        guard self.observed.hasSnapshot(since: mismatch) else {
+            let remedy = "Restores may have wrong data until the next snapshot: quorate snapshot \(self.cluster.metadata.name)"
+            return BackupFinding(.critical, "ReplayMismatch", "\(fact) \(remedy)")
+        }
+        return BackupFinding(
+            .warning, "ReplayMismatch",
+            "\(fact) A snapshot has been taken since, but points between it and the one before may restore wrong data.")
+    }
+
+    private var replicaFailure: BackupFinding? {
+        guard let replica = self.status.backup.replica, replica.phase == .failed else { return nil }
+        return BackupFinding(.warning, "ReplicaFailed", "The warm replica does not follow the store: \(replica.message)")
     }
 
     // MARK: What each store keeps

@@ -61,7 +61,7 @@ public struct ClusterPaths: Sendable, Hashable {
             }
         }
         self.timelineID = cluster.status.currentTimeline
-        self.comparesKeys = spec.backup?.verification?.level == .restore || spec.external != nil
+        self.comparesKeys = spec.backup?.verification?.level == .restore || spec.external != nil || cluster.replicaSpec != nil
         self.cluster = RuntimeConfiguration(
             name: name, dataDirectory: absolutePath(spec.runtime.process.dataDirectory ?? "./data/\(own)", from: base),
             host: spec.runtime.process.host,

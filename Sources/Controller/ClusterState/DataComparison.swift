@@ -1,3 +1,4 @@
+package import Backups
 package import Platform
 
 /// Members' data, compared at one revision: their answers to `HashKV`.
@@ -11,6 +12,9 @@ public struct DataComparison: Sendable, Hashable {
     public var failure: String?
     /// When the observation began that chose the revision; nil if that is not known.
     package var observedAt: Timestamp?
+    /// The hash that all voters returned, and the cluster's timeline then. Set only for a cluster with a warm replica.
+    package var agreedHash: MemberHash?
+    package var timelineID: String?
 
     public init(number: Int, revision: Int64, hashes: [UInt64: UInt32], failure: String? = nil) {
         self.number = number

@@ -23,6 +23,8 @@ extension EtcdClusterStatus {
     fileprivate func isOlder(than new: EtcdClusterStatus) -> Bool {
         var old = self
         old.backup.recoveryWindow = new.backup.recoveryWindow
+        old.backup.replica?.sourceTime = new.backup.replica?.sourceTime
+        old.backup.replica?.lagSeconds = new.backup.replica?.lagSeconds
         for (place, copy) in zip(old.backup.copies.indices, new.backup.copies) {
             old.backup.copies[place].recoveryWindow = copy.recoveryWindow
         }

@@ -31,6 +31,7 @@ extension DecisionBuilder {
             $0.followElection()
             $0.measureArchive()
             $0.expireRequests()
+            $0.recordReplica()
             $0.followCheckpoints()
             $0.followDamagedFiles()
         }

@@ -29,8 +29,8 @@ package struct ReplicaStatus: Sendable, Hashable {
         }
     }
 
-    package var phase = Phase.building
-    package var message = ""
+    package var phase: Phase
+    package var message: String
     /// The timeline that it follows, and the last revision that it has replayed.
     package var timelineID: String?
     package var revision: Int64 = 0
@@ -45,7 +45,10 @@ package struct ReplicaStatus: Sendable, Hashable {
     /// Its time is when the difference was found.
     package var lastMismatch: Comparison?
 
-    package init() {}
+    package init(_ phase: Phase = .building, _ message: String = "") {
+        self.phase = phase
+        self.message = message
+    }
 
     /// The status without what changes by itself.
     package var withoutMeasurements: ReplicaStatus {

@@ -186,12 +186,16 @@ extension Disk {
     /// Reads and decodes a small file in memory. In a bucket that takes one request, and many threads can do it at once.
     /// - Parameter limit: The most bytes that the file may have, both stored and decoded.
     package func decodedBytes(of path: String, limit: Int) throws(DiskError) -> [UInt8] {
-        let decoder = ContentDecoder(identities: (self as? DecodingDisk)?.identities)
         if SnapshotLocation.isInBucket(path), let buckets = self.stored as? BackupDisk {
-            decoder.append(try buckets.download(path, limit: limit))
-        } else {
-            decoder.append(try self.stored.bytes(of: path, limit: Int64(limit)))
+            return try self.decode(try buckets.download(path, limit: limit), of: path, limit: limit)
         }
+        return try self.decode(try self.stored.bytes(of: path, limit: Int64(limit)), of: path, limit: limit)
+    }
+
+    /// Decodes bytes in memory, with this disk's identities, to fewer than `limit` bytes.
+    package func decode(_ stored: [UInt8], of path: String, limit: Int) throws(DiskError) -> [UInt8] {
+        let decoder = ContentDecoder(identities: (self as? DecodingDisk)?.identities)
+        decoder.append(stored)
         var bytes: [UInt8] = []
         do throws(CodecError) {
             while bytes.count <= limit, let part = try decoder.next(isAtEnd: true) { bytes += part }

@@ -9,7 +9,7 @@ package final class Cancellation: Sendable, Hashable {
     package func cancel() { self.isCancelled.store(true, ordering: .relaxed) }
 
     /// - Throws: If it was cancelled. The code is `disk`, which says nothing about the backups.
-    func check() throws(RecoveryError) {
+    package func check() throws(RecoveryError) {
         if self.isCancelled.load(ordering: .relaxed) { throw RecoveryError(.disk, "", "the restore was cancelled") }
     }
 

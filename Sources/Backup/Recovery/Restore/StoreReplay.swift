@@ -42,6 +42,21 @@ final class StoreReplay {
     var appliedIndex: UInt64 { self.takesRevisionRecords ? UInt64(clamping: self.revision) : self.store.appliedIndex }
     /// Whether it is time to commit.
     var isBatchFull: Bool { self.backend.pendingBytes >= self.batchBytes }
+    var isCompacting: Bool { self.store.isCompacting }
+    var compactRevision: Int64 { self.store.compactRevision }
+    var sizeBytes: Int64 { self.backend.bolt.sizeBytes }
+
+    /// Records how to undo every change from now on.
+    func record(in log: UndoLog) { self.backend.undoLog = log }
+
+    /// Changes or removes a row without an undo record. The store does not learn of it, so no entry may follow.
+    func overwrite(_ key: [UInt8], with value: [UInt8]?, in bucket: Bucket) throws(StoreError) {
+        if let value {
+            try self.backend.bolt.put(key, value, in: bucket)
+        } else {
+            try self.backend.bolt.remove(key, in: bucket)
+        }
+    }
 
     /// Collects the changes of these keys from now on, for ``takeEvents()``.
     func watch(_ keys: KeyRange) {
@@ -136,6 +151,7 @@ private final class BatchBackend: Backend {
     private static let rowOverhead = 128
 
     let bolt: BoltBackend
+    var undoLog: UndoLog?
     private(set) var pendingBytes = 0
 
     init(_ bolt: BoltBackend) {
@@ -143,12 +159,15 @@ private final class BatchBackend: Backend {
     }
 
     func commit() throws(StoreError) {
+        do { try self.undoLog?.commit() } catch { throw .fatal(error.description) }
         try self.bolt.commit()
         self.pendingBytes = 0
     }
 
     func put(_ key: [UInt8], _ value: [UInt8], in bucket: Bucket) throws(StoreError) {
         self.pendingBytes += Self.rowOverhead + key.count + value.count
+        // The row of a revision is written only once.
+        try self.recordUndo(of: key, in: bucket, isNew: bucket == .key)
         try self.bolt.put(key, value, in: bucket)
     }
 
@@ -161,7 +180,15 @@ private final class BatchBackend: Backend {
             return rows < 2
         }
         self.pendingBytes += bytes
+        try self.recordUndo(of: key, in: bucket, isNew: false)
         try self.bolt.remove(key, in: bucket)
+    }
+
+    private func recordUndo(of key: [UInt8], in bucket: Bucket, isNew: Bool) throws(StoreError) {
+        guard let undoLog else { return }
+        let old = isNew ? nil : try self.bolt.value(key, in: bucket)
+        guard isNew || old != nil || bucket != .key else { return }
+        undoLog.add(UndoRecord(entry: undoLog.entry, bucket: bucket.rawValue, key: key, value: old))
     }
 
     func value(_ key: [UInt8], in bucket: Bucket) throws(StoreError) -> [UInt8]? { try self.bolt.value(key, in: bucket) }

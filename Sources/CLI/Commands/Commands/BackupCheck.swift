@@ -92,6 +92,9 @@ struct BackupCheck {
             let prefix = condition.map { "\($0.type) is \($0.status.rawValue): " } ?? ""
             self.add(subject, prefix + finding.message, severity: finding.severity)
         }
+        if let replica = status.backup.replica, replica.phase == .following, replica.lastMatch != nil {
+            self.add("\(name), replica", replica.summary(at: self.now), isGood: true)
+        }
         // The writer verifies and copies. A standby has a finding that says so.
         guard !status.isStandby else { return }
         if let last = status.backup.verification?.lastGood?.time {

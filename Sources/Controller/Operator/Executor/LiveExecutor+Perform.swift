@@ -11,6 +11,7 @@ public import Resources
 internal import Runtimes
 internal import Synchronization
 internal import WALArchive
+internal import WarmReplica
 
 extension LiveExecutor {
     public func perform(_ action: Action, on cluster: EtcdCluster) async throws -> Outcome {
@@ -78,7 +79,10 @@ extension LiveExecutor {
         case .takeSnapshot(let name, let labels, let endpoint):
             let isWithoutQuorum = cluster.status.leader == nil && cluster.status.readyReplicas == 0
             let target = try places.reading(copy: labels.destinationCopy)
-            let manifest = try await self.takeSnapshot(name, labels, endpoint, target, isWithoutQuorum: isWithoutQuorum, report)
+            let mayUseReplica =
+                labels.isCheckpoint && labels.destinationCopy == nil && cluster.status.backup.replica?.lastMismatch == nil
+            let manifest = try await self.takeSnapshot(
+                name, labels, endpoint, target, isWithoutQuorum: isWithoutQuorum, mayUseReplica: mayUseReplica, report)
             if let copy = labels.destinationCopy { self.copies.add(manifest, to: copy, of: cluster.metadata.uid) }
             return .snapshot(manifest)
         case .removeSnapshots(let manifests):
@@ -108,6 +112,7 @@ extension LiveExecutor {
             try await blocking { try places.removeSpools(on: disk) }
             try await self.runtime.deleteData(of: places.cluster)
         case .forget:
+            await self.removeReplica(of: cluster, places)
             self.metrics.forget(places.cluster)
             self.identityChecks.forget(places.cluster.uid)
             self.archiveListings.forget(places.cluster.uid)
@@ -313,7 +318,7 @@ extension LiveExecutor {
 
     private func takeSnapshot(
         _ name: String, _ labels: SnapshotLabels, _ endpoint: String, _ places: ClusterPaths, isWithoutQuorum: Bool,
-        _ report: @escaping Report
+        mayUseReplica: Bool, _ report: @escaping Report
     ) async throws -> SnapshotManifest {
         defer { self.listings.change(places.backups) }
         let (owner, isCopy) = (places.snapshotOwner, labels.destinationCopy != nil)
@@ -336,28 +341,42 @@ extension LiveExecutor {
         guard labels.externalClusterID ?? clusterID == clusterID else {
             throw EtcdError(.failedPrecondition, "\(endpoint) belongs to another cluster, \(clusterID)")
         }
-        try await store.requireSpace(for: status.dbSize)
+        let checkpoint =
+            mayUseReplica
+            ? await self.replicaCheckpoint(after: listing.snapshots.last, revision: status.header.revision, places) : nil
+        let size = checkpoint?.sizeBytes ?? status.dbSize
+        try await store.requireSpace(for: size)
         let batch = SnapshotBatch()
         var streaming = self.streaming(ofSnapshot: name, places)
-        streaming?.onUploadProgress = { report(batch.progress(of: status.dbSize)) }
+        streaming?.onUploadProgress = { report(batch.progress(of: size)) }
         let writer = try await store.begin(name, streaming: streaming)
         do {
             var labels = labels
             labels.destinationCopy = nil
             if labels.externalClusterID == nil { labels.clusterID = clusterID }
             labels.etcdVersion = status.version
-            labels.memberHash = await self.memberHash(at: status.header.revision, endpoint, places)
+            if let checkpoint {
+                labels.member = ReplicaCheckpoint.member
+                labels.memberHash = checkpoint.hash
+            } else {
+                labels.memberHash = await self.memberHash(at: status.header.revision, endpoint, places)
+            }
             let pending = PendingSnapshot(
-                name: name, labels: labels, sizeBytes: status.dbSize, isEncoded: !places.encoding.isPlain, firstStore: listing)
+                name: name, labels: labels, sizeBytes: size, isEncoded: !places.encoding.isPlain, firstStore: listing)
             return try await self.copies.relaying(pending, from: writer, places, clock: self.clock) {
-                try await connection.snapshot { chunk in
-                    if let full = batch.add(chunk.blob) { try await writer.write(full) }
-                    report(batch.progress(of: status.dbSize))
+                let receive: @Sendable ([UInt8]) async throws -> Void = { bytes in
+                    if let full = batch.add(bytes) { try await writer.write(full) }
+                    report(batch.progress(of: size))
+                }
+                if let checkpoint {
+                    try await checkpoint.stream(receive)
+                } else {
+                    try await connection.snapshot { try await receive($0.blob) }
                 }
                 try await writer.write(batch.take())
                 try Task.checkCancellation()
                 batch.finish()
-                report(batch.progress(of: status.dbSize))
+                report(batch.progress(of: size))
                 return try await writer.commit(pending.labels)
             }
         } catch {

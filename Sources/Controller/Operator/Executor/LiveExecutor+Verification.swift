@@ -9,6 +9,7 @@ internal import Recovery
 internal import Resources
 internal import Runtimes
 internal import WALArchive
+internal import WarmReplica
 
 extension LiveExecutor {
     /// Verifies a snapshot, and the part of the WAL archive that is replayed onto it, on a thread of the lowest priority.
@@ -25,7 +26,11 @@ extension LiveExecutor {
         let listing: Result<SnapshotListing, any Error>
         do { listing = .success(try await self.store(places.backups).list()) } catch { listing = .failure(error) }
         let snapshots = (try? listing.get().snapshots) ?? []
-        let hash = level == .restore ? await self.hash(after: manifest, among: snapshots, of: cluster) : nil
+        // The segments are read even so: the replica read their pieces, and did that earlier.
+        let isReplayed =
+            copy == nil && self.replicas.progress(in: places.replicaDirectory)?.hasVerifiedWAL(after: manifest) == true
+        let walLevel = isReplayed ? .checksum : level
+        let hash = walLevel == .restore ? await self.hash(after: manifest, among: snapshots, of: cluster) : nil
         return try await blocking {
             giveWay()
             if places.backups.isInBucket { (try? self.buckets?.files(of: places.backups) as? PiecedFiles)?.forgetPieces() }
@@ -48,7 +53,7 @@ extension LiveExecutor {
                 proof.message = error.description
             }
             if proof.result.isGood {
-                Self.checkArchive(after: manifest, in: listing, expecting: hash, level, places, disk, progress, &proof)
+                Self.checkArchive(after: manifest, in: listing, expecting: hash, walLevel, places, disk, progress, &proof)
             }
             proof.time = clock.now()
             self.record(proof, after: cluster.status.backup[verificationOf: copy], isCopy: copy != nil, places)

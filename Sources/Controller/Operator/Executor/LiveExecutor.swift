@@ -9,6 +9,7 @@ public import Platform
 public import Resources
 public import Runtimes
 public import WALArchive
+internal import WarmReplica
 
 /// The production executor. It acts through a runtime, etcd's API and the backup stores.
 public struct LiveExecutor: ActionExecutor {
@@ -25,6 +26,7 @@ public struct LiveExecutor: ActionExecutor {
     /// Nil where external clusters hold no election.
     var externalTasks: ExternalTasks?
     let copies: CopyWorkers
+    let replicas: ReplicaWorkers
     let retentionRecorder: RetentionRecorder
     /// Nil if no heartbeats are sent.
     var heartbeats: Heartbeats?
@@ -65,6 +67,7 @@ public struct LiveExecutor: ActionExecutor {
         self.archiveListings = ArchiveListings(disk: disk, clock: clock)
         self.retentionRecorder = RetentionRecorder(clock: clock)
         self.copies = CopyWorkers(isAwaited: !boundsStoreWaits)
+        self.replicas = ReplicaWorkers(disk: disk, clock: clock, isAwaited: !boundsStoreWaits)
         self.archives = archives
         self.clock = clock
         self.disk = disk

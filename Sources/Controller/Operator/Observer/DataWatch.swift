@@ -1,3 +1,4 @@
+internal import Backups
 internal import ClusterState
 internal import Domain
 internal import EtcdAPI
@@ -33,6 +34,8 @@ final class DataWatch: Sendable {
         var hash: @Sendable (Voter, _ revision: Int64) async -> HashKVResponse?
         /// Whether there was any key at a revision.
         var hasKeys: @Sendable (Voter, _ revision: Int64) async -> Bool?
+        /// The current timeline, if a warm replica takes part in the comparison.
+        var replicaTimeline: String?
     }
 
     private struct Seen {
@@ -137,7 +140,9 @@ final class DataWatch: Sendable {
         _ voters: [Voter], _ number: Int, _ revision: Int64, _ questions: Questions
     ) async -> DataComparison {
         // One that is alone agrees with itself: it need not read its database for that.
-        if voters.count == 1 { return DataComparison(number: number, revision: revision, hashes: [voters[0].id: 0]) }
+        if voters.count == 1, questions.replicaTimeline == nil {
+            return DataComparison(number: number, revision: revision, hashes: [voters[0].id: 0])
+        }
         var (responses, failure) = await Self.hashes(of: voters, at: revision, questions)
         if failure == Self.unevenness { (responses, failure) = await Self.hashes(of: voters, at: revision, questions) }
         // Of a revision that was compacted itself older releases of etcd give no hash, and newer ones another after a restart
@@ -150,6 +155,11 @@ final class DataWatch: Sendable {
         }
         var comparison = DataComparison(
             number: number, revision: revision, hashes: responses.mapValues(\.hash), failure: failure)
+        if let timeline = questions.replicaTimeline, comparison.verdict == .same, let agreed = responses.values.first {
+            comparison.agreedHash = MemberHash(
+                revision: revision, compactRevision: max(0, agreed.compactRevision), hash: agreed.hash)
+            comparison.timelineID = timeline
+        }
         guard let verdict = comparison.verdict, verdict != .same else { return comparison }
         // Where no key is left, etcd counts what a compaction has still to remove, and members remove at their own pace.
         var wrong: [UInt64] = []
@@ -204,8 +214,12 @@ extension LiveExecutor {
     }
 
     /// Adds the results of the last comparisons, and begins those that are due.
-    func compareData(of cluster: RuntimeConfiguration, _ observed: inout ObservedCluster, observedAt: Timestamp? = nil) {
-        let questions = DataWatch.Questions { self.connect([$0], timeout: DataWatch.timeout) }
+    func compareData(
+        of cluster: RuntimeConfiguration, _ observed: inout ObservedCluster, observedAt: Timestamp? = nil,
+        replicaTimeline: String? = nil
+    ) {
+        var questions = DataWatch.Questions { self.connect([$0], timeout: DataWatch.timeout) }
+        questions.replicaTimeline = replicaTimeline
         observed.comparison = self.dataWatch?.look(at: cluster, observed, questions, observedAt: observedAt)
         guard observed.external == nil else { return }
         observed.migration = self.migrationWatch?.result(for: cluster.uid, observed, questions)

@@ -237,7 +237,11 @@ extension LiveExecutor {
         }
         await self.refreshSizes(of: cluster, observed)
         // Each comparison makes the members read their whole database, so it is left to the writer.
-        if !cluster.status.isStandby { self.scoped(to: cluster).compareData(of: place, &observed, observedAt: observedAt) }
+        if !cluster.status.isStandby {
+            let timeline = cluster.replicaSpec == nil ? nil : paths.timelineID
+            self.scoped(to: cluster).compareData(of: place, &observed, observedAt: observedAt, replicaTimeline: timeline)
+        }
+        if observed.replica == nil { observed.replica = await self.observeReplica(of: cluster, paths, observed) }
         return observed
     }
 

@@ -40,14 +40,14 @@ extension BackupRules {
         }
         if !self.openSnapshots.isEmpty {
             self.recordCheckpointAttempts(adding: 0)
-        } else if let (bytes, limit) = self.walToReplay, bytes <= limit {
+        } else if let (bytes, limit) = self.walToReplay, bytes <= limit, !self.needsSnapshotAfterMismatch {
             self.state.checkpointAttempts = nil
         }
     }
 
     /// Creates the object of a checkpoint that is due. It is then taken like any other snapshot.
     mutating func requestCheckpoint() -> RuleResult? {
-        guard let (bytes, limit) = self.walToReplay, bytes > limit, self.mayTakeCheckpoint else { return nil }
+        guard let reason = self.checkpointReason, self.mayTakeCheckpoint else { return nil }
         let stored = self.removableCheckpointCount
         guard stored < CheckpointPolicy.maxStored else {
             self.block(
@@ -57,7 +57,7 @@ extension BackupRules {
         }
         if let attempts = self.memory.checkpointAttempts, self.now < attempts.next {
             // One observation may come too early to show the effect.
-            if attempts.count > 1 {
+            if attempts.count > 1, !self.needsSnapshotAfterMismatch {
                 self.block(
                     "Checkpoint", "\(attempts.count) attempts did not make the WAL to replay shorter than the database",
                     until: "one does; the next attempt is at \(attempts.next)", isTransient: true)
@@ -71,7 +71,14 @@ extension BackupRules {
         snapshot.metadata.namespace = self.cluster.metadata.namespace
         snapshot.metadata.labels = [EtcdSnapshot.scheduleLabel: "true", CheckpointPolicy.label: "true"]
         self.write(snapshot)
-        return self.wait("A checkpoint is due: a restore would replay \(bytes >> 20) MiB of WAL.", for: .milliseconds(10))
+        return self.wait("A checkpoint is due: \(reason).", for: .milliseconds(10))
+    }
+
+    /// A snapshot after a mismatch is a checkpoint, so that a fault which recurs does not displace scheduled snapshots.
+    private var checkpointReason: String? {
+        if self.needsSnapshotAfterMismatch { return "replaying the WAL did not give the cluster's data" }
+        guard let (bytes, limit) = self.walToReplay, bytes > limit else { return nil }
+        return "a restore would replay \(bytes >> 20) MiB of WAL"
     }
 
     private mutating func recordCheckpointAttempts(adding count: Int) {

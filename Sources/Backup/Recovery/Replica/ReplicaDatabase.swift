@@ -1,0 +1,202 @@
+package import Backups
+internal import Bolt
+internal import Domain
+package import EtcdWire
+package import Platform
+internal import Store
+
+/// A warm replica that is open for writing: a restore whose replay never ends, and which records how to undo it.
+///
+/// Every call blocks. After an error it must be released, and opened again.
+package final class ReplicaDatabase {
+    /// How long a reader may take to copy the database.
+    private static let lockTimeout = Duration.seconds(600)
+
+    private let files: ReplicaFiles
+    private let log: UndoLog
+    private let replay: StoreReplay
+    private let staleRevokes: StaleRevokes
+    private var term: UInt64 = 0
+    private var hasChanges = false
+
+    /// Replaces the replica with a restore of the latest point.
+    /// - Parameter disk: Reads the backups.
+    package static func build(
+        _ files: ReplicaFiles, from source: BackupSource, disk: any Disk, _ cancellation: Cancellation
+    ) throws {
+        try files.remove()
+        try files.disk.makeDirectory(files.scratch)
+        defer { try? files.disk.deleteTree(files.scratch) }
+        var input = HistoryInput(backups: source)
+        input.cancellation = cancellation
+        let built = try HistoryReader(input, scratch: "\(files.scratch)/data", disk: disk).build(.latest)
+        var metadata = ReplicaMetadata()
+        metadata.timeline = built.report.clusterOfBackups ?? ""
+        metadata.hasRevisionRecords = built.report.snapshot?.labels.unit == .revisions
+        metadata.baseEntry = built.report.snapshot?.lastEntry ?? 0
+        metadata.snapshot = built.report.snapshot?.name ?? ""
+        metadata.snapshotEntry = metadata.baseEntry
+        metadata.divergenceSeconds = source.snapshots.lastDivergenceSeconds
+        metadata.oldestEntry = built.report.index
+        metadata.oldestRevision = built.report.revision
+        let log = try UndoLog("\(files.scratch)/history", disk: files.disk, metadata: metadata)
+        defer { log.close() }
+        try log.commit()
+        try BuiltDatabase(path: built.state.file.path).keep(at: files.database, disk: files.disk)
+        try files.disk.rename("\(files.scratch)/history", to: files.history)
+        try files.disk.syncDirectory(files.directory)
+    }
+
+    /// - Parameter releases: See ``HistoryInput/sourceReleases``.
+    package static func open(_ files: ReplicaFiles, releases: [String], now: Timestamp) throws -> ReplicaDatabase {
+        for path in [files.history, files.database] where try files.disk.stat(path)?.size ?? 0 == 0 {
+            throw RecoveryError(.notFound, path, "there is no replica")
+        }
+        try files.disk.deleteTree(files.scratch)
+        var input = HistoryInput()
+        input.sourceReleases = releases
+        let part = try HistoryPart(input, backups: nil, scratch: "\(files.scratch)/data", disk: files.disk, progress: nil)
+        let replica = try ReplicaDatabase(files, part)
+        replica.log.now = now
+        try files.withLock(timeout: Self.lockTimeout) {
+            try replica.log.resume(at: replica.lastEntry, revision: replica.revision)
+            // Finishes a compaction that was interrupted.
+            try replica.replay.commit()
+        }
+        return replica
+    }
+
+    private init(_ files: ReplicaFiles, _ part: HistoryPart) throws {
+        let (log, staleRevokes) = (try UndoLog(files.history, disk: files.disk), StaleRevokes(part))
+        do {
+            self.replay = try StoreReplay(
+                files.database, disk: files.disk, staleRevokes: staleRevokes, disputed: DisputedTransactions(part),
+                batchBytes: 8 << 20)
+        } catch {
+            log.close()
+            throw error
+        }
+        self.files = files
+        self.log = log
+        self.staleRevokes = staleRevokes
+        self.replay.takesRevisionRecords = log.metadata.hasRevisionRecords
+        self.replay.record(in: log)
+    }
+
+    deinit { self.close() }
+
+    /// Discards what was not committed, and releases the files.
+    package func close() {
+        try? self.replay.close()
+        self.log.close()
+    }
+
+    package var timeline: String { self.log.metadata.timeline }
+    package var revision: Int64 { self.replay.revision }
+    package var lastEntry: UInt64 { self.replay.appliedIndex }
+    /// Every entry after this one was replayed.
+    package var baseEntry: UInt64 { self.log.metadata.baseEntry }
+    /// The name of the last snapshot that it has data of.
+    package var snapshot: String { self.log.metadata.snapshot }
+    package var oldestRevision: Int64 { self.log.metadata.oldestRevision }
+    package var sizeBytes: Int64 { self.replay.sizeBytes + self.log.sizeBytes }
+
+    /// Whether a member's data was found to differ since it was built.
+    package func predatesDivergence(in snapshots: [SnapshotManifest]) -> Bool {
+        snapshots.lastDivergenceSeconds > self.log.metadata.divergenceSeconds
+    }
+
+    /// Limits the history to an age, and to twice the database or 1 GiB, whichever is more.
+    package func keepHistory(for age: Duration, at now: Timestamp) {
+        self.log.now = now
+        self.log.limit = (age, max(1 << 30, 2 * self.replay.sizeBytes))
+    }
+
+    /// Applies the entries that it does not have yet.
+    /// - Throws: With the code `refused` if only a later snapshot can show what the members made of an entry.
+    package func apply(_ entries: [RaftEntry]) throws {
+        guard entries.last?.index ?? 0 > self.lastEntry else { return }
+        try self.files.withLock(timeout: Self.lockTimeout) {
+            for entry in entries where entry.index > self.lastEntry {
+                guard entry.index == self.lastEntry + 1 else {
+                    throw RecoveryError(.unreachable, "", "the WAL archive has a gap after entry \(self.lastEntry)")
+                }
+                self.hasChanges = true
+                self.log.entry = entry.index
+                try self.replay.apply(entry, self.replay.takesRevisionRecords ? nil : try? EntryContent(entry))
+                guard self.staleRevokes.notes.isEmpty else {
+                    throw RecoveryError(
+                        .refused, "", "etcd versions disagree about entry \(entry.index), so it waits for the next snapshot")
+                }
+                // A commit writes the term, the voters and a compaction, whose undo records must belong to this entry.
+                if self.replay.isBatchFull || self.replay.isCompacting || entry.kind != .normal || entry.term != self.term {
+                    try self.replay.commit()
+                }
+                self.term = entry.term
+            }
+        }
+    }
+
+    /// Makes what was applied durable, and visible to readers.
+    package func commit() throws {
+        guard self.hasChanges else { return }
+        try self.files.withLock(timeout: Self.lockTimeout) { try self.replay.commit() }
+        self.hasChanges = false
+    }
+
+    /// Whether the committed file has a member's hash; nil if a compaction keeps them from being compared.
+    package func matches(_ expected: MemberHash) throws(RecoveryError) -> Bool? {
+        // etcd versions disagree about the hash of the compacted revision itself.
+        guard self.replay.compactRevision <= expected.compactRevision, expected.compactRevision < expected.revision else {
+            return nil
+        }
+        let found = try KeyHash.totals(
+            self.files.database, at: expected.revision, compactedTo: expected.compactRevision, disk: self.files.disk)
+        if found.hash == expected.hash { return true }
+        // Without a live key, etcd hashes whatever its compaction has not removed yet.
+        return found.live > 0 || expected.compactRevision == 0 ? false : nil
+    }
+
+    // MARK: External clusters
+
+    /// Whether ``takeUsers(from:disk:)`` is due for a snapshot.
+    package func needsUsers(of snapshot: SnapshotManifest) -> Bool {
+        snapshot.labels.clusterID == self.timeline && snapshot.lastEntry <= self.lastEntry
+            && self.log.metadata.lacksUsers(of: snapshot)
+    }
+
+    /// Takes from a snapshot what a watch does not report: users, roles, members, alarms and leases without keys. They count as
+    /// changed by the snapshot's last entry, as in a restore. The replica must be opened again afterwards.
+    package func takeUsers(from snapshot: SnapshotManifest, disk: any Disk) throws {
+        try SnapshotTrial.checkHash(snapshot, try snapshot.path, disk, nil)
+        let source = try DatabaseSummary.open(try snapshot.path, disk: disk).file
+        let laterLeases = try self.log.keys(in: Bucket.lease.rawValue, changedAfter: snapshot.lastEntry)
+        let own = try DatabaseSummary.open(self.files.database, disk: self.files.disk).file
+        // Without history since the snapshot, it is not known which leases have changed.
+        let skipped: [Bucket] = self.log.metadata.oldestEntry <= snapshot.lastEntry ? [.key, .meta] : [.key, .meta, .lease]
+        for bucket in Bucket.allCases where !skipped.contains(bucket) {
+            let (old, new) = (try own.rows(of: bucket, on: self.files.disk), try source.rows(of: bucket, on: disk))
+            for key in Set(old.keys).union(new.keys) where old[key] != new[key] {
+                if bucket == .lease, laterLeases.contains(key) { continue }
+                self.log.add(UndoRecord(entry: snapshot.lastEntry, bucket: bucket.rawValue, key: key, value: old[key]))
+                try self.replay.overwrite(key, with: new[key], in: bucket)
+            }
+        }
+        try self.files.withLock(timeout: Self.lockTimeout) {
+            try self.replay.commit()
+            self.log.metadata.snapshot = snapshot.name
+            self.log.metadata.snapshotEntry = snapshot.lastEntry
+            try self.log.commit()
+        }
+    }
+}
+
+extension DatabaseFile {
+    fileprivate func rows(of bucket: Bucket, on disk: any Disk) throws(RecoveryError) -> [[UInt8]: [UInt8]] {
+        try self.read(on: disk) { file throws(BoltError) in
+            var rows: [[UInt8]: [UInt8]] = [:]
+            try file.forEach(in: bucket.rawValue) { rows[Array($0.key)] = Array($0.value) }
+            return rows
+        }
+    }
+}

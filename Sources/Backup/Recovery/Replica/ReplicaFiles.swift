@@ -1,0 +1,191 @@
+internal import Backups
+internal import Bolt
+internal import EtcdWire
+internal import Glibc
+package import Platform
+
+/// The directory of a warm replica, from which any process can take a copy at a recent point. Every call blocks.
+///
+/// The replica exists only while its history file does: that is created last and removed first. The follower holds the lock
+/// while it writes, and a reader while it copies.
+package struct ReplicaFiles: Sendable {
+    package let directory: String
+    let disk: any Disk
+
+    package init(_ directory: String, disk: any Disk) {
+        self.directory = directory
+        self.disk = disk
+    }
+
+    var database: String { "\(self.directory)/db" }
+    var history: String { "\(self.directory)/history" }
+    var scratch: String { "\(self.directory)/scratch" }
+
+    /// Removes the replica and its directory.
+    package func remove() throws(DiskError) {
+        guard try self.disk.stat(self.directory) != nil else { return }
+        try self.disk.deleteTree(self.history)
+        try self.disk.syncDirectory(self.directory)
+        try self.disk.deleteTree(self.directory)
+    }
+
+    /// Writes the state at a revision as a snapshot file, which the caller removes.
+    /// - Returns: Its path; nil if the replica does not have that revision.
+    package func writeSnapshot(of timeline: String, at revision: Int64) throws -> String? {
+        let path = "\(self.scratch)/checkpoint"
+        try self.disk.deleteTree(path)
+        defer { try? self.disk.deleteTree("\(path).db") }
+        let copy = try self.copy(.revision(revision), within: 0...UInt64.max, to: "\(path).db") { $0.timeline == timeline }
+        guard let copy, try DatabaseSummary.open(copy.path, disk: self.disk).revision == revision else { return nil }
+        _ = try SnapshotFileWriter(path: path, disk: self.disk).publish(copy.path, progress: nil)
+        return path
+    }
+
+    func withLock<Value>(timeout: Duration, _ body: () throws -> Value) throws -> Value {
+        let lock = try self.disk.open("\(self.directory)/lock", .create)
+        defer { try? lock.close() }
+        for _ in 0..<Int(timeout / .milliseconds(2)) {
+            if try lock.tryFlock() { return try body() }
+            usleep(2000)
+        }
+        throw RecoveryError(.disk, self.directory, "another process has locked the replica")
+    }
+
+    /// Copies the database, and rewinds the copy if it is beyond the goal or the entries.
+    /// - Parameter entries: The last entry of the copy must be among them.
+    /// - Returns: Nil if the replica is absent, is not suitable, or has no such state.
+    func copy(
+        _ goal: ReplayGoal, within entries: ClosedRange<UInt64>, to path: String, if isSuitable: (ReplicaMetadata) -> Bool
+    ) throws -> BuiltDatabase? {
+        guard try self.disk.stat(self.history) != nil else { return nil }
+        return try self.withLock(timeout: .seconds(10)) {
+            let file = try self.disk.open(self.history, .read)
+            defer { try? file.close() }
+            let history = try UndoReader(try BoltFile(file))
+            guard isSuitable(history.metadata) else { return nil }
+            let head = try DatabaseSummary.open(self.database, disk: self.disk)
+            let last = history.metadata.hasRevisionRecords ? UInt64(clamping: head.revision) : head.index
+            var target = min(last, entries.upperBound)
+            var copy = BuiltDatabase(path: path, timeline: history.metadata.timeline)
+            if case .index(let index) = goal { target = min(target, index) }
+            if case .revision(let revision) = goal, revision < head.revision {
+                guard let next = try history.entry(making: revision + 1), next > 0 else { return nil }
+                target = min(target, next - 1)
+                copy.endsBeforeNextRevision = target == next - 1
+            }
+            guard entries.contains(target), target >= min(last, history.metadata.oldestEntry) else { return nil }
+            try self.copyImage(head.file, to: path)
+            if target < last { try history.rewind(path, to: target, disk: self.disk) }
+            return copy
+        }
+    }
+
+    private func copyImage(_ source: DatabaseFile, to path: String) throws {
+        let size = try source.read(on: self.disk) { Int64(clamping: $0.meta.highWaterMark &* UInt64($0.meta.pageSize)) }
+        try self.disk.makeDirectory(parentDirectory(of: path))
+        try self.disk.deleteTree(path)
+        let file = try self.disk.open(path, .createNew)
+        defer { try? file.close() }
+        var offset: Int64 = 0
+        try self.disk.forEachChunk(of: source.path, upTo: size) { bytes, _ throws(DiskError) in
+            try file.write(bytes, at: offset)
+            offset += Int64(bytes.count)
+        }
+    }
+}
+
+/// Reads what an ``UndoLog`` has committed.
+private struct UndoReader {
+    let metadata: ReplicaMetadata
+    private let file: BoltFile
+
+    init(_ file: BoltFile) throws(BoltError) {
+        // The transaction before the last may lack records of entries that the database has.
+        if let problem = file.metaProblem { throw problem }
+        self.file = file
+        self.metadata = try .checked(
+            try file.root.bucket(ReplicaMetadata.name)?.entry(ReplicaMetadata.name)?.value, in: file.path)
+    }
+
+    private func chunk(_ number: UInt64) throws(BoltError) -> UndoChunk {
+        let row = try self.file.root.bucket(UndoChunk.bucket)?.entry(ClusterIdentity.bigEndian(number))
+        return try .checked(row?.value, in: self.file.path)
+    }
+
+    func entry(making revision: Int64) throws(BoltError) -> UInt64? {
+        var (low, high) = (self.metadata.firstChunk, self.metadata.nextChunk)
+        while low < high {
+            let middle = low + (high - low) / 2
+            if try self.chunk(middle).revision < revision { low = middle + 1 } else { high = middle }
+        }
+        guard low < self.metadata.nextChunk else { return nil }
+        return try self.chunk(low).records.first { $0.createdRevision == revision }?.entry
+    }
+
+    /// Undoes every entry after `target` in a copy of the database.
+    func rewind(_ path: String, to target: UInt64, disk: any Disk) throws(BoltError) {
+        let database = try BoltDatabase.open(path, disk: disk)
+        defer { try? database.close() }
+        var number = self.metadata.nextChunk
+        var isDone = false
+        while !isDone {
+            try database.write { transaction throws(BoltError) in
+                var bytes = 0
+                while bytes < 32 << 20 {
+                    guard number > self.metadata.firstChunk, case let chunk = try self.chunk(number - 1), chunk.entry > target
+                    else {
+                        isDone = true
+                        break
+                    }
+                    number -= 1
+                    for record in chunk.records.reversed() where record.entry > target {
+                        try transaction.set(record.key, to: record.value, in: record.bucket)
+                        // A changed row keeps its page in memory.
+                        bytes += 4096 + (record.value?.count ?? 0)
+                    }
+                }
+                // The index is written with each commit, not with each entry.
+                guard isDone, !self.metadata.hasRevisionRecords else { return }
+                try transaction.set(Array("consistent_index".utf8), to: ClusterIdentity.bigEndian(target), in: "meta")
+            }
+        }
+    }
+}
+
+extension BoltWriteTransaction {
+    /// - Parameter value: Nil to remove the row.
+    fileprivate func set(_ key: [UInt8], to value: [UInt8]?, in bucket: String) throws(BoltError) {
+        if let value { try self.put(key, value, in: Array(bucket.utf8)) } else { try self.remove(key, in: Array(bucket.utf8)) }
+    }
+}
+
+/// Offers a restore a copy of a replica, and removes the copy if the restore does not take it.
+final class ReplicaOffer: Sendable {
+    private let files: ReplicaFiles
+    private let plan: RecoveryPath
+    private let path: String
+
+    /// Nil if the input has no replica, or the restore replays no WAL archive.
+    init?(_ input: HistoryInput, along plan: RecoveryPath?, scratch: String, disk: any Disk) {
+        guard let directory = input.replicaDirectory, let plan, !plan.segments.isEmpty, !input.overridesRecordedRelease else {
+            return nil
+        }
+        self.files = ReplicaFiles(directory, disk: disk)
+        self.plan = plan
+        self.path = "\(RecoverySource.withoutTrailingSlash(scratch)).replica"
+    }
+
+    deinit { try? self.files.disk.remove(self.path) }
+
+    /// The copy ends within the planned files, so the result is the one that they would give. The replica is only a cache, so
+    /// any error makes the restore start from the snapshot.
+    func database(for goal: ReplayGoal) -> BuiltDatabase? {
+        let snapshots = self.plan.snapshot.map { [$0] } ?? []
+        let copy = try? self.files.copy(goal, within: (snapshots.first?.lastEntry ?? 0)...self.plan.lastEntry, to: self.path) {
+            $0.timeline == self.plan.clusterID && $0.divergenceSeconds >= snapshots.lastDivergenceSeconds
+                && !snapshots.contains(where: $0.lacksUsers)
+        }
+        if copy == nil { try? self.files.disk.remove(self.path) }
+        return copy
+    }
+}

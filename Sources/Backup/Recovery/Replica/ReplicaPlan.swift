@@ -1,0 +1,41 @@
+package import Backups
+internal import Domain
+package import Platform
+
+/// What a restore of the latest point would read, and how a replica gets to the same point.
+package struct ReplicaPlan {
+    package let path: RecoveryPath
+    private let timeline: Timeline?
+
+    /// Lists the WAL archive. Blocks.
+    /// - Throws: If that restore would be refused.
+    package init(_ source: BackupSource, disk: any Disk) throws(RecoveryError) {
+        var reader = CatalogReader(source, disk: disk)
+        if let unreadable = reader.unreadableRoots.first { throw RecoveryError(unreadable) }
+        func plan(_ catalog: BackupCatalog) -> RestorePlan {
+            RestorePlanner(catalog, current: source.currentClusterID, divergences: source.snapshots.divergences).plan(
+                to: .latest)
+        }
+        _ = try reader.verifiedPath { plan($0).path }
+        switch plan(reader.catalog) {
+        case .refused(let refusal, _): throw RecoveryError(refusal)
+        case .files(let path):
+            if let error = reader.missingIdentity(along: path) { throw error }
+            self.path = path
+            self.timeline = reader.catalog[path.clusterID]
+        }
+    }
+
+    /// Whether the archive leads from an entry to the latest point, without a gap, and in about the time of a rebuild or less.
+    package func continues(_ entry: UInt64, of timelineID: String) -> Bool {
+        guard let timeline, timeline.clusterID == timelineID, entry <= self.path.lastEntry,
+            timeline.snapshots.count(where: { $0.lastEntry > entry }) < 2
+        else { return false }
+        return entry == self.path.lastEntry || timeline.ranges.contains { $0.after <= entry && self.path.lastEntry <= $0.last }
+    }
+
+    /// The segment from which to read the entries after this one; nil if the timeline has no archive yet.
+    package func segment(after entry: UInt64) -> SegmentSummary? {
+        self.timeline?.ranges.flatMap(\.segments).last { $0.after <= entry }
+    }
+}

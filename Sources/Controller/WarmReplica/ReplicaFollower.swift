@@ -1,0 +1,319 @@
+internal import Backups
+internal import EtcdWire
+internal import Platform
+internal import Recovery
+internal import Resources
+internal import WALArchive
+
+/// Keeps one replica at the end of a backup store. Every call blocks.
+///
+/// A step normally requests only the archive's next piece. The archive is listed, and the planner asked whether it still
+/// continues the replica, only at the start, after an error, and when the source has changed.
+// Unchecked: all calls are made on its worker's queue.
+final class ReplicaFollower: @unchecked Sendable {
+    /// How long the archive must have been quiet before the store is searched for a successor.
+    private static let quietInterval = Duration.seconds(10)
+    /// A step reports its progress after this many pieces at the latest.
+    private static let maxBatches = 64
+
+    private(set) var progress = ReplicaProgress()
+    private let directory: String
+    private let disk: any Disk
+    private let clock: any WallClock
+    private let cancellation: Cancellation
+    private var database: ReplicaDatabase?
+    /// Nil if a new plan is needed.
+    private var session: Session?
+    /// Hashes whose revision has not been replayed yet.
+    private var pending: [ExpectedHash] = []
+    private var newestSnapshot: String?
+    /// Why each snapshot that it found damaged is not read again, by name.
+    private var damagedSnapshots: [String: String] = [:]
+    /// After a mismatch, the replica is rebuilt only from a snapshot that has the revision.
+    private var rejected: (timeline: String, revision: Int64)?
+    /// The entry at which the last error stopped it. A later snapshot gets it past that.
+    private var stuckAt: UInt64?
+    private var failures = 0
+    /// By the clock's uptime, as are all durations here that stand for a time.
+    private var retryAt = Duration.zero
+    /// When it last got further than a plan reached.
+    private var settledAt: Duration
+
+    /// The following of one plan.
+    private struct Session {
+        var identity: [String?]
+        var files: any BackupFiles
+        /// The store's archives. A writer that cannot continue one begins another.
+        var archives: [String]
+        var tail: ArchiveTail?
+        /// The replica's last entry at the start, and the store's.
+        var firstEntry: UInt64
+        var plannedEntry: UInt64
+        var plannedAt: Duration
+        var readAt: Duration
+        var checkedAt: Duration
+        var hasReachedEnd = false
+        /// Whether the archive has grown since, which shows that it is the one that is written.
+        var isLive = false
+    }
+
+    init(directory: String, disk: any Disk, clock: any WallClock, cancellation: Cancellation) {
+        self.directory = directory
+        self.disk = disk
+        self.clock = clock
+        self.cancellation = cancellation
+        self.settledAt = clock.uptime()
+    }
+
+    /// - Parameter onBuild: Is called before a rebuild, which can take minutes.
+    /// - Returns: The pause before the next step.
+    func step(_ source: ReplicaSource, expecting hash: ExpectedHash?, onBuild: (ReplicaProgress) -> Void) -> Duration {
+        var source = source
+        source.backups.results.damagedSnapshots.merge(self.damagedSnapshots) { known, _ in known }
+        let snapshots = source.usableSnapshots
+        guard let newest = snapshots.last else {
+            self.setPhase(.building, "it waits for a usable snapshot")
+            return .seconds(1)
+        }
+        self.expect(hash, newest)
+        guard self.clock.uptime() >= self.retryAt, self.mayBuild(from: newest) else { return .seconds(1) }
+        do {
+            if try self.needsPlan(source, newest) { try self.plan(source, onBuild) }
+            self.database?.keepHistory(for: source.spec.history, at: self.clock.now())
+            let isAtEnd = try self.readArchive()
+            try self.takeUsers(from: snapshots, source)
+            self.report(source)
+            try self.compare()
+            guard isAtEnd else { return .zero }
+            self.failures = 0
+            self.stuckAt = nil
+            return self.session.map { self.clock.uptime() - $0.readAt > Self.quietInterval } == true ? .seconds(3) : .seconds(1)
+        } catch {
+            self.fail(error)
+            return .seconds(1)
+        }
+    }
+
+    func close() {
+        self.database?.close()
+        self.database = nil
+        self.session = nil
+    }
+
+    // MARK: Planning
+
+    private func mayBuild(from newest: SnapshotManifest) -> Bool {
+        guard let rejected, rejected.timeline == newest.labels.clusterID else { return true }
+        return newest.contents.reached >= rejected.revision
+    }
+
+    private func needsPlan(_ source: ReplicaSource, _ newest: SnapshotManifest) throws -> Bool {
+        guard let session, let database, session.identity == source.identity,
+            !database.predatesDivergence(in: source.backups.snapshots)
+        else { return true }
+        let now = self.clock.uptime()
+        guard session.tail == nil || now - max(session.readAt, session.checkedAt) >= Self.quietInterval else { return false }
+        self.session?.checkedAt = now
+        if try Self.archives(in: session.files) != session.archives || session.tail?.recheck() == false {
+            self.settledAt = now
+            return true
+        }
+        let isOvertaken =
+            newest.labels.clusterID == database.timeline && newest.lastEntry > database.lastEntry
+            && min(now - session.readAt, self.clock.now() - newest.labels.takenAt) > source.maxLag * 2
+        // An archive may have been listed before it had an entry. The pause doubles, because the source may also have stopped.
+        let pause = min(max(session.plannedAt - self.settledAt, Self.quietInterval), .seconds(3600))
+        return isOvertaken || !session.isLive && now - session.plannedAt >= pause
+    }
+
+    private static func archives(in files: any BackupFiles) throws(BackupError) -> [String] {
+        try files.entries(SnapshotDirectory.archiveName).map(\.name)
+    }
+
+    private func plan(_ source: ReplicaSource, _ onBuild: (ReplicaProgress) -> Void) throws {
+        self.session = nil
+        if self.database == nil, self.rejected == nil { try? self.open(source) }
+        if self.database?.predatesDivergence(in: source.backups.snapshots) == true { self.discard() }
+        let (files, disk) = try source.open()
+        let archives = try Self.archives(in: files)
+        let plan = try ReplicaPlan(source.backups, disk: disk)
+        let isBypassed = self.stuckAt.map { plan.path.snapshot?.lastEntry ?? 0 > $0 } ?? false
+        if isBypassed || self.database.map({ plan.continues($0.lastEntry, of: $0.timeline) }) != true {
+            self.discard()
+            if self.failures == 0 { self.setPhase(.building, "") }
+            onBuild(self.progress)
+            // A disk keeps the snapshot that it has decoded, so the tail must not share this one.
+            let reading = try source.open().disk
+            try ReplicaDatabase.build(
+                ReplicaFiles(self.directory, disk: disk), from: source.backups, disk: reading, self.cancellation)
+            try self.open(source)
+            self.rejected = nil
+            self.progress.status.sourceTime = plan.path.snapshotTime
+        }
+        let (entry, now) = (self.database?.lastEntry ?? 0, self.clock.uptime())
+        if entry >= plan.path.lastEntry, let time = plan.path.segments.last(where: { $0.times != nil })?.times?.upperBound {
+            self.progress.status.sourceTime = time
+        }
+        self.session = Session(
+            identity: source.identity, files: files, archives: archives,
+            tail: plan.segment(after: entry).map { ArchiveTail(from: $0, files: files, disk: disk) }, firstEntry: entry,
+            plannedEntry: plan.path.lastEntry, plannedAt: now, readAt: now, checkedAt: now)
+    }
+
+    private func open(_ source: ReplicaSource) throws {
+        self.database?.close()
+        self.database = nil
+        let releases = [source.backups.snapshots.last?.labels.etcdVersion].compactMap(\.self)
+        // Writes through this disk leave the volume's reserve free.
+        let files = ReplicaFiles(self.directory, disk: try source.open().disk)
+        self.database = try ReplicaDatabase.open(files, releases: releases, now: self.clock.now())
+    }
+
+    private func discard() {
+        self.close()
+        try? ReplicaFiles(self.directory, disk: self.disk).remove()
+        self.stuckAt = nil
+        let old = self.progress.status
+        self.progress = ReplicaProgress()
+        self.progress.status.lastMismatch = old.lastMismatch
+        self.setPhase(old.phase == .failed ? .failed : .building, old.message)
+    }
+
+    // MARK: Following
+
+    /// - Returns: Whether the store has nothing more.
+    private func readArchive() throws -> Bool {
+        guard let database, let session else { return true }
+        var (count, time) = (0, self.progress.status.sourceTime)
+        while count < Self.maxBatches, let batch = try session.tail?.next() {
+            try self.cancellation.check()
+            try self.changingDatabase { try database.apply(batch.entries) }
+            if let mark = batch.lastMark, mark.index >= session.firstEntry, mark.index <= database.lastEntry {
+                time = mark.time
+            }
+            count += 1
+        }
+        try self.changingDatabase { try database.commit() }
+        self.progress.status.sourceTime = time
+        if count > 0 { self.session?.readAt = self.clock.uptime() }
+        if count > 0, session.hasReachedEnd {
+            self.session?.isLive = true
+            self.settledAt = self.clock.uptime()
+        }
+        guard count < Self.maxBatches else { return false }
+        self.session?.hasReachedEnd = true
+        guard database.lastEntry < session.plannedEntry else { return true }
+        guard database.lastEntry > session.firstEntry else {
+            throw RecoveryError(.unreachable, "", "the WAL archive cannot be read beyond entry \(database.lastEntry)")
+        }
+        // The rest is in another archive.
+        self.session = nil
+        return false
+    }
+
+    private func takeUsers(from snapshots: [SnapshotManifest], _ source: ReplicaSource) throws {
+        let known = snapshots.lastIndex { $0.name == self.database?.snapshot }
+        for snapshot in snapshots.dropFirst(known.map { $0 + 1 } ?? 0) {
+            guard let database, database.needsUsers(of: snapshot) else { continue }
+            let disk = try source.open().disk
+            do {
+                try self.changingDatabase { try database.takeUsers(from: snapshot, disk: disk) }
+            } catch let error as RecoveryError where error.code == .damaged {
+                self.damagedSnapshots[snapshot.name] = error.description
+                throw error
+            }
+            try self.open(source)
+        }
+    }
+
+    /// After an error the database is opened again. It is removed if it may be the cause, or takes space that has run out.
+    private func changingDatabase<Value>(_ body: () throws -> Value) throws -> Value {
+        do { return try body() } catch {
+            let known = Self.recoveryError(error)
+            if known?.isStoreAway == true {
+                self.close()
+            } else if [.refused, .unreachable, .needsIdentity].contains(known?.code) {
+                self.stuckAt = self.database?.lastEntry
+                self.close()
+            } else {
+                self.discard()
+            }
+            throw error
+        }
+    }
+
+    private static func recoveryError(_ error: any Error) -> RecoveryError? {
+        if let error = error as? BackupError { return RecoveryError(error) }
+        if let error = error as? DiskError { return RecoveryError(error) }
+        return error as? RecoveryError
+    }
+
+    private func fail(_ error: any Error) {
+        if Self.recoveryError(error)?.isStoreAway != true {
+            if self.session != nil { self.stuckAt = self.database?.lastEntry }
+            self.session = nil
+        }
+        // Another attempt without a database may download a snapshot.
+        let limit = self.database == nil && Self.recoveryError(error)?.isStoreAway != true ? 1800 : 30
+        self.failures += 1
+        self.retryAt = self.clock.uptime() + .seconds(min(limit, 1 << min(self.failures, 11)))
+        // Reading can collide with retention or with a new writer, so one error is no failure yet.
+        if self.failures > 1 { self.setPhase(.failed, "\(error)") }
+    }
+
+    private func setPhase(_ phase: ReplicaStatus.Phase, _ message: String) {
+        self.progress.status.phase = phase
+        self.progress.status.message = message
+    }
+
+    private func report(_ source: ReplicaSource) {
+        guard let database else { return }
+        if source.backups.currentClusterID ?? database.timeline == database.timeline {
+            self.setPhase(.following, "")
+        } else {
+            self.setPhase(.building, "it waits for a snapshot of the new timeline")
+        }
+        self.progress.baseEntry = database.baseEntry
+        self.progress.status.timelineID = database.timeline
+        self.progress.status.revision = database.revision
+        self.progress.status.oldestRevision = database.oldestRevision
+        self.progress.status.sizeBytes = database.sizeBytes
+    }
+
+    // MARK: Comparing
+
+    /// A snapshot's manifest has a hash too, which is all that a controller without access to the members gets.
+    private func expect(_ hash: ExpectedHash?, _ newest: SnapshotManifest) {
+        if newest.name != self.newestSnapshot {
+            self.newestSnapshot = newest.name
+            self.retryAt = .zero
+            if let hash = newest.labels.memberHash, hash != self.progress.match?.hash {
+                self.pending.append(ExpectedHash(hash, timeline: newest.labels.clusterID, time: newest.labels.takenAt))
+            }
+        }
+        if let hash { self.pending.append(hash) }
+        // The oldest stays, so that a replica which lags is compared too.
+        while self.pending.count > 4 { self.pending.remove(at: 1) }
+    }
+
+    private func compare() throws {
+        guard let database, self.progress.status.phase == .following else { return }
+        self.pending.removeAll { $0.timeline != database.timeline }
+        let due = self.pending.filter { $0.hash.revision <= database.revision || $0.entry ?? .max <= database.lastEntry }
+        self.pending.removeAll(where: due.contains)
+        guard let expected = due.max(by: { ($0.hash.revision, $0.time) < ($1.hash.revision, $1.time) }),
+            expected.hash.revision >= self.progress.match?.hash.revision ?? 0
+        else { return }
+        let revision = expected.hash.revision
+        let isEqual = revision > database.revision ? false : try self.changingDatabase { try database.matches(expected.hash) }
+        if isEqual == true {
+            self.progress.match = expected
+            self.progress.status.lastMatch = .init(revision: revision, time: expected.time)
+        } else if isEqual == false {
+            self.rejected = (database.timeline, revision)
+            self.discard()
+            self.progress.status.lastMismatch = .init(revision: revision, time: Timestamp(seconds: self.clock.now().seconds))
+            self.setPhase(.building, "it differed from the cluster at revision \(revision), and waits for a new snapshot")
+        }
+    }
+}
