@@ -32,7 +32,7 @@ package struct TrailingHash: Sendable {
     private var hasher = SHA256()
     private var tail: [UInt8] = []
     /// Bytes so far, the last 32 included.
-    private(set) var count: Int64 = 0
+    package private(set) var count: Int64 = 0
 
     init() {}
 
@@ -43,6 +43,28 @@ package struct TrailingHash: Sendable {
             hash.update(bytes)
             progress?(hash.count, size)
         }
+        self = hash
+    }
+
+    /// Reads a whole snapshot once, decoding it if the disk does, and writes its image into an empty file. Blocks.
+    /// - Parameter progress: While a ``DecodingDisk`` reports its own progress, this is called only at the end.
+    package init(
+        copying path: String, to copy: any DiskFile, _ disk: any Disk, progress: (_ done: Int64, _ total: Int64) -> Void
+    ) throws(DiskError) {
+        var hash = TrailingHash()
+        let append: DecodingDisk.Sink = { bytes throws(DiskError) in
+            try copy.write(bytes, at: hash.count)
+            hash.update(bytes)
+        }
+        if let decoder = disk as? DecodingDisk, try decoder.stream(path, to: append) {
+            progress(hash.count, hash.count)
+        } else {
+            try disk.forEachChunk(of: path, upTo: nil) { bytes, size throws(DiskError) in
+                try append(bytes)
+                progress(hash.count, size)
+            }
+        }
+        try copy.truncate(to: SavedSnapshot.imageSize(ofFile: hash.count) ?? 0)
         self = hash
     }
 
@@ -67,7 +89,7 @@ package struct TrailingHash: Sendable {
     }
 
     /// Returns the hash in hexadecimal, if it is correct.
-    func check(_ path: String) throws(BackupError) -> String {
+    package func check(_ path: String) throws(BackupError) -> String {
         if let damage = self.damage { throw BackupError(.damaged, "\(path): at byte \(damage.offset): \(damage.reason)") }
         return hexadecimal(self.tail)
     }

@@ -22,7 +22,7 @@ public final class BoltDatabase {
         /// The share of a page that is filled where one is split, from 0.1 to 1, unless a bucket has its own.
         public var fillPercent = 0.5
         /// Whether each commit is made durable. Only for a file that nobody knows of until it is complete.
-        var syncsCommits = true
+        package var syncsCommits = true
         /// Whether a commit only writes its pages. It is then visible at once, and durable after the next ``BoltSync``.
         public var defersSyncs = false
 

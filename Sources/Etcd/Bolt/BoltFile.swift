@@ -129,7 +129,7 @@ public final class BoltFile {
         guard count <= Self.maximumPageBytes else {
             throw self.error(at: offset + 12, "page \(id) has \(count) bytes, more than \(Self.maximumPageBytes)")
         }
-        return (try self.exactly(count, at: offset), offset)
+        return (first + (try self.exactly(count - first.count, at: offset + Int64(first.count))), offset)
     }
 
     private func exactly(_ count: Int, at offset: Int64) throws(BoltError) -> [UInt8] {

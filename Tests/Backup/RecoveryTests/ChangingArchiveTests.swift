@@ -82,7 +82,7 @@ struct ChangingArchiveTests {
                 case .open(let path) where path.hasSuffix(".wal"): break
                 case .open(let path), .stat(let path):
                     guard accesses.load(ordering: .relaxed) > 0, path.hasPrefix("/b/store") else { return }
-                case .write, .sync: return
+                case .read, .write, .sync: return
                 }
                 guard accesses.add(1, ordering: .relaxed).newValue == step else { return }
                 #expect(throws: Never.self) { try Self.apply(change, to: segments, on: copy) }

@@ -20,7 +20,9 @@ final class ScriptedBackups {
     private let log: WriteAheadLog
     private let archiver: LogArchiver
 
-    init(in directory: String, disk: any Disk, segmentBytes: Int64) async throws {
+    /// - Parameter initial: Further requests that the snapshot includes.
+    init(in directory: String, disk: any Disk, segmentBytes: Int64, initial: [InternalRaftRequest.Operation] = []) async throws
+    {
         self.path = "\(directory)/store"
         self.disk = disk
         self.logPath = "\(directory)/wal"
@@ -35,9 +37,10 @@ final class ScriptedBackups {
 
         let member = #"{"id":7,"peerURLs":["http://127.0.0.1:2380"],"name":"m"}"#
         let joining = ConfChange(kind: .addNode, nodeID: 7, context: Array(member.utf8))
-        let entries = [
+        var entries = [
             try self.append(.confChange, joining.encoded()), try self.commit(.put(PutRequest(key: Array("first".utf8)))),
         ]
+        for operation in initial { entries.append(try self.commit(operation)) }
         let image = try Self.database(of: entries, at: "\(directory)/db", disk)
         let store = DirectorySnapshotStore(
             path: self.path, disk: disk, freeBytes: { _ in nil }, inspect: SnapshotInspector.inspect)
@@ -90,6 +93,7 @@ struct ObservedDisk: Disk {
     enum Access: Sendable {
         case stat(String)
         case open(String)
+        case read(String, count: Int)
         case write(String, bytes: Range<Int64>)
         case sync(String)
     }
@@ -140,7 +144,11 @@ struct ObservedDisk: Disk {
         }
 
         func size() throws(DiskError) -> Int64 { try self.file.size() }
-        func read(at offset: Int64, count: Int) throws(DiskError) -> [UInt8] { try self.file.read(at: offset, count: count) }
+        func read(at offset: Int64, count: Int) throws(DiskError) -> [UInt8] {
+            self.observe(.read(self.path, count: min(count, Int(max(0, try self.file.size() - offset)))))
+            return try self.file.read(at: offset, count: count)
+        }
+
         func truncate(to size: Int64) throws(DiskError) { try self.file.truncate(to: size) }
         func allocate(to size: Int64) throws(DiskError) { try self.file.allocate(to: size) }
         func tryLock() throws(DiskError) -> Bool { try self.file.tryLock() }

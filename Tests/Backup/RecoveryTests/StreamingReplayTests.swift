@@ -18,7 +18,7 @@ struct StreamingReplayTests {
         struct Counts {
             /// The highest offset.
             var extent: Int64 = 0
-            /// The most bytes between two syncs, which a transaction held in memory.
+            /// The most bytes between two commits, which a transaction held in memory.
             var largestBatch: Int64 = 0
             var batch: Int64 = 0
         }
@@ -33,7 +33,8 @@ struct StreamingReplayTests {
                         counts.extent = max(counts.extent, bytes.upperBound)
                         counts.batch += Int64(bytes.count)
                         counts.largestBatch = max(counts.largestBatch, counts.batch)
-                    case .sync(let path) where path.hasSuffix("/member/snap/db"): counts.batch = 0
+                        // A commit ends with one of the two meta pages.
+                        if bytes.upperBound <= 8192 { counts.batch = 0 }
                     default: break
                     }
                 }
@@ -88,15 +89,17 @@ struct StreamingReplayTests {
         let backups = try await ScriptedBackups(in: "/b", disk: disk, segmentBytes: 1 << 20)
         for _ in 0..<100 { try backups.put("k", bytes: 5000) }
         try backups.commit(.compaction(CompactionRequest(revision: 102)))
-        let syncs = Atomic(0)
-        let observed = ObservedDisk(disk) { if case .sync = $0 { syncs.add(1, ordering: .relaxed) } }
+        let commits = Atomic(0)
+        let observed = ObservedDisk(disk) {
+            if case .write("/db", let bytes) = $0, bytes.upperBound <= 8192 { commits.add(1, ordering: .relaxed) }
+        }
         var replay = try Self.replay(of: "/b/wal", on: observed)
         replay.batchBytes = 100_000
         #expect(try replay.run(to: .index(backups.index - 1)).revision == 102)
-        syncs.store(0, ordering: .relaxed)
+        commits.store(0, ordering: .relaxed)
         #expect(try replay.run(to: .latest).index == backups.index)
-        // Each commit syncs twice.
-        #expect(syncs.load(ordering: .relaxed) >= 2 * 5)
+        // Each commit writes one of the two meta pages.
+        #expect(commits.load(ordering: .relaxed) >= 5)
         let facts = try #require(try Inspect.run("/db", disk: disk).facts.database)
         #expect(facts.rows == 2 && !facts.isCompacting && facts.findings == [])
     }

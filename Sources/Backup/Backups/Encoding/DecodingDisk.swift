@@ -25,6 +25,9 @@ package struct DecodingDisk: DiskView {
     /// out: they are decoded in the middle of other steps, which report their own progress.
     package typealias Progress = @Sendable (_ path: String, _ done: Int64, _ total: Int64) -> Void
 
+    /// Receives the next decoded bytes of a file.
+    typealias Sink = (_ bytes: [UInt8]) throws(DiskError) -> Void
+
     /// The largest decoded file, in bytes. etcd advises against databases above 8 GiB.
     static let maxSize: Int64 = 128 << 30
 
@@ -59,7 +62,7 @@ package struct DecodingDisk: DiskView {
         var isPlain = false
         defer { if !isPlain { try? file.close() } }
         let prefix = try file.read(at: 0, count: 256)
-        isPlain = ContentFormat(of: prefix) == nil && !prefix.starts(with: FileParts.magic)
+        isPlain = Self.isPlain(prefix)
         if isPlain { return file }
         let key = DecodedContent.Key(path: path, size: try file.size(), prefix: prefix)
         // A restore alternates between its snapshot and segments, so a segment must not displace the snapshot.
@@ -67,7 +70,9 @@ package struct DecodingDisk: DiskView {
         let content = try self.cache.contents.withLock { contents throws(DiskError) in
             if let content = contents[isSegment], content.key == key { return content }
             contents[isSegment] = nil
-            let content = try self.decode(file, key)
+            var output = Output(self, key)
+            try self.decode(file, key, into: &output)
+            let content = try output.content()
             contents[isSegment] = content
             // Otherwise a restore would hold three copies of its snapshot: downloaded, decoded and restored.
             if !isSegment { file.discardDownload() }
@@ -76,8 +81,31 @@ package struct DecodingDisk: DiskView {
         return content
     }
 
-    private func decode(_ file: any DiskFile, _ key: DecodedContent.Key) throws(DiskError) -> DecodedContent {
+    /// Decodes a file without a scratch file. What `sink` received is valid only if this returns.
+    /// - Returns: False, without calling `sink`, if the file is plain or is decoded already.
+    func stream(_ path: String, to sink: @escaping Sink) throws(DiskError) -> Bool {
+        let file = try self.base.open(path, .read)
+        defer { try? file.close() }
+        let key = DecodedContent.Key(path: path, size: try file.size(), prefix: try file.read(at: 0, count: 256))
+        if Self.isPlain(key.prefix) { return false }
+        let isDecoded = self.cache.contents.withLock { contents in
+            // The space of another snapshot is needed now.
+            if contents[key.isSegment]?.key != key { contents[key.isSegment] = nil }
+            return contents[key.isSegment] != nil
+        }
+        if isDecoded { return false }
         var output = Output(self, key)
+        output.sink = sink
+        try self.decode(file, key, into: &output)
+        file.discardDownload()
+        return true
+    }
+
+    private static func isPlain(_ prefix: [UInt8]) -> Bool {
+        ContentFormat(of: prefix) == nil && !prefix.starts(with: FileParts.magic)
+    }
+
+    private func decode(_ file: any DiskFile, _ key: DecodedContent.Key, into output: inout Output) throws(DiskError) {
         if let parts = try FileParts(of: file) {
             for (range, isEncoded) in parts.ranges {
                 try output.add(range, of: file, isEncoded ? ContentDecoder(identities: self.identities) : IdentityDecoder())
@@ -94,7 +122,6 @@ package struct DecodingDisk: DiskView {
         } else {
             try output.add(0..<key.size, of: file, ContentDecoder(identities: self.identities))
         }
-        return try output.content()
     }
 
     fileprivate func identities() throws(CodecError) -> [AgeIdentity] {
@@ -117,6 +144,8 @@ package struct DecodingDisk: DiskView {
         private let key: DecodedContent.Key
         private var made: DecodedContent?
         private var size: Int64 = 0
+        /// Takes the place of the scratch file.
+        var sink: Sink?
 
         init(_ owner: DecodingDisk, _ key: DecodedContent.Key) {
             self.owner = owner
@@ -145,12 +174,13 @@ package struct DecodingDisk: DiskView {
                     operation: "decode", path: self.key.path, code: EFBIG,
                     reason: "it expands to more than \(DecodingDisk.maxSize >> 30) GiB")
             }
+            defer { self.size += Int64(bytes.count) }
+            if let sink { return try sink(bytes) }
             do { try self.content().file.write(bytes, at: self.size) } catch {
                 throw DiskError(
                     operation: "decode", path: self.key.path, code: error.code,
                     reason: "its content cannot be stored in \(self.owner.scratch): \(error.reason)")
             }
-            self.size += Int64(bytes.count)
         }
 
         mutating func content() throws(DiskError) -> DecodedContent {

@@ -19,8 +19,8 @@ public struct CatalogReader {
     private(set) var unopened: [String: RecoveryError] = [:]
     let inventory: ArchiveInventory
     private let progress: ProgressReport?
-    /// URIs of the snapshots whose hash was found to be right.
-    private var hashed: Set<String> = []
+    /// URIs of the snapshots that were hashed. No path is offered from one whose hash is wrong.
+    private(set) var hashed: Set<String> = []
     /// Paths of the segments whose time marks were read to date a snapshot.
     private var dated: Set<String> = []
 
@@ -54,7 +54,7 @@ public struct CatalogReader {
     ///   - choose: Must not return a path from a snapshot that the catalog has as damaged, if hashes are checked.
     /// - Returns: Also a path that cannot be decrypted; see ``missingIdentity(along:)``.
     mutating func verifiedPath(
-        checksHash: Bool = false, readsAll: Bool = false, readsTimes: Bool = false,
+        snapshots: SnapshotReading = .skip, readsAll: Bool = false, readsTimes: Bool = false,
         isListed: (RecoveryPath) -> Bool = { _ in false }, _ choose: (BackupCatalog) -> RecoveryPath?
     ) throws(RecoveryError) -> RecoveryPath? {
         while true {
@@ -76,7 +76,7 @@ public struct CatalogReader {
             let lastSound = path.segments.lastIndex { $0.damage == nil && !$0.lacksTimes }
             var unread = path
             if !readsAll { unread.segments.removeFirst(lastSound ?? 0) }
-            if try !self.verify(unread, checksHash: checksHash) { return path }
+            if try !self.verify(unread, snapshots: snapshots) { return path }
         }
 
     }
@@ -136,19 +136,38 @@ public struct CatalogReader {
 
     /// Reads the files of a path that were not verified yet.
     /// - Returns: Whether there were any. The catalog may then offer another path.
-    mutating func verify(_ path: RecoveryPath, checksHash: Bool) throws(RecoveryError) -> Bool {
-        if checksHash, let snapshot = path.snapshot, snapshot.hasManifest, self.hashed.insert(snapshot.uri).inserted {
-            do throws(RecoveryError) {
-                try SnapshotTrial.checkHash(snapshot, try snapshot.path, self.inventory.disk, self.progress)
-            } catch {
-                try self.reject(snapshot, error)
-                return true
-            }
-        }
+    private mutating func verify(_ path: RecoveryPath, snapshots: SnapshotReading) throws(RecoveryError) -> Bool {
+        if let snapshot = path.snapshot, try !self.verify(snapshot, snapshots) { return true }
         // A listing knows the end of an open segment only from its time marks. If they are lost, it may reach further.
         let own = self.contents.segments.filter { $0.clusterID == path.clusterID && $0.after <= path.lastEntry }
         let open = Dictionary(grouping: own, by: \.directory).compactMap { $0.value.max { $0.name < $1.name } }
         return try self.verify(path.segments + (path.isSnapshotAlone ? [] : open))
+    }
+
+    /// - Returns: False if the snapshot was read and rejected.
+    private mutating func verify(_ snapshot: SnapshotManifest, _ reading: SnapshotReading) throws(RecoveryError) -> Bool {
+        guard snapshot.hasManifest, !self.hashed.contains(snapshot.uri) else { return true }
+        let placement: SnapshotPlacement?
+        switch reading {
+        case .skip: return true
+        case .hash: placement = nil
+        case .place(let given): placement = given
+        }
+        placement?.uri = nil
+        try placement?.writer.begin()
+        do throws(RecoveryError) {
+            try SnapshotTrial.checkHash(
+                snapshot, try snapshot.path, self.inventory.disk, self.progress, into: placement?.writer)
+        } catch {
+            // A failure to write the copy says nothing about the snapshot.
+            guard error.file != placement?.writer.database else { throw error }
+            try self.reject(snapshot, error)
+            self.hashed.insert(snapshot.uri)
+            return false
+        }
+        self.hashed.insert(snapshot.uri)
+        placement?.uri = snapshot.uri
+        return true
     }
 
     /// Reads every record of the segments that were not verified yet.

@@ -95,7 +95,7 @@ final class CatalogSearch {
     /// Calls `work` with each path of a plan until it returns a value. The plan is made again whenever reading shows damage.
     /// - Parameter skipsShortPaths: Whether to try the next path if one does not reach the target, instead of throwing.
     private func walk<Value>(
-        to target: RestoreTarget, skipsShortPaths: Bool, isListed: (RecoveryPath) -> Bool,
+        to target: RestoreTarget, skipsShortPaths: Bool, snapshots: SnapshotReading = .hash, isListed: (RecoveryPath) -> Bool,
         _ plan: (RestorePlanner, _ done: Set<String>) -> RecoveryPath?,
         _ work: (RecoveryPath) throws(RecoveryError) -> Value?
     ) throws(RecoveryError) -> Value? {
@@ -105,7 +105,7 @@ final class CatalogSearch {
         }
         let isByTime = if case .time = target { true } else { false }
         while let path = try self.reader.verifiedPath(
-            checksHash: !self.input.skipsHashCheck, readsTimes: isByTime, isListed: isListed, next)
+            snapshots: self.input.skipsHashCheck ? .skip : snapshots, readsTimes: isByTime, isListed: isListed, next)
         {
             if let error = self.reader.missingIdentity(along: path) {
                 // The data of surviving members may be enough without the backups.
@@ -138,18 +138,34 @@ final class CatalogSearch {
     ///   - isListed: Whether the work needs only the key lists of a path.
     ///   - work: Gets the latest point instead of a revision beyond a gap, if the input allows that loss.
     func read<Value>(
-        to target: RestoreTarget, askedFor asked: RestoreTarget, preferring timeline: String?, isListed: (RecoveryPath) -> Bool,
+        to target: RestoreTarget, askedFor asked: RestoreTarget, preferring timeline: String?,
+        snapshots: SnapshotReading = .hash, isListed: (RecoveryPath) -> Bool,
         _ work: (ChosenBackups, RestoreTarget) throws(RecoveryError) -> Value
     ) throws(RecoveryError) -> Value {
+        func prepare(_ path: RecoveryPath, to target: RestoreTarget) -> ChosenBackups {
+            var chosen = self.choose(path, to: target, askedFor: asked)
+            guard let uri = path.snapshot?.uri else {
+                if case .place(let placement) = snapshots { placement.uri = nil }
+                return chosen
+            }
+            if self.reader.hashed.contains(uri) { chosen.snapshotState = .hashed }
+            switch snapshots {
+            case .hash: break
+            case .skip: chosen.snapshotState = .skipped
+            case .place(let placement): if placement.uri.take() == uri { chosen.snapshotState = .placed }
+            }
+            return chosen
+        }
         var refusal: RestoreRefusal?
-        let value = try self.walk(to: target, skipsShortPaths: true, isListed: isListed) { planner, done in
+        let value = try self.walk(to: target, skipsShortPaths: true, snapshots: snapshots, isListed: isListed) {
+            planner, done in
             let plan = planner.plan(to: target, askedFor: asked, preferring: timeline) { done.contains($0.extent) }
             refusal = plan.refusal
             return refusal?.reason == .rolledBack ? nil : plan.path
         } _: { path throws(RecoveryError) -> Value? in
             // Other sources may bridge a gap, so the replay throws that refusal if it ends there.
             if let refusal, refusal != path.gapRefusal { throw RecoveryError(refusal) }
-            return try work(self.choose(path, to: target, askedFor: asked), target)
+            return try work(prepare(path, to: target), target)
         }
         if let value { return value }
         if let refusal, refusal.reason == .rolledBack { throw RecoveryError(refusal) }
@@ -160,7 +176,7 @@ final class CatalogSearch {
         }
         guard self.input.allowsDamagedLog else { throw RecoveryError(gap.refusal) }
         guard asked == target else { throw error }
-        return try work(self.choose(path, to: .latest, askedFor: asked), .latest)
+        return try work(prepare(path, to: .latest), .latest)
     }
 
     /// Runs work on the path from each snapshot to the next, until it returns false.
@@ -377,6 +393,7 @@ struct ChosenBackups {
     var files: [String] = []
     /// Why a better path was not taken. The restore must then reach ``lastKnownEntry`` without it.
     var missingIdentity: RecoveryError?
+    var snapshotState = SnapshotState.unverified
 }
 
 extension RecoveryError {

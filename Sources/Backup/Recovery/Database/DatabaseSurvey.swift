@@ -14,14 +14,18 @@ struct DatabaseSurvey {
     let progress: ProgressReport?
     /// See ``KeyTable``.
     private let keyLimit: Int
+    private let needsTotals: Bool
     private var findings = FindingLog()
 
-    /// - Parameter prefixDepth: Sum up sizes by this many parts of keys; nil not at all.
+    /// - Parameters:
+    ///   - prefixDepth: Sum up sizes by this many parts of keys; nil not at all.
+    ///   - needsTotals: Whether HashKV and the exact number of keys are worth another pass.
     static func run(
         _ source: DatabaseFile, disk: any Disk, prefixDepth: Int? = nil, keyLimit: Int = KeyTable.standardLimit,
-        progress: ProgressReport? = nil
+        needsTotals: Bool = true, progress: ProgressReport? = nil
     ) throws(RecoveryError) -> DatabaseFacts {
-        var survey = DatabaseSurvey(source: source, disk: disk, progress: progress, keyLimit: keyLimit)
+        var survey = DatabaseSurvey(
+            source: source, disk: disk, progress: progress, keyLimit: keyLimit, needsTotals: needsTotals)
         var facts = DatabaseFacts(
             path: source.path, fileSize: source.imageSize + (source.hasHash ? Int64(SavedSnapshot.hashSize) : 0),
             modified: source.modified)
@@ -88,7 +92,8 @@ struct DatabaseSurvey {
         ledger.isIncomplete = ledger.isIncomplete || !isWhole
         if isWhole { ledger.checkReferences(&self.findings) }
         let (path, progress, rows) = (self.source.path, self.progress, ledger.rows)
-        if isWhole {
+        // Keys that did not fit into the table are checked only by the further passes.
+        if isWhole, self.needsTotals || ledger.table.partBits > 0 {
             let totals = try ledger.totals(database, &self.findings) { done in
                 progress?(RecoveryProgress(.counting, path, done: done, total: rows, unit: .rows))
             }

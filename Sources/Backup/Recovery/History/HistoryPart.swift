@@ -6,7 +6,7 @@ internal import Platform
 struct HistoryPart {
     let input: HistoryInput
     let backups: ChosenBackups?
-    let evidence: RestoreEvidence
+    var evidence: RestoreEvidence
     /// The WAL that Raft would choose among them; nil if there is none.
     let log: LogChoice.Choice?
     /// Holds the database that entries are replayed onto.
@@ -22,8 +22,11 @@ struct HistoryPart {
         if let release = backups?.path.snapshot?.labels.etcdVersion, !input.overridesRecordedRelease {
             input.sourceReleases.append(release)
         }
-        self.writer = try DataDirectoryWriter(scratch, disk: disk)
-        let evidence = try RestoreEvidence(input.sources, backups: backups?.path, disk: disk, progress: progress)
+        let writer = try DataDirectoryWriter(scratch, disk: disk)
+        let summary = try DatabaseSummary.ofSnapshot(in: backups, writer: writer, disk: disk)
+        let evidence = try RestoreEvidence(
+            input.sources, backups: backups?.path, summary: summary, disk: disk, progress: progress)
+        self.writer = writer
         (self.input, self.backups, self.evidence, self.disk, self.progress) = (input, backups, evidence, disk, progress)
         do throws(LogChoice.Refusal) {
             self.log = try LogChoice.choose(evidence.logs.map(\.stretch))
@@ -133,7 +136,8 @@ struct HistoryPart {
                 )
             }
         }
-        for database in self.evidence.databases where !self.evidence.cataloged.contains(database.source) {
+        for (place, database) in self.evidence.databases.enumerated()
+        where place != self.evidence.built && !self.evidence.cataloged.contains(database.source) {
             let term = self.term(at: database.index)
             guard database.index > 0, database.term == 0 || term == nil || term == database.term else { continue }
             bounds.append(

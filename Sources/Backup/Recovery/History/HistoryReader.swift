@@ -86,7 +86,9 @@ package final class HistoryReader {
 
     private func open(_ backups: ChosenBackups?) throws(RecoveryError) -> HistoryPart {
         if let onlyPart { return onlyPart }
-        guard self.hasSources else { throw RecoveryError(.notFound, "", "there is nothing to restore from") }
+        guard self.hasSources || self.input.base != nil else {
+            throw RecoveryError(.notFound, "", "there is nothing to restore from")
+        }
         var input = self.input
         if backups == nil,
             let table = try KineSource(input.sources, beside: "\(self.scratch).table", disk: self.disk, progress: self.progress)
@@ -239,10 +241,28 @@ package final class HistoryReader {
 
     private func build(_ target: RestoreTarget, before deletion: Deletion?) throws(RecoveryError) -> BuiltState {
         let point = deletion.map { RestoreTarget.revision($0.revision - 1) } ?? target
-        guard let catalog else { return try StateBuilder.build(point, from: try self.open(nil)) }
-        return try catalog.read(to: point, askedFor: target, preferring: deletion?.timeline, isListed: { _ in false }) {
-            backups, point throws(RecoveryError) in
-            try StateBuilder.build(point, from: try self.open(backups))
+        guard let catalog else { return try StateBuilder.build(point, from: try self.open(nil), base: self.input.base) }
+        func read(_ snapshots: SnapshotReading, base: RestoreBase? = nil) throws(RecoveryError) -> BuiltState {
+            try catalog.read(
+                to: point, askedFor: target, preferring: deletion?.timeline, snapshots: snapshots, isListed: { _ in false }
+            ) {
+                backups, point throws(RecoveryError) in
+                try StateBuilder.build(point, from: try self.open(backups), base: base)
+            }
+        }
+        if let base = self.input.base {
+            // The built database is only a cache. If the cause is in the backups, the restore without it fails too.
+            do throws(RecoveryError) { return try read(.skip, base: base) } catch {
+                guard !error.isStoreAway else { throw error }
+                try self.input.cancellation?.check()
+            }
+        }
+        // A surviving member's database is usually newer than the snapshot, which then need not be copied.
+        guard catalog.files.isEmpty else { return try read(.hash) }
+        let writer = try DataDirectoryWriter(self.scratch, disk: catalog.disk)
+        do throws(RecoveryError) { return try read(.place(SnapshotPlacement(writer))) } catch {
+            try? writer.abandon()
+            throw error
         }
     }
 

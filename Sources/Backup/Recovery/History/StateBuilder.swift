@@ -1,4 +1,5 @@
 internal import Backups
+internal import Bolt
 internal import Domain
 internal import EtcdWire
 internal import Platform
@@ -15,9 +16,17 @@ struct BuiltState {
 }
 
 /// Copies the base of a ``HistoryPart``, replays its WAL up to a target, and checks both the sources and the result.
+///
+/// The base is read once, and checked in its copy. That check cannot be left to the result's: a replayed compaction would
+/// remove the evidence of a missing row. A ``BuiltDatabase`` is neither copied nor checked.
 struct StateBuilder {
-    private let part: HistoryPart
+    private var part: HistoryPart
     private var report: RestoreReport
+    /// Whether the writer's database is still the unchanged image of the snapshot.
+    private var isSnapshotPlaced: Bool
+    private var offered: BuiltDatabase?
+    /// Where the built database was, while it is the writer's.
+    private var movedFrom: String?
     private var goal = Replay.Goal.latest
     /// The entry that a target time stands for.
     private var time: TimeChoice.Choice?
@@ -28,24 +37,29 @@ struct StateBuilder {
 
     /// If it fails, the partial copy is removed.
     /// - Parameter target: Not a deletion, which ``HistoryReader`` turns into a revision.
-    static func build(_ target: RestoreTarget, from part: HistoryPart) throws(RecoveryError) -> BuiltState {
-        var builder = StateBuilder(part: part, report: RestoreReport(target: target))
-        do throws(RecoveryError) { return try builder.build() } catch {
+    static func build(
+        _ target: RestoreTarget, from part: HistoryPart, base: RestoreBase? = nil
+    ) throws(RecoveryError) -> BuiltState {
+        var builder = StateBuilder(
+            part: part, report: RestoreReport(target: target), isSnapshotPlaced: part.backups?.snapshotState == .placed)
+        do throws(RecoveryError) { return try builder.build(base) } catch {
+            if error.file != part.writer.database { try? builder.returnBuiltDatabase() }
             try? part.writer.abandon()
             throw error
         }
     }
 
-    private mutating func build() throws(RecoveryError) -> BuiltState {
+    private mutating func build(_ base: RestoreBase?) throws(RecoveryError) -> BuiltState {
         self.describeSources()
         try self.chooseGoal()
-        let bases = try self.part.bases(for: self.goal)
+        let bases = try self.chooseBases(base)
         try self.checkGap()
         let acceptedLoss = try self.part.checkPath(to: self.report.target)
         let initial = self.report
         if try !self.reachGoal(from: bases[0]) {
             // The WAL ends before the revision, which a later database may still have in its history.
             guard bases.count > 1 else { throw self.part.refusal(of: self.goal, reached: self.report.revision) }
+            try self.returnBuiltDatabase()
             (self.report, self.lastWrite) = (initial, 0)
             _ = try self.reachGoal(from: bases[1])
         }
@@ -59,8 +73,12 @@ struct StateBuilder {
         self.report.clusterOfBackups = self.part.backups?.path.clusterID
         self.report.snapshot = self.part.backups?.path.snapshot
         let file = try self.part.writer.databaseFile()
-        // A plain copy has the hash of its source.
-        if self.report.hashKV == nil { try self.survey(file) }
+        if self.report.usesBuiltDatabase {
+            try self.summarize(file)
+        } else if self.report.hashKV == nil {
+            // Otherwise it is unchanged since it was checked.
+            try self.survey(file)
+        }
         let (databases, last) = (self.evidence.databases, self.part.entries?.upperBound ?? 0)
         let isSnapshot =
             self.part.backups == nil && self.evidence.sources.count == 1 && self.evidence.logs.isEmpty
@@ -73,6 +91,22 @@ struct StateBuilder {
                 highestSeen: databases.map(\.revision).reduce(self.part.backups?.highestRevision ?? 0, max),
                 entriesAfter: last - min(last, self.report.index), hasMajority: self.evidence.hasMajority),
             isUnchangedSnapshot: isSnapshot && databases.first?.revision == self.report.revision)
+    }
+
+    /// The bases that may reach the goal, best first. A built database is preferred even to a newer one, which needs a copy.
+    private mutating func chooseBases(_ base: RestoreBase?) throws(RecoveryError) -> [ReplayBase] {
+        let goal = self.goal
+        self.offered = base?.provider(self.part.backups?.path.clusterID, goal)
+        if let offered, let chosen = try self.part.add(offered, for: goal) { return [chosen] }
+        guard self.part.backups?.snapshotState != .skipped else {
+            throw RecoveryError(.refused, "", "no built database leads to the target")
+        }
+        return try self.part.bases(for: goal)
+    }
+
+    private mutating func returnBuiltDatabase() throws(RecoveryError) {
+        guard let path = self.movedFrom.take() else { return }
+        try BuiltDatabase(path: self.part.writer.database).keep(at: path, disk: self.part.disk)
     }
 
     private mutating func describeSources() {
@@ -155,28 +189,85 @@ struct StateBuilder {
         self.report.omit(gap.message)
     }
 
-    /// Checks a database and copies it.
+    /// Makes a base the writer's database.
+    private mutating func install(_ base: ReplayBase) throws(RecoveryError) {
+        let database = base.database.map { self.evidence.databases[$0] }
+        let isPlaced = self.isSnapshotPlaced && database?.source == 0
+        self.isSnapshotPlaced = false
+        if !isPlaced { try self.part.writer.begin() }
+        guard let database else { return }
+        if base.database == self.evidence.built {
+            if try self.part.writer.move(database.file, progress: self.part.progress) { self.movedFrom = database.file.path }
+            self.report.usesBuiltDatabase = true
+            self.report.revision = database.revision
+            self.report.index = database.index
+            self.report.term = database.term
+        } else {
+            if !isPlaced { try self.copy(database) }
+            let facts = try self.checkCopy(of: database.file, needsTotals: !base.replays)
+            self.record(facts)
+            self.report.index = self.evidence.hasRevisionRecords ? database.index : facts.consistentIndex
+            self.report.term = facts.term
+        }
+        self.lastWrite = self.report.index
+        let what = "revisions up to \(self.report.revision), entries up to \(self.report.index)"
+        self.report.parts.append(.init(file: database.file.path, entries: nil, what: what))
+    }
+
+    /// Copies a database, and checks its hash unless the catalog has.
     private mutating func copy(_ database: DatabaseSummary) throws(RecoveryError) {
-        var file = database.file
-        if self.part.input.skipsHashCheck {
-            file.hasHash = false
-        } else if !file.hasHash, self.evidence.sources[database.source].kind == .database {
+        let (file, part) = (database.file, self.part)
+        if !part.input.skipsHashCheck, !file.hasHash, self.evidence.sources[database.source].kind == .database {
             self.report.notes.append("\(file.path) has no hash; its pages and rows were checked")
         }
-        let facts = try DatabaseSurvey.run(file, disk: self.part.disk, progress: self.part.progress)
-        try facts.findings.requireNoDamage()
-        if !self.part.input.skipsHashCheck, let damage = try self.disagreement(facts, file) {
-            let remedy = "; give an older snapshot, or only the WAL of a data directory; --skip-hash-check uses it anyway"
-            throw RecoveryError(damage, remedy)
+        let isHashed = database.source == 0 && part.backups?.snapshotState == .hashed
+        guard file.hasHash, !isHashed, !part.input.skipsHashCheck else {
+            return try part.writer.copy(file, progress: part.progress)
         }
-        try self.part.writer.copy(file, progress: self.part.progress)
-        let index = self.evidence.hasRevisionRecords ? database.index : facts.consistentIndex
-        self.report.parts.append(
-            .init(
-                file: file.path, entries: nil, what: "revisions up to \(facts.revision), entries up to \(index)"
-            ))
-        (self.report.index, self.report.term, self.lastWrite) = (index, facts.term, index)
-        self.record(facts)
+        let hash = try RecoveryError.onDisk { () throws(DiskError) in
+            try part.writer.copy(snapshot: file.path, progress: part.progress)
+        }
+        guard let damage = hash.damage else { return }
+        // The pages may show where the damage is.
+        try DatabaseSurvey.run(file, disk: part.disk, progress: part.progress).findings.requireNoDamage()
+        throw RecoveryError(.damaged, file.path, at: damage.offset, damage.reason)
+    }
+
+    /// Checks the pages and rows of the copy, before anything is replayed onto them.
+    private func checkCopy(of original: DatabaseFile, needsTotals: Bool) throws(RecoveryError) -> DatabaseFacts {
+        try self.part.writer.readCopy(of: original) { copy throws(RecoveryError) in
+            let facts = try DatabaseSurvey.run(
+                copy, disk: self.part.disk, needsTotals: needsTotals, progress: self.part.progress)
+            try facts.findings.requireNoDamage()
+            if !self.part.input.skipsHashCheck, let damage = try self.disagreement(facts, copy) {
+                let remedy = "; give an older snapshot, or only the WAL of a data directory; --skip-hash-check uses it anyway"
+                throw RecoveryError(damage, remedy)
+            }
+            return facts
+        }
+    }
+
+    /// Whether the base is a built database that needs no entry. A replay would load all its keys to find that out.
+    private var isBuiltUpToGoal: Bool {
+        guard self.report.usesBuiltDatabase else { return false }
+        switch self.goal {
+        case .latest: return false
+        case .index(let index): return self.report.index == index
+        case .revision(let revision):
+            return self.report.revision == revision
+                && (self.offered?.endsBeforeNextRevision == true || self.evidence.hasRevisionRecords)
+        }
+    }
+
+    /// Records what can be read of the result without scanning its rows.
+    private mutating func summarize(_ file: DatabaseFile) throws(RecoveryError) {
+        var report = self.report
+        try file.read(on: self.part.disk) { database throws(BoltError) in
+            report.compactRevision = try MetaBucket(database).compactRevision
+            report.isAuthEnabled = try database.root.bucket("auth")?.entry("authEnabled")?.value.first == 1
+            report.databaseBytes = Int64(database.meta.highWaterMark) * Int64(database.meta.pageSize)
+        }
+        self.report = report
     }
 
     private mutating func record(_ facts: DatabaseFacts) {
@@ -200,18 +291,20 @@ struct StateBuilder {
 
     /// - Returns: False if the WAL ends before the goal's revision.
     private mutating func reachGoal(from base: ReplayBase) throws(RecoveryError) -> Bool {
-        try self.part.writer.begin()
         self.report.revision = 1
+        try self.install(base)
         if let database = base.database.map({ self.evidence.databases[$0] }) {
             let start = "it starts from \(database.file.path), at revision \(database.revision)"
-            try self.copy(database)
             if case .revision(let revision) = self.goal, self.report.revision > revision {
                 self.report.choices.append(
                     "\(start), and rolls back to the target: the WAL does not continue from any earlier database")
                 try self.rewind(to: revision)
                 return true
             }
-            self.report.choices.append("\(start), entry \(database.index): the newest database at or before the target")
+            let why =
+                self.report.usesBuiltDatabase
+                ? "it was built and checked earlier" : "the newest database at or before the target"
+            self.report.choices.append("\(start), entry \(database.index): \(why)")
         } else {
             self.report.choices.append("it starts from an empty store: the WAL is complete from its first entry")
         }
@@ -220,7 +313,10 @@ struct StateBuilder {
             guard case .revision(let revision) = self.goal else { return true }
             return self.report.revision == revision
         }
-        let outcome = try Replay(database: self.part.writer.database, part: self.part).run(to: self.goal)
+        var outcome = Replay.Outcome(revision: self.report.revision, first: last)
+        if !self.isBuiltUpToGoal {
+            outcome = try Replay(database: self.part.writer.database, part: self.part).run(to: self.goal)
+        }
         (self.report.hashKV, self.report.revision) = (nil, outcome.revision)
         if case .revision(let revision) = self.goal, outcome.isAtEndOfLog {
             // All was read and the revision not passed: it is the last, or damage or the log's end came before it.

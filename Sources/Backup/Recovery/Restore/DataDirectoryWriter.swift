@@ -1,9 +1,12 @@
 internal import Backups
+internal import Bolt
 internal import EtcdWire
+internal import Glibc
 internal import Platform
 internal import WriteAheadLog
 
 /// Writes a data directory under a temporary name, syncs it and renames it, so that a crash leaves all of it or nothing.
+/// The database is synced once, just before that rename.
 struct DataDirectoryWriter {
     let path: String
     private let disk: any Disk
@@ -87,9 +90,45 @@ struct DataDirectoryWriter {
                 offset += Int64(bytes.count)
                 progress?(RecoveryProgress(.copying, source.path, done: offset, total: total))
             }
-            try to.sync()
             try to.close()
         }
+    }
+
+    /// Copies the image of a snapshot, and hashes it in the same pass.
+    func copy(snapshot path: String, progress: ProgressReport?) throws(DiskError) -> TrailingHash {
+        let copy = try self.disk.open(self.database, .createNew)
+        let hash = try TrailingHash(copying: path, to: copy, self.disk) {
+            progress?(RecoveryProgress(.copying, path, done: $0, total: $1))
+        }
+        try copy.close()
+        return hash
+    }
+
+    /// Reads the database while it is an unchanged copy, and reports its damage as that of the original.
+    func readCopy<Value>(
+        of original: DatabaseFile, _ body: (DatabaseFile) throws(RecoveryError) -> Value
+    ) throws(RecoveryError) -> Value {
+        do throws(RecoveryError) { return try body(try self.databaseFile()) } catch {
+            var error = error
+            if error.code == .damaged, error.file == self.database { error.file = original.path }
+            throw error
+        }
+    }
+
+    /// Renames a database into place, or copies it if it is on another file system.
+    /// - Returns: Whether it was renamed.
+    func move(_ source: DatabaseFile, progress: ProgressReport?) throws(RecoveryError) -> Bool {
+        do throws(DiskError) {
+            try self.disk.rename(source.path, to: self.database)
+            // Writes without syncs follow, so a crash must not bring the file back under the name that is trusted.
+            try self.disk.syncDirectory(parentDirectory(of: self.database))
+            try self.disk.syncDirectory(parentDirectory(of: source.path))
+            return true
+        } catch {
+            guard error.code == EXDEV else { throw RecoveryError(error) }
+        }
+        try self.copy(source, progress: progress)
+        return false
     }
 
     /// Writes the log of a new cluster, and the `.snap` file that it begins with.
@@ -115,6 +154,7 @@ struct DataDirectoryWriter {
     func publish(report: [UInt8]) throws(RecoveryError) {
         let reportPath = self.path + ".report.json"
         try RecoveryError.onDisk { () throws(DiskError) in
+            try self.disk.syncFile(at: self.database)
             try self.disk.writeAndSync(report, to: reportPath + ".part")
             for directory in ["/member/snap", "/member", ""] { try self.disk.syncDirectory(self.temporary + directory) }
             if try self.disk.stat(self.path) != nil { try self.disk.remove(self.path) }
@@ -125,5 +165,14 @@ struct DataDirectoryWriter {
             try self.disk.remove("\(self.path)/\(Self.marker)")
             try self.disk.syncDirectory(self.path)
         }
+    }
+}
+
+extension BoltDatabase.Options {
+    /// For a database that is discarded after a crash. Whoever keeps it must sync it first.
+    static var unsynced: Self {
+        var options = Self()
+        options.syncsCommits = false
+        return options
     }
 }

@@ -21,7 +21,7 @@ struct NewClusterWriter {
     ///   whether it holds is not known.
     func run(_ path: String, disk: any Disk) throws(RecoveryError) -> [String] {
         try inDatabase { () throws(BoltError) in
-            let database = try BoltDatabase.open(path, disk: disk)
+            let database = try BoltDatabase.open(path, disk: disk, options: .unsynced)
             let transaction = try database.begin()
             for name in [
                 "key", "meta", "lease", "auth", "authUsers", "authRoles", "members", "members_removed", "cluster", "alarm",
@@ -139,7 +139,7 @@ struct Rewind {
     ///   - note: Called with what is worth knowing.
     func run(to revision: Int64, leases: [Int64: Int64], note: (String) -> Void) throws(RecoveryError) {
         let missing = try inDatabase { () throws(BoltError) in
-            let database = try BoltDatabase.open(self.path, disk: self.disk)
+            let database = try BoltDatabase.open(self.path, disk: self.disk, options: .unsynced)
             let key = Array("key".utf8)
             while true {
                 let transaction = try database.begin()

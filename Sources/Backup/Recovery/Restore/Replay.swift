@@ -5,7 +5,7 @@ internal import WALArchive
 /// Applies the entries of the chosen WAL to a database file, as a member does, in bounded memory. Every call blocks.
 ///
 /// A run starts after the last entry that the database has, and ends between two entries with everything committed. The file
-/// is the only state, so another run continues it to a later goal.
+/// is the only state, so another run continues it to a later goal. It is never synced.
 struct Replay {
     typealias Goal = ReplayGoal
 

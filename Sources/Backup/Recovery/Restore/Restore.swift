@@ -49,7 +49,7 @@ package enum Restore {
     }
 
     /// Restores the data alone, as a database that a later restore can start from. It stays below the data directory's
-    /// temporary name, for the caller to remove.
+    /// temporary name, for the caller to remove or to keep as a ``BuiltDatabase``. It is not synced.
     package static func materialize(
         _ request: RestoreRequest, disk: any Disk, progress: ProgressReport? = nil
     ) throws(RecoveryError) -> (file: DatabaseFile, report: RestoreReport) {
@@ -107,6 +107,12 @@ extension BuiltState {
     fileprivate mutating func chooseIdentity(_ cluster: NewCluster) throws(RecoveryError) -> ClusterIdentity {
         let identity = ClusterIdentity(cluster)
         guard identity.members.count > 1 else { return identity }
+        if self.report.hashKV == nil {
+            // The other members may be restored without a built database, and must get the same cluster ID.
+            let facts = try DatabaseSurvey.run(self.state.file, disk: self.state.disk)
+            try facts.findings.requireNoDamage()
+            self.report.hashKV = facts.hashKV
+        }
         let restored = try RestoredState(self.state.file, report: self.report, disk: self.state.disk)
         // etcdutl keeps the alarm NOSPACE, which is dropped here.
         let isAsByEtcdutl = self.isUnchangedSnapshot && self.report.bump == 0 && !restored.hasAlarms

@@ -38,15 +38,24 @@ struct RestoreEvidence {
     private(set) var missingMarks: [Shortfall] = []
     /// Whether the sources are an external cluster's backups, whose entries are ``RevisionRecord``s.
     private(set) var hasRevisionRecords = false
+    /// The position of a ``BuiltDatabase`` among the databases.
+    private(set) var built: Int?
     /// Members that entries of the logs are about.
     private var joined: Set<UInt64> = []
 
-    /// - Parameter backups: Files of a backup store.
+    /// - Parameters:
+    ///   - backups: Files of a backup store.
+    ///   - summary: Of their snapshot, which is then not opened.
     /// - Throws: With ``RecoveryError/needsVerification``, if anything is wrong with segments that were only listed.
     init(
-        _ paths: [String], backups: RecoveryPath? = nil, disk: any Disk, progress: ProgressReport?
+        _ paths: [String], backups: RecoveryPath? = nil, summary: DatabaseSummary? = nil, disk: any Disk,
+        progress: ProgressReport?
     ) throws(RecoveryError) {
-        if let snapshot = backups?.snapshot {
+        if let summary {
+            self.cataloged = [0]
+            self.sources = [RecoverySource(path: summary.file.path, kind: .snapshot, database: summary.file)]
+            self.databases = [summary]
+        } else if let snapshot = backups?.snapshot {
             if snapshot.hasManifest || backups?.segments.isEmpty == false { self.cataloged.insert(self.sources.count) }
             try self.add(try RecoverySource.open(try snapshot.path, disk: disk), disk, progress)
             // Another database must not silently take its place.
@@ -85,6 +94,15 @@ struct RestoreEvidence {
         if backups?.unit == .revisions || self.logFacts.contains(where: \.hasRevisionRecords) {
             try self.indexByRevision()
         }
+    }
+
+    /// Adds a ``BuiltDatabase`` as the last source.
+    mutating func add(built database: DatabaseSummary) {
+        var database = database
+        database.source = self.sources.count
+        self.built = self.databases.count
+        self.sources.append(RecoverySource(path: database.file.path, kind: .database, database: database.file))
+        self.databases.append(database)
     }
 
     /// Positions each database at the entry of its revision, where an archive of revisions continues it.

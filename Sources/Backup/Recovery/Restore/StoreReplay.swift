@@ -28,7 +28,7 @@ final class StoreReplay {
         self.staleRevokes = staleRevokes
         self.disputed = disputed
         self.batchBytes = batchBytes
-        let database = try inDatabase { () throws(BoltError) in try BoltDatabase.open(path, disk: disk) }
+        let database = try inDatabase { () throws(BoltError) in try BoltDatabase.open(path, disk: disk, options: .unsynced) }
         do throws(StoreError) {
             self.backend = BatchBackend(try BoltBackend(database))
             // Members accepted these entries, whatever their limits were. `disputed` applies the newer rules.
@@ -118,7 +118,7 @@ final class StoreReplay {
         }
     }
 
-    /// Finishes any compaction, and makes everything durable. A large compaction takes several transactions.
+    /// Finishes any compaction, and commits everything, without a sync. A large compaction takes several transactions.
     func commit() throws(RecoveryError) {
         while self.store.isCompacting {
             do throws(StoreError) { try self.store.compactionStep(limit: Self.compactionStep) } catch {

@@ -66,15 +66,21 @@ public enum SnapshotTrial {
     }
 
     /// Reads the whole file, and compares its size and hash with the manifest: a file may be sound, and another one.
+    /// - Parameter writer: Receives the image as its database, in the same pass.
     /// - Throws: An error of code `needsIdentity` if it cannot be decrypted, and its stored bytes are intact.
     static func checkHash(
-        _ manifest: SnapshotManifest, _ path: String, _ disk: any Disk, _ progress: ProgressReport?
+        _ manifest: SnapshotManifest, _ path: String, _ disk: any Disk, _ progress: ProgressReport?,
+        into writer: DataDirectoryWriter? = nil
     ) throws(RecoveryError) {
+        let read = Result { () throws(DiskError) -> TrailingHash in
+            if let writer { return try writer.copy(snapshot: path, progress: progress) }
+            return try TrailingHash(of: path, disk) { progress?(RecoveryProgress(.hashing, path, done: $0, total: $1)) }
+        }
+        if case .failure(let error) = read, error.path == writer?.database { throw RecoveryError(error) }
         let (size, hash): (Int64, String)
         do throws(BackupError) {
-            (size, hash) = try SavedSnapshot.verify(path, disk) {
-                progress?(RecoveryProgress(.hashing, path, done: $0, total: $1))
-            }
+            let found = try read.mapError { BackupError($0) }.get()
+            (size, hash) = (found.count, try found.check(path))
         } catch {
             guard error.code == .needsIdentity else { throw self.failure(error) }
             // Damage to the header can look like a missing identity.

@@ -1,0 +1,34 @@
+internal import Backups
+internal import Platform
+
+extension HistoryPart {
+    /// Adds a built database to the evidence, unless it is of another timeline or beyond the goal.
+    /// - Returns: It as a base, if it gets as close to the goal as any other source could.
+    mutating func add(_ built: BuiltDatabase, for goal: Replay.Goal) throws(RecoveryError) -> ReplayBase? {
+        if let backups, backups.path.clusterID != built.timeline { return nil }
+        var database = try DatabaseSummary.open(built.path, disk: self.disk)
+        if self.evidence.hasRevisionRecords {
+            database.index = UInt64(clamping: database.revision)
+            database.term = 0
+        }
+        // A cache must not restore more than the backups would.
+        guard self.backups == nil || database.index <= self.lastEntry else { return nil }
+        var needed = self.lastEntry
+        switch goal {
+        case .latest: break
+        case .index(let index):
+            guard database.index <= index else { return nil }
+            needed = min(needed, index)
+        case .revision(let revision):
+            guard database.revision <= revision else { return nil }
+            if database.revision == revision { needed = database.index }
+        }
+        self.evidence.add(built: database)
+        // With backups, the timeline has identified the cluster.
+        if self.backups == nil { try self.evidence.checkCluster(self.input, hasCatalogedSnapshot: false) }
+        if database.term != 0, let term = self.term(at: database.index), term != database.term { return nil }
+        let replays = self.entries.map { database.index < $0.upperBound && $0.lowerBound <= database.index + 1 } ?? false
+        let reached = replays ? self.entries?.upperBound ?? 0 : database.index
+        return reached >= needed ? ReplayBase(database: self.evidence.built, replays: replays) : nil
+    }
+}

@@ -1,0 +1,160 @@
+import Backups
+import Codecs
+import Domain
+import EtcdWire
+import Mutations
+import Platform
+import Synchronization
+import Testing
+
+@testable import Recovery
+
+@Suite("A restore builds its database once")
+struct BuildOnceTests {
+    private static let snapshot = "/b/store/s.snapshot"
+
+    /// What a restore did to its disk, in bytes and in syncs of the database. Reads of the WAL are left out.
+    private struct Cost {
+        var snapshotRead = 0
+        var read = 0
+        var written = 0
+        var syncs = 0
+    }
+
+    private static func run(_ request: RestoreRequest, on disk: any Disk) throws -> (report: RestoreReport, cost: Cost) {
+        let cost = Mutex(Cost())
+        let observed = ObservedDisk(disk) { access in
+            cost.withLock { cost in
+                switch access {
+                case .read(let path, let count) where !path.hasSuffix(".wal"):
+                    cost.read += count
+                    if path == Self.snapshot { cost.snapshotRead += count }
+                case .write(_, let bytes): cost.written += bytes.count
+                case .sync(let path) where path.hasSuffix("/db"): cost.syncs += 1
+                default: break
+                }
+            }
+        }
+        let report = try Restore.run(request, disk: DecodingDisk(observed, keyring: Keyring(remedy: ""), scratch: "/scratch"))
+        return (report, cost.withLock { $0 })
+    }
+
+    /// A snapshot of about 3 MB at revision 12, whose pages have overflow, and a WAL archive that has small writes after it.
+    private static func backups(on disk: any Disk, writes: Int) async throws -> (backups: ScriptedBackups, size: Int) {
+        let initial = (0..<10).map { batch -> InternalRaftRequest.Operation in
+            var txn = TxnRequest()
+            txn.success = (0..<60).map { number in
+                .put(
+                    PutRequest(key: Array("k\(batch)/\(number)".utf8), value: [UInt8](repeating: 7, count: 1000 + 100 * number))
+                )
+            }
+            return .txn(txn)
+        }
+        let backups = try await ScriptedBackups(in: "/b", disk: disk, segmentBytes: 200_000, initial: initial)
+        for number in 0..<writes { try backups.put("later\(number)", bytes: 100) }
+        return (backups, Int(try disk.decodedSize(of: Self.snapshot)))
+    }
+
+    private static func keep(_ target: RestoreTarget, from source: String, on disk: any Disk) throws -> BuiltDatabase {
+        let (file, report) = try Restore.materialize(RestoreRequest(from: [source], to: "/preview", target: target), disk: disk)
+        return try BuiltDatabase(path: file.path, timeline: report.clusterOfBackups).keep(at: "/kept.db", disk: disk)
+    }
+
+    @Test("A snapshot file is read once, and so is its copy")
+    func snapshotFile() async throws {
+        let disk = SimulatedDisk(seed: 1)
+        let (_, size) = try await Self.backups(on: disk, writes: 0)
+        let (report, cost) = try Self.run(RestoreRequest(from: [Self.snapshot], to: "/out"), on: disk)
+        #expect(report.revision == 12 && report.hashKV != nil)
+        #expect(cost.read < size * 23 / 10 && cost.written < size * 11 / 10 && cost.syncs == 1, "\(cost) for \(size) bytes")
+    }
+
+    @Test("A store's snapshot is decoded into place, and the replay does not sync", arguments: [false, true])
+    func store(compresses: Bool) async throws {
+        let disk = SimulatedDisk(seed: 1)
+        let (backups, size) = try await Self.backups(on: disk, writes: 10)
+        var stored = try disk.contents(of: Self.snapshot)
+        if compresses {
+            stored = try Encoding(compresses: true).encode(stored)
+            try disk.remove(Self.snapshot)
+            try disk.writeAndSync(stored, to: Self.snapshot)
+        }
+        let (report, cost) = try Self.run(RestoreRequest(from: [backups.path], to: "/out"), on: disk)
+        #expect(report.revision == 22 && report.parts.first?.file == Self.snapshot)
+        #expect(cost.snapshotRead < stored.count + 4096, "\(cost)")
+        // The tree is checked before and after the replay.
+        #expect(cost.read - cost.snapshotRead < size * 25 / 10, "\(cost) for \(size) bytes")
+        #expect(cost.written < size * 11 / 10 && cost.syncs == 1, "\(cost) for \(size) bytes")
+    }
+
+    @Test("Damage is reported in the snapshot, not in its copy", arguments: [false, true])
+    func damage(skipsHashCheck: Bool) async throws {
+        let disk = SimulatedDisk(seed: 1)
+        let (_, size) = try await Self.backups(on: disk, writes: 0)
+        try disk.open(Self.snapshot, .readWrite).write([UInt8](repeating: 255, count: 100_000), at: Int64(size / 10))
+        var request = RestoreRequest(from: [Self.snapshot], to: "/out")
+        request.skipsHashCheck = skipsHashCheck
+        let error = #expect(throws: RecoveryError.self) { try Restore.run(request, disk: disk) }
+        #expect(error?.code == .damaged && error?.file == Self.snapshot)
+        #expect(try disk.stat("/out.part") == nil)
+    }
+
+    @Test("A built database is renamed, and gives the same data as the snapshot", arguments: ["alone", "store", "time", "WAL"])
+    func builtDatabase(source: String) async throws {
+        let disk = SimulatedDisk(seed: 1)
+        let (backups, size) = try await Self.backups(on: disk, writes: 10)
+        let targets: [String: RestoreTarget] = ["alone": .revision(15), "time": .time(backups.now + .seconds(-25))]
+        var request = RestoreRequest(from: [backups.path], to: "/out", target: targets[source] ?? .latest, bump: .by(0))
+        let cold = try Restore.resolve(request, disk: disk)
+        request.base = RestoreBase(try Self.keep(.revision(15), from: backups.path, on: disk))
+        request.sources = ["alone": [], "WAL": ["/b/wal"]][source] ?? [backups.path]
+        let (report, cost) = try Self.run(request, on: disk)
+        #expect(report.usesBuiltDatabase && report.revision == cold.revision && report.index == cold.index)
+        #expect(cost.snapshotRead == 0 && cost.read < size / 5 && cost.written < size / 10 && cost.syncs == 1, "\(cost)")
+        #expect(try Verify.run("/out", disk: disk).hashKV == cold.hashKV)
+        #expect(try disk.stat("/kept.db") == nil)
+    }
+
+    @Test("A built database that does not fit is left alone", arguments: ["later", "foreign", "missing"])
+    func unsuitable(kind: String) async throws {
+        let disk = SimulatedDisk(seed: 1)
+        let backups = try await ScriptedBackups(in: "/b", disk: disk, segmentBytes: 1 << 20)
+        for _ in 0..<5 { try backups.put("k", bytes: 10) }
+        var built = try Self.keep(.revision(kind == "later" ? 6 : 4), from: backups.path, on: disk)
+        if kind == "foreign" { built.timeline = "def" }
+        if kind == "missing" { built.path = "/missing.db" }
+        let before = try disk.contents(of: "/kept.db")
+        var request = RestoreRequest(from: [backups.path], to: "/out", target: .revision(5))
+        request.base = RestoreBase(built)
+        let report = try Restore.run(request, disk: disk)
+        #expect(!report.usesBuiltDatabase && report.revision == 5)
+        #expect(try disk.contents(of: "/kept.db") == before)
+    }
+
+    @Test("A built database is put back if the WAL ends before the target")
+    func putBack() throws {
+        let made = try Fabricated(seed: 1, steps: 30, applied: 0)
+        var request = RestoreRequest(from: [made.path], to: "/out", target: .revision(1000))
+        request.base = RestoreBase(try Self.keep(.revision(3), from: made.path, on: made.disk))
+        #expect(#expect(throws: RecoveryError.self) { try Restore.run(request, disk: made.disk) }?.code == .unreachable)
+        #expect(try Verify.run("/kept.db", disk: made.disk).isSound)
+    }
+
+    @Test("After a crash, a built database is intact or gone, and the data directory is complete or absent")
+    func crash() throws {
+        for operations in 0..<1000 {
+            let made = try Fabricated(seed: 1, steps: 30, applied: 0)
+            var request = RestoreRequest(from: [made.path], to: "/out")
+            request.base = RestoreBase(try Self.keep(.revision(3), from: made.path, on: made.disk))
+            made.disk.stop(after: made.disk.operationCount + operations)
+            let isDone = (try? Restore.run(request, disk: made.disk)) != nil
+            for state in made.disk.crashStates() {
+                for path in ["/kept.db", "/out"] where try state.disk.stat(path) != nil {
+                    #expect(try Verify.run(path, disk: state.disk).isSound, "\(path) after \(operations), \(state.kind)")
+                }
+            }
+            if isDone { return }
+        }
+        Issue.record("the restore never finished")
+    }
+}
