@@ -13,14 +13,22 @@ from pathlib import Path
 import deletion
 import external
 import history
+import recovery_time
 import scenarios
 import worst
 from environment import BenchmarkError, Environment
 from meter import MB
 
-PARTS = ["aged", "small", "large", "worst", "history", "external", "deletion"]
+PARTS = ["aged", "small", "large", "worst", "history", "external", "deletion", *recovery_time.PARTS]
+ENGINES = ["native", "etcd"]
+SIZES = {"small": 1.0, "large": 10.0}
 MODES = ["plain", "encrypted"]
 SCRATCH_ALLOWANCE = 256 * MB
+
+
+def size(text: str) -> tuple[str, float]:
+    """The title and the scale of a size."""
+    return (text.capitalize(), SIZES[text]) if text in SIZES else (f"Scale {text}", float(text))
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -35,6 +43,9 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument(
         "--scale", type=float, default=10, help="`worst`: the database's size; 1 is `small` (default: 10, `large`)"
     )
+    group = parser.add_argument_group(f"recovery time ({', '.join(recovery_time.PARTS)})")
+    group.add_argument("--size", action="append", type=size, help="small, large, or a multiple of small (default: both)")
+    group.add_argument("--engine", action="append", choices=ENGINES, help="the kind of member (default: both)")
     parser.add_argument("--keep", action="store_true", help="keep the directories, with a log of the bucket's requests")
     return parser.parse_args()
 
@@ -81,6 +92,17 @@ def measure_history(options: argparse.Namespace, mode: str) -> dict[str, float]:
     return rows
 
 
+def measure_recovery_time(options: argparse.Namespace, mode: str, parts: list[str]) -> dict[str, float]:
+    rows: dict[str, float] = {}
+    for name, scale in options.size or map(size, SIZES):
+        for engine in options.engine or ENGINES:
+            with environment(options, f"recovery time, {name.lower()}, {engine}", mode) as created:
+                created.engine = engine
+                measured = recovery_time.RecoveryTime(created, scale).measure(parts)
+            rows |= {f"{name}, {engine}, {title}": value for title, value in measured.items()}
+    return rows
+
+
 def measure(options: argparse.Namespace, mode: str) -> dict[str, float]:
     """Returns the rows of the table for one kind of store."""
     parts = options.only or PARTS
@@ -94,7 +116,7 @@ def measure(options: argparse.Namespace, mode: str) -> dict[str, float]:
         rows["`quorate backups` after a restart, s"] = aged.backups.seconds
         rows["`quorate backups` after a restart, requests"] = aged.backups.traffic.requests
     sizes = {}
-    for part, scale in [("small", 1), ("large", 10)]:
+    for part, scale in SIZES.items():
         if part not in parts:
             continue
         with environment(options, part, mode) as created:
@@ -115,6 +137,8 @@ def measure(options: argparse.Namespace, mode: str) -> dict[str, float]:
         rows["Archiver CPU, aged store / fresh store"] = aged.archiver.cpu_seconds / small.archiver.cpu_seconds
     if small and (large := sizes.get("large")):
         rows["Restore CPU, large / small"] = large.from_bucket.cpu_seconds / small.from_bucket.cpu_seconds
+    if any(part in parts for part in recovery_time.PARTS):
+        rows |= measure_recovery_time(options, mode, parts)
     if "worst" in parts:
         rows |= measure_worst(options, mode)
     if "history" in parts:

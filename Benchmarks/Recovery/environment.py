@@ -1,4 +1,4 @@
-"""A controller, one cluster with a native member, and its bucket, all in a temporary directory."""
+"""A controller, one cluster with one member, and its bucket, all in a temporary directory."""
 
 import contextlib
 import http.client
@@ -39,6 +39,10 @@ def wait_for(what: str, condition: Callable[[], object], timeout: float = 600) -
     raise BenchmarkError(f"waited {timeout:.0f} s for {what}")
 
 
+def etcd_directory() -> Path:
+    return Path(os.environ.get("QUORATE_ETCD_35", ".tools/etcd-3.5")).resolve()
+
+
 class Environment:
     def __init__(self, program: str, root: Path, is_encrypted: bool, verbose: bool) -> None:
         self.program = program
@@ -50,11 +54,12 @@ class Environment:
         self.scratch.mkdir()
         self.controller: subprocess.Popen[bytes] | None = None
         self.endpoint = ""
+        self.engine = "native"
         self.recipient: str | None = None
         # What commands without a controller need to read the store.
         self.identity_flags: list[str] = []
         self.variables = {
-            "PATH": os.environ["PATH"],
+            "PATH": f"{etcd_directory()}:{os.environ['PATH']}",
             "HOME": str(root),
             "TMPDIR": str(self.scratch),
             "XDG_RUNTIME_DIR": str(root),
@@ -119,6 +124,8 @@ class Environment:
     def apply(self, **backup: object) -> None:
         runtime = {"process": {"dataDirectory": str(self.members)}}
         spec = {"replicas": 1, "storage": {"quota": "8Gi"}, "runtime": runtime, "backup": self.backup_spec(**backup)}
+        if self.engine == "etcd":
+            spec["engine"] = {"type": "Etcd", "version": "3.5"}
         manifest = {"apiVersion": "quorate.dev/v1alpha1", "kind": "EtcdCluster", "metadata": {"name": CLUSTER}, "spec": spec}
         self.run(self.program, "apply", "-f", "-", input=json.dumps(manifest))
         wait_for("the member", lambda: self.cluster()["status"]["readyReplicas"] == 1)
