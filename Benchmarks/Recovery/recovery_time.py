@@ -112,7 +112,7 @@ class RecoveryTime:
                 path.unlink()
             environment.bucket.rescan()
         self.restart_controller()
-        title = f"--prefix {'with' if has_key_lists else 'without'} key lists"
+        title = f"--prefix {'with partial' if has_key_lists else 'without'} key lists"
         arguments = ("restore", CLUSTER, "--prefix", DELETED_KEY, "--before-delete", DELETED_KEY)
         preview = environment.measure_request(f"{title}, preview", *arguments, expected=3)
         approval = environment.measure_request(f"{title}, approval", *arguments, "--approve")

@@ -87,6 +87,19 @@ struct BuildOnceTests {
         #expect(cost.written < size * 11 / 10 && cost.syncs == 1, "\(cost) for \(size) bytes")
     }
 
+    @Test("A decoded segment's scratch file is reused only when nobody reads it")
+    func segments() throws {
+        let stored = SimulatedDisk(seed: 1)
+        let contents = (0..<3).map { [UInt8](repeating: UInt8($0), count: 3000 - 1000 * $0) }
+        for (number, bytes) in contents.enumerated() {
+            try stored.writeAndSync(try Encoding(compresses: true).encode(bytes), to: "/\(number).wal")
+        }
+        let disk = DecodingDisk(stored, keyring: Keyring(remedy: ""), scratch: "/scratch")
+        let held = try disk.open("/0.wal", .read)
+        for number in [1, 2, 1] { #expect(try disk.bytes(of: "/\(number).wal", limit: 5000) == contents[number]) }
+        #expect(try held.read(at: 0, count: 5000) == contents[0])
+    }
+
     @Test("Damage is reported in the snapshot, not in its copy", arguments: [false, true])
     func damage(skipsHashCheck: Bool) async throws {
         let disk = SimulatedDisk(seed: 1)

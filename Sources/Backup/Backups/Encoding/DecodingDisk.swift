@@ -69,10 +69,13 @@ package struct DecodingDisk: DiskView {
         let isSegment = key.isSegment
         let content = try self.cache.contents.withLock { contents throws(DiskError) in
             if let content = contents[isSegment], content.key == key { return content }
-            contents[isSegment] = nil
             var output = Output(self, key)
+            var previous = contents.removeValue(forKey: isSegment)
+            // Allocating and freeing a file's pages costs about as much as decrypting them, and a replay reads many segments.
+            if isSegment, isKnownUniquelyReferenced(&previous) { output.spare = previous?.storage }
+            previous = nil
             try self.decode(file, key, into: &output)
-            let content = try output.content()
+            let content = try output.finish()
             contents[isSegment] = content
             // Otherwise a restore would hold three copies of its snapshot: downloaded, decoded and restored.
             if !isSegment { file.discardDownload() }
@@ -146,6 +149,8 @@ package struct DecodingDisk: DiskView {
         private var size: Int64 = 0
         /// Takes the place of the scratch file.
         var sink: Sink?
+        /// A scratch file that nobody reads any more, to be overwritten.
+        var spare: DecodedContent.Storage?
 
         init(_ owner: DecodingDisk, _ key: DecodedContent.Key) {
             self.owner = owner
@@ -183,10 +188,20 @@ package struct DecodingDisk: DiskView {
             }
         }
 
-        mutating func content() throws(DiskError) -> DecodedContent {
+        mutating func finish() throws(DiskError) -> DecodedContent {
+            try self.spare?.file.truncate(to: self.size)
+            return try self.content()
+        }
+
+        private mutating func content() throws(DiskError) -> DecodedContent {
             if let made { return made }
-            let file = try self.owner.base.unnamedFile(in: self.owner.scratch)
-            let made = DecodedContent(self.key, self.owner.reserve.enforced(on: file, in: self.owner.scratch))
+            let made: DecodedContent
+            if let spare {
+                made = DecodedContent(self.key, spare)
+            } else {
+                let file = try self.owner.base.unnamedFile(in: self.owner.scratch)
+                made = DecodedContent(self.key, .init(self.owner.reserve.enforced(on: file, in: self.owner.scratch)))
+            }
             self.made = made
             return made
         }
@@ -273,17 +288,31 @@ private final class DecodedContent: ReadOnlyFile {
         var isSegment: Bool { self.path.hasSuffix(".wal") }
     }
 
-    let key: Key
-    let file: any DiskFile
+    /// A scratch file, which is closed when it is released.
+    final class Storage: Sendable {
+        let file: any DiskFile
 
-    init(_ key: Key, _ file: any DiskFile) {
-        self.key = key
-        self.file = file
+        init(_ file: any DiskFile) {
+            self.file = file
+        }
+
+        deinit { try? self.file.close() }
     }
 
-    deinit { try? self.file.close() }
+    let key: Key
+    let storage: Storage
 
+    init(_ key: Key, _ storage: Storage) {
+        self.key = key
+        self.storage = storage
+    }
+
+    var file: any DiskFile { self.storage.file }
     var path: String { self.key.path }
     func size() throws(DiskError) -> Int64 { try self.file.size() }
-    func read(at offset: Int64, count: Int) throws(DiskError) -> [UInt8] { try self.file.read(at: offset, count: count) }
+    func read(at offset: Int64, count: Int) throws(DiskError) -> [UInt8] {
+        // Once this is released, another thread may overwrite the storage.
+        defer { extendLifetime(self) }
+        return try self.file.read(at: offset, count: count)
+    }
 }

@@ -19,9 +19,9 @@ struct NewClusterWriter {
     /// - Returns: What was dropped or changed of the old cluster's, in words. The alarm NOSPACE is raised again by the first
     ///   write where the cause is still there, and would keep the new cluster from writing where it is not. CORRUPT stays:
     ///   whether it holds is not known.
-    func run(_ path: String, disk: any Disk) throws(RecoveryError) -> [String] {
+    func run(_ path: String, disk: any Disk, options: BoltDatabase.Options = .unsynced) throws(RecoveryError) -> [String] {
         try inDatabase { () throws(BoltError) in
-            let database = try BoltDatabase.open(path, disk: disk, options: .unsynced)
+            let database = try BoltDatabase.open(path, disk: disk, options: options)
             let transaction = try database.begin()
             for name in [
                 "key", "meta", "lease", "auth", "authUsers", "authRoles", "members", "members_removed", "cluster", "alarm",

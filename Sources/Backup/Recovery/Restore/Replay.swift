@@ -1,3 +1,4 @@
+internal import Bolt
 internal import EtcdWire
 internal import Platform
 internal import WALArchive
@@ -49,7 +50,8 @@ struct Replay {
     ) throws(RecoveryError) -> Outcome {
         let (staleRevokes, disputed) = (StaleRevokes(self.part), DisputedTransactions(self.part))
         let store = try StoreReplay(
-            self.database, disk: self.part.disk, staleRevokes: staleRevokes, disputed: disputed, batchBytes: self.batchBytes)
+            self.database, disk: self.part.disk, staleRevokes: staleRevokes, disputed: disputed, batchBytes: self.batchBytes,
+            options: .unsynced)
         store.takesRevisionRecords = self.part.evidence.hasRevisionRecords
         if let keys { store.watch(keys) }
         var stream = EntryStream(self.part, after: store.appliedIndex)

@@ -21,14 +21,16 @@ final class StoreReplay {
     /// - Parameters:
     ///   - path: The database. It is created if it does not exist.
     ///   - batchBytes: See ``Replay/batchBytes``.
+    ///   - options: By default, every commit is durable.
     init(
-        _ path: String, disk: any Disk, staleRevokes: StaleRevokes, disputed: DisputedTransactions, batchBytes: Int
+        _ path: String, disk: any Disk, staleRevokes: StaleRevokes, disputed: DisputedTransactions, batchBytes: Int,
+        options: BoltDatabase.Options = BoltDatabase.Options()
     ) throws(RecoveryError) {
         self.path = path
         self.staleRevokes = staleRevokes
         self.disputed = disputed
         self.batchBytes = batchBytes
-        let database = try inDatabase { () throws(BoltError) in try BoltDatabase.open(path, disk: disk, options: .unsynced) }
+        let database = try inDatabase { () throws(BoltError) in try BoltDatabase.open(path, disk: disk, options: options) }
         do throws(StoreError) {
             self.backend = BatchBackend(try BoltBackend(database))
             // Members accepted these entries, whatever their limits were. `disputed` applies the newer rules.
@@ -118,7 +120,7 @@ final class StoreReplay {
         }
     }
 
-    /// Finishes any compaction, and commits everything, without a sync. A large compaction takes several transactions.
+    /// Finishes any compaction, and commits everything. A large compaction takes several transactions.
     func commit() throws(RecoveryError) {
         while self.store.isCompacting {
             do throws(StoreError) { try self.store.compactionStep(limit: Self.compactionStep) } catch {
