@@ -27,13 +27,13 @@ struct DecodingTests {
         func field(_ number: UInt8, _ bytes: some Collection<UInt8>) -> [UInt8] {
             [number << 3 | 2, UInt8(bytes.count)] + bytes
         }
-        let metadata = field(1, "a".utf8) + field(9, [8, 1]) + field(15, [])
+        let metadata: [UInt8] = field(1, "a".utf8) + field(9, [8, 1]) + [0xA2, 6, 0]
         let type = field(1, "v1".utf8) + field(2, "New".utf8)
         let value = Array("k8s\0".utf8) + field(1, type) + field(2, field(1, metadata))
         let object = try DecodedObject(value, revision: nil)
         #expect(object.node["metadata"]?["name"]?.string == "a" && ObjectMetadata(value)?.isTerminating == true)
         #expect(object.unknown.first == "The kind New of v1 is unknown, so only its metadata is shown.")
-        #expect(object.unknown.last == "Field 15 of metadata is unknown, and is not shown.")
+        #expect(object.unknown.last == "Field 100 of metadata is unknown, and is not shown.")
     }
 
     @Test func otherValuesAreRefused() {

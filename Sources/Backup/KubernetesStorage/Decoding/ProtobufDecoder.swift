@@ -2,13 +2,21 @@ internal import EtcdWire
 internal import Platform
 internal import YAML
 
-/// Converts a protobuf object to its JSON form. No message of the schema contains itself, which bounds the recursion.
+/// Converts a protobuf object to its JSON form.
 struct ProtobufDecoder {
     private static let maxReports = 100
+    /// Some messages contain themselves, so the schema does not bound the recursion.
+    private static let maxDepth = 32
 
     private(set) var unknown: [String] = []
     private var path: [String] = []
     private var nodes = 0
+    /// Collects what is needed to encode the result again. If set, unknown fields become members of the result.
+    private(set) var encoder: ProtobufEncoder?
+
+    init(isLossless: Bool = false) {
+        self.encoder = isLossless ? ProtobufEncoder() : nil
+    }
 
     mutating func decode(_ value: [UInt8]) throws(ObjectDecodingError) -> Node {
         do {
@@ -29,6 +37,7 @@ struct ProtobufDecoder {
 
     /// An absent field gets no zero value. Go writes every field that is not nil, so its writer did not know that field.
     private mutating func message(_ type: String, _ reader: consuming ProtoReader) throws -> Mapping {
+        guard self.path.count <= Self.maxDepth else { throw ObjectDecodingError.malformed }
         let schema = ProtobufSchema.builtIn.messages[type] ?? .init()
         var result = Mapping(schema.nullable.map { ($0, .null) })
         var lists: [String: [Node]] = [:]
@@ -37,7 +46,12 @@ struct ProtobufDecoder {
             self.nodes += 1
             guard self.nodes <= Limits.storedObject.nodes else { throw ObjectDecodingError.tooLarge }
             guard let field = schema.fields[number] else {
-                try self.skipUnknown(number, &reader)
+                if self.encoder == nil {
+                    try self.skipUnknown(number, &reader)
+                } else {
+                    let name = ProtobufEncoder.unknownPrefix(of: type) + String(number)
+                    lists[name, default: []].append(.string(Base64.encode(try reader.skipped())))
+                }
                 continue
             }
             self.path.append(field.isRepeated ? field.name + "[]" : field.name)
@@ -68,7 +82,7 @@ struct ProtobufDecoder {
         var value: Node = field.scalar == .string || field.scalar == .bytes ? "" : .null
         while let number = try reader.nextField() {
             switch number {
-            case 1: key = try reader.lossyString()
+            case 1: key = try self.string(&reader)
             case 2: value = try self.value(field, &reader)
             default: try self.skipUnknown(number, &reader)
             }
@@ -79,12 +93,22 @@ struct ProtobufDecoder {
     private mutating func value(_ field: ProtobufSchema.Field, _ reader: inout ProtoReader) throws -> Node {
         switch field.scalar {
         case nil: .mapping(try self.message(field.type, reader.nested()))
-        case .string: .string(try reader.lossyString())
+        case .string: .string(try self.string(&reader))
         case .bytes: .string(Base64.encode(try reader.bytes()))
         case .bool: .bool(try reader.bool())
         case .integer: .int(try reader.int64())
-        case let scalar?: try self.wrapped(scalar, reader.nested())
+        case let scalar?: try self.remembered(scalar, reader.bytes())
         }
+    }
+
+    private func string(_ reader: inout ProtoReader) throws -> String {
+        try self.encoder == nil ? reader.lossyString() : reader.string()
+    }
+
+    private mutating func remembered(_ type: ProtobufSchema.Scalar, _ bytes: [UInt8]) throws -> Node {
+        let node = try self.wrapped(type, ProtoReader(bytes))
+        self.encoder?.originals[.init(type: type, node: node.sortingKeys())] = bytes
+        return node
     }
 
     /// Reads a type that is a message in protobuf only.

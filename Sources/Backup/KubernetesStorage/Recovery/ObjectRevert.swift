@@ -13,18 +13,26 @@ package struct ObjectRevert: Sendable {
 
     package var isNeeded: Bool { self.earlier != self.current }
 
-    /// Why the earlier version must not be written.
-    package var obstacle: String? {
+    private static let remedy = "apply the output of `objects get --for-apply`"
+
+    /// Why the two values are not versions of one live object.
+    var identityObstacle: String? {
         guard let current, !DeletionTracker.isTerminating(current) else { return "it is deleted: use `objects undelete`" }
         if DeletionTracker.isTerminating(self.earlier) { return "it was being deleted at that point" }
         guard let before = ObjectMetadata(self.earlier), let now = ObjectMetadata(current) else { return nil }
-        let remedy = "apply the output of `objects get --for-apply`"
-        if before.uid != now.uid { return "it was re-created since, and its dependents would lose their owner: \(remedy)" }
+        return before.uid == now.uid
+            ? nil : "it was re-created since, and its dependents would lose their owner: \(Self.remedy)"
+    }
+
+    /// Why the earlier version must not be written.
+    package var obstacle: String? {
+        if let identityObstacle { return identityObstacle }
+        guard let before = ObjectMetadata(self.earlier), let now = self.current.flatMap(ObjectMetadata.init) else { return nil }
         if !before.owners.isEmpty, Set(before.owners.map(\.uid)).isDisjoint(with: now.owners.map(\.uid)) {
-            return "its owners have changed, and the garbage collector could delete it: \(remedy)"
+            return "its owners have changed, and the garbage collector could delete it: \(Self.remedy)"
         }
         guard ["PersistentVolume", "PersistentVolumeClaim"].contains(now.kind) else { return nil }
-        let bindings = [self.earlier, current].map { Self.decode($0)?.node["spec"] }.map {
+        let bindings = [self.earlier, self.current ?? []].map { Self.decode($0)?.node["spec"] }.map {
             $0?["claimRef"]?["uid"] ?? $0?["volumeName"]
         }
         return bindings[0] == bindings[1] ? nil : "its binding has changed, and Kubernetes could reclaim the volume"

@@ -1,0 +1,103 @@
+internal import Platform
+internal import YAML
+
+/// An object's `metadata.managedFields`. A write takes over the fields that it changes, so the owner of a field that has just
+/// changed is its writer.
+struct ManagedFields {
+    struct Entry {
+        var node: Node
+        /// The steps of each owned ``FieldPath``.
+        var fields: Set<[String]> = []
+        /// The same, and all their ancestors.
+        var reach: Set<[String]> = []
+
+        var manager: String { self.node["manager"]?.string ?? "" }
+        var subresource: String? { self.node["subresource"]?.string }
+
+        fileprivate mutating func read(_ tree: Node, at steps: [String]) {
+            self.reach.insert(steps)
+            if !steps.isEmpty, tree.entries.isEmpty || tree["."] != nil { self.fields.insert(steps) }
+            for child in tree.entries where child.key != "." {
+                // The same identity has several spellings in JSON.
+                let step = FieldPath.identity(in: child.key).map { FieldPath.step(child.key.prefix(2), identity: $0) }
+                self.read(child.value, at: steps + [step ?? child.key])
+            }
+        }
+    }
+
+    let entries: [Entry]
+
+    init(_ object: Node) {
+        self.entries = (object["metadata"]?["managedFields"]?.sequence ?? []).map { node in
+            var entry = Entry(node: node)
+            entry.read(node["fieldsV1"] ?? .null, at: [])
+            if entry.subresource == "scale", entry.fields.isEmpty { entry.reach.insert(["f:spec", "f:replicas"]) }
+            return entry
+        }
+    }
+
+    /// The entries that own the field or a part of it.
+    func owners(of path: FieldPath) -> [Entry] { self.entries.filter { $0.reach.contains(path.steps) } }
+
+    func managers(of path: FieldPath) -> [String] { Set(self.owners(of: path).map(\.manager)).sorted() }
+
+    /// The list after an update by ``ObjectMerge/fieldManager``, as the API server would record it. An object without entries
+    /// gets none, so that the first server-side apply still attributes its existing fields.
+    func recording(from old: Node, to new: Node, _ schema: MergeSchema, at time: Timestamp) -> Node? {
+        guard !self.entries.isEmpty else { return nil }
+        var update = Update()
+        update.compare(StoredObject.content(of: old), StoredObject.content(of: new), schema, at: [])
+        var result: [Node] = []
+        for entry in self.entries {
+            let kept = entry.fields.filter { steps in !steps.indices.contains { update.replaced.contains(Array(steps[...$0])) }
+            }
+            let isOwn =
+                entry.manager == ObjectMerge.fieldManager && entry.node["operation"]?.string == "Update"
+                && entry.subresource == nil && entry.node["apiVersion"] == new["apiVersion"]
+            if isOwn, !update.written.isEmpty {
+                update.written.formUnion(kept)
+            } else if kept == entry.fields {
+                result.append(entry.node)
+            } else if !kept.isEmpty {
+                var node = entry.node
+                node[path: ["fieldsV1"]] = Self.tree(kept.map { $0[...] })
+                result.append(node)
+            }
+        }
+        if !update.written.isEmpty {
+            result.append(
+                .mapping([
+                    "apiVersion": new["apiVersion"] ?? "", "fieldsType": "FieldsV1",
+                    "fieldsV1": Self.tree(update.written.map { $0[...] }), "manager": .string(ObjectMerge.fieldManager),
+                    "operation": "Update", "time": .string(time.description),
+                ]))
+        }
+        return result.isEmpty ? nil : .sequence(result)
+    }
+
+    private static func tree(_ paths: [ArraySlice<String>]) -> Node {
+        guard paths.contains(where: { !$0.isEmpty }) else { return .mapping([:]) }
+        let groups = Dictionary(grouping: paths) { $0.first ?? "." }
+        return .mapping(Mapping(groups.map { ($0.key, Self.tree($0.value.map { $0.dropFirst() })) }))
+    }
+
+    private struct Update {
+        /// The fields that were added or changed.
+        var written: Set<[String]> = []
+        /// The fields that their owners lose, with everything in them.
+        var replaced: Set<[String]> = []
+
+        mutating func compare(_ old: Node?, _ new: Node?, _ schema: MergeSchema, at steps: [String]) {
+            guard old != new else { return }
+            let (before, after) = (old.flatMap(schema.children), new.flatMap(schema.children))
+            if before == nil || after == nil {
+                self.replaced.insert(steps)
+                if new != nil { self.written.insert(steps) }
+            }
+            guard let after else { return }
+            for step in Set(after.keys + (before?.keys ?? [])) {
+                self.compare(before?[step], after[step], schema.child(step), at: steps + [step])
+            }
+        }
+    }
+}
