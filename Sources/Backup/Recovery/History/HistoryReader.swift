@@ -147,6 +147,9 @@ package final class HistoryReader {
             }
         }
         guard let catalog, let keys else { return self.accept(try self.build(target), for: target) }
+        if let built = try self.buildFromReplica(target, askedFor: target, preferring: timeline) {
+            return self.accept(built, for: target)
+        }
         func isListed(_ path: RecoveryPath) -> Bool { self.keyLists?.lists(along: path)?.revision(at: target) != nil }
         return try catalog.read(to: target, askedFor: target, preferring: timeline, isListed: isListed) {
             backups, point throws(RecoveryError) in
@@ -257,12 +260,39 @@ package final class HistoryReader {
                 try self.input.cancellation?.check()
             }
         }
+        if let built = try self.buildFromReplica(point, askedFor: target, preferring: deletion?.timeline) { return built }
         // A surviving member's database is usually newer than the snapshot, which then need not be copied.
         guard catalog.files.isEmpty else { return try read(.hash) }
         let writer = try DataDirectoryWriter(self.scratch, disk: catalog.disk)
         do throws(RecoveryError) { return try read(.place(SnapshotPlacement(writer))) } catch {
             try? writer.abandon()
             throw error
+        }
+    }
+
+    /// Nil if there is no warm replica, or it does not lead to the point.
+    private func buildFromReplica(
+        _ point: RestoreTarget, askedFor target: RestoreTarget, preferring timeline: String?
+    ) throws(RecoveryError) -> BuiltState? {
+        if case .beforeDelete = point { return nil }
+        guard let catalog, let files = self.input.replicaDirectory.map({ ReplicaFiles($0, disk: self.disk) }), files.exists,
+            !self.input.overridesRecordedRelease
+        else { return nil }
+        self.lastState = nil
+        do throws(RecoveryError) {
+            return try catalog.read(
+                to: point, askedFor: target, preferring: timeline, snapshots: .skip, isListed: { _ in false }
+            ) {
+                backups, point throws(RecoveryError) in
+                let copy = "\(RecoverySource.withoutTrailingSlash(self.scratch)).replica"
+                defer { try? self.disk.remove(copy) }
+                return try StateBuilder.build(
+                    point, from: try self.open(backups), base: files.base(along: backups.path, at: copy))
+            }
+        } catch {
+            guard !error.isStoreAway else { throw error }
+            try self.input.cancellation?.check()
+            return nil
         }
     }
 

@@ -20,6 +20,7 @@ package struct ReplicaFiles: Sendable {
     var database: String { "\(self.directory)/db" }
     var history: String { "\(self.directory)/history" }
     var scratch: String { "\(self.directory)/scratch" }
+    var exists: Bool { (try? self.disk.stat(self.history)) != nil }
 
     /// Removes the replica and its directory.
     package func remove() throws(DiskError) {
@@ -41,6 +42,20 @@ package struct ReplicaFiles: Sendable {
         return path
     }
 
+    /// Offers a restore a copy that ends within its planned files, so that the result is the one that they would give. After
+    /// any error it offers nothing, and the restore starts from its snapshot.
+    func base(along plan: RecoveryPath, at path: String) -> RestoreBase {
+        let snapshots = plan.snapshot.map { [$0] } ?? []
+        let entries = (plan.snapshot?.lastEntry ?? 0)...plan.lastEntry
+        return RestoreBase { _, goal in
+            guard !plan.isSnapshotAlone else { return nil }
+            return try? self.copy(goal, within: entries, to: path) { replica in
+                replica.timeline == plan.clusterID && replica.divergenceSeconds >= snapshots.lastDivergenceSeconds
+                    && !snapshots.contains(where: replica.lacksUsers)
+            }
+        }
+    }
+
     func withLock<Value>(timeout: Duration, _ body: () throws -> Value) throws -> Value {
         let lock = try self.disk.open("\(self.directory)/lock", .create)
         defer { try? lock.close() }
@@ -54,10 +69,10 @@ package struct ReplicaFiles: Sendable {
     /// Copies the database, and rewinds the copy if it is beyond the goal or the entries.
     /// - Parameter entries: The last entry of the copy must be among them.
     /// - Returns: Nil if the replica is absent, is not suitable, or has no such state.
-    func copy(
+    private func copy(
         _ goal: ReplayGoal, within entries: ClosedRange<UInt64>, to path: String, if isSuitable: (ReplicaMetadata) -> Bool
     ) throws -> BuiltDatabase? {
-        guard try self.disk.stat(self.history) != nil else { return nil }
+        guard self.exists else { return nil }
         return try self.withLock(timeout: .seconds(10)) {
             let file = try self.disk.open(self.history, .read)
             defer { try? file.close() }
@@ -124,7 +139,7 @@ private struct UndoReader {
 
     /// Undoes every entry after `target` in a copy of the database.
     func rewind(_ path: String, to target: UInt64, disk: any Disk) throws(BoltError) {
-        let database = try BoltDatabase.open(path, disk: disk)
+        let database = try BoltDatabase.open(path, disk: disk, options: .unsynced)
         defer { try? database.close() }
         var number = self.metadata.nextChunk
         var isDone = false
@@ -156,36 +171,5 @@ extension BoltWriteTransaction {
     /// - Parameter value: Nil to remove the row.
     fileprivate func set(_ key: [UInt8], to value: [UInt8]?, in bucket: String) throws(BoltError) {
         if let value { try self.put(key, value, in: Array(bucket.utf8)) } else { try self.remove(key, in: Array(bucket.utf8)) }
-    }
-}
-
-/// Offers a restore a copy of a replica, and removes the copy if the restore does not take it.
-final class ReplicaOffer: Sendable {
-    private let files: ReplicaFiles
-    private let plan: RecoveryPath
-    private let path: String
-
-    /// Nil if the input has no replica, or the restore replays no WAL archive.
-    init?(_ input: HistoryInput, along plan: RecoveryPath?, scratch: String, disk: any Disk) {
-        guard let directory = input.replicaDirectory, let plan, !plan.segments.isEmpty, !input.overridesRecordedRelease else {
-            return nil
-        }
-        self.files = ReplicaFiles(directory, disk: disk)
-        self.plan = plan
-        self.path = "\(RecoverySource.withoutTrailingSlash(scratch)).replica"
-    }
-
-    deinit { try? self.files.disk.remove(self.path) }
-
-    /// The copy ends within the planned files, so the result is the one that they would give. The replica is only a cache, so
-    /// any error makes the restore start from the snapshot.
-    func database(for goal: ReplayGoal) -> BuiltDatabase? {
-        let snapshots = self.plan.snapshot.map { [$0] } ?? []
-        let copy = try? self.files.copy(goal, within: (snapshots.first?.lastEntry ?? 0)...self.plan.lastEntry, to: self.path) {
-            $0.timeline == self.plan.clusterID && $0.divergenceSeconds >= snapshots.lastDivergenceSeconds
-                && !snapshots.contains(where: $0.lacksUsers)
-        }
-        if copy == nil { try? self.files.disk.remove(self.path) }
-        return copy
     }
 }

@@ -110,12 +110,12 @@ package final class ArchiveTail {
 
     /// Continues with the segment after a closed one.
     private func pass(_ closed: ArchivedSegment) throws {
-        guard let name = SegmentName(self.segment), closed.name == self.segment, closed.sizeBytes == self.offset else {
+        guard closed.name == self.segment, closed.sizeBytes == self.offset else {
             throw BackupError(.damaged, "\(self.path): does not match its manifest")
         }
         try? self.whole?.file.close()
         self.whole = nil
-        self.segment = SegmentName(sequence: name.sequence &+ 1, index: closed.last.index &+ 1).description
+        self.segment = "\(closed.successor)"
         self.offset = 0
         self.nextPiece = 0
         self.previous = ""

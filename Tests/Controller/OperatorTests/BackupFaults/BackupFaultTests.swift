@@ -39,6 +39,13 @@ struct BackupFaultTests {
         #expect(await Self.run(seed) == true)
     }
 
+    @Test("With a replica, warm and cold restores are equal after each fault, and the replica catches up")
+    func seedsWithReplica() async {
+        let first = ProcessEnvironment.variable("QUORATE_SEED").flatMap { UInt64($0) } ?? 1
+        let count = ProcessEnvironment.variable("QUORATE_BACKUP_SEEDS").flatMap { UInt64($0) } ?? (isLongRun ? 500 : 6)
+        for seed in first..<first + count { _ = await Self.run(seed, hasReplica: true) }
+    }
+
     @Test("Without the read-back, some seed breaks a promise")
     func withoutReadBack() async throws {
         await #expect(throws: BrokenPromise.self) {
@@ -79,13 +86,15 @@ struct BackupFaultTests {
     }
 
     /// - Returns: Whether new writes are protected at the end; nil after a failure.
-    private static func run(_ seed: UInt64) async -> Bool? {
+    private static func run(_ seed: UInt64, hasReplica: Bool = false) async -> Bool? {
         var world: BackupFaultWorld?
         defer { world?.killController() }
         do {
             let made = try BackupFaultWorld(seed: seed)
             world = made
+            if hasReplica { made.addReplica() }
             let isHealed = try await Self.play(made, seed: seed)
+            if hasReplica, isHealed { try await made.checkReplicaFollows() }
             if !isHealed { print("seed \(seed) ends without protection:\n\(made.trace.joined(separator: "\n"))") }
             return isHealed
         } catch {

@@ -29,6 +29,8 @@ final class SourceCluster: EtcdConnector, @unchecked Sendable {
     private var index: UInt64 = 0
     /// One for each revision.
     private var events: [WatchEvent] = []
+    /// What the WAL gets in place of the next request.
+    private var plantedEntry: [UInt8]?
 
     init() throws {
         var play = Play(replicas: 1)
@@ -76,6 +78,13 @@ final class SourceCluster: EtcdConnector, @unchecked Sendable {
         try #require(self.revision == revision)
     }
 
+    /// Makes the replay of the next write differ from what the member did, while all checksums are right.
+    func plantReplayFault(makesRevision: Bool) {
+        let header = RequestHeader(id: self.initialStatus.header.memberID << 48 | 1)
+        let request = InternalRaftRequest(operation: .put(PutRequest(key: [1], value: [1])), header: header)
+        self.plantedEntry = makesRevision ? request.encoded() : []
+    }
+
     /// Records a Raft snapshot in the WAL, as etcd does after each `--snapshot-count` entries.
     func recordRaftSnapshot() throws {
         try self.log.append(WALSnapshot(index: self.index, term: self.initialStatus.raftTerm))
@@ -84,7 +93,8 @@ final class SourceCluster: EtcdConnector, @unchecked Sendable {
     private func commit(_ kind: RaftEntry.Kind, _ data: [UInt8]) throws {
         self.index += 1
         let entry = RaftEntry(kind: kind, term: self.initialStatus.raftTerm, index: self.index, data: data)
-        try self.log.append([entry], HardState(term: entry.term, vote: self.initialStatus.header.memberID, commit: self.index))
+        let logged = RaftEntry(kind: kind, term: entry.term, index: entry.index, data: self.plantedEntry.take() ?? data)
+        try self.log.append([logged], HardState(term: entry.term, vote: self.initialStatus.header.memberID, commit: self.index))
         _ = self.store.apply(entry, uptime: .zero)
     }
 

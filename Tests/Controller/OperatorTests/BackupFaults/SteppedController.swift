@@ -50,6 +50,20 @@ final class SteppedController {
         await self.executor.observer(self.archive).observeCopies(of: cluster)
     }
 
+    /// Gives the replica the result of one comparison of the members, which otherwise runs in the background.
+    /// - Returns: The revision that was hashed.
+    func compareReplica(of cluster: EtcdCluster, with source: SourceCluster) async -> Int64? {
+        var questions = DataWatch.Questions { source.connect(to: [$0], timeout: DataWatch.timeout, as: nil) }
+        questions.replicaTimeline = cluster.status.currentTimeline
+        guard var observed = self.lastInput?.observed, let membership = observed.membership,
+            let (voters, _) = try? DataWatch.plan(observed, membership).get()
+        else { return nil }
+        observed.comparison = await DataWatch.compare(voters, 1, source.revision, questions)
+        observed.comparison?.observedAt = self.clock.now()
+        _ = await self.executor.observeReplica(of: cluster, ClusterPaths(cluster), observed)
+        return observed.comparison?.agreedHash?.revision
+    }
+
     /// Reads one stride of the watch stream of a managed cluster.
     func stepWatch() async { await self.archive.watch() }
 

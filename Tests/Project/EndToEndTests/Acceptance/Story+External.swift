@@ -19,6 +19,7 @@ extension Story {
             "share the policy": self.sharePolicy,
             "drill": self.drill,
             "undelete": self.undelete,
+            "keep a warm replica": self.keepReplica,
             "recover Kubernetes objects": self.recoverObjects,
             "dashboard": self.dashboard,
             "compact during an outage": self.compactDuringOutage,

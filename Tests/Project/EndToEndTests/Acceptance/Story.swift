@@ -50,6 +50,7 @@ final class Story {
             "restore to the end of the archive": self.restoreToEnd,
             "edit a restore in a repository": self.editRestoreInRepository,
             "undelete": self.undelete,
+            "keep a warm replica": self.keepReplica,
             "recover Kubernetes objects": self.recoverObjects,
             "find an incident among routine writes": self.inspectBusyCluster,
             "dashboard": self.dashboard,
@@ -73,7 +74,7 @@ final class Story {
         "restore to the end of the archive": .processes, "edit a restore in a repository": .pods, "undelete": .processes,
         "recover Kubernetes objects": .pods, "dashboard": .pods, "delete many keys": .pods,
         "find an incident among routine writes": .processes,
-        "decrypt Secrets in a rehearsal": .processes,
+        "decrypt Secrets in a rehearsal": .processes, "keep a warm replica": .processes,
         "pin and remove a snapshot": .processes, "check and heartbeat": .processes, "lose the site and its store": .processes,
     ]
 
