@@ -17,5 +17,7 @@ spec:
         credentialsSecret: {name: s3}          # keep a copy outside Kubernetes: a restore needs it
     schedule: "0 */6 * * *"
     archive: {}
+    # Fast restores and continuous verification, from a plaintext database on the controller's disk.
+    replica: {}
     verification: {schedule: "30 3 * * *"}
     retention: {keepLast: 8, daily: 3}

@@ -24,6 +24,8 @@ spec:
       s3: {bucket: etcd-backups, endpoint: "https://s3.example.com"}
     schedule: "0 */6 * * *"
     archive: {}
+    # Fast restores and continuous verification, from a plaintext database on the controller's disk.
+    replica: {}
     verification: {schedule: "30 3 * * *"}
     retention: {keepLast: 8, daily: 3}
     # encryption: {recipients: [AGE_PUBLIC_KEY]}

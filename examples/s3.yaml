@@ -24,8 +24,10 @@ spec:
     encryption:
       # Replace this placeholder with your public key (age-keygen -y FILE). No backup is taken with it.
       recipients: [age1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq5cu47z]
-      identityFile: ./backup-identity.txt        # only restores and verification need it
+      identityFile: ./backup-identity.txt        # for restores, verification and the replica
     schedule: "*/30 * * * *"
     # Archive the WAL continuously, for point-in-time recovery.
     archive: {}
+    # Fast restores and continuous verification, from a plaintext database on the controller's disk.
+    replica: {}
     retention: {keepLast: 10, hourly: 24, daily: 7}
