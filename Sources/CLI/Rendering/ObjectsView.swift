@@ -102,11 +102,21 @@ package struct ObjectsView {
             + ["Sizes are those at revision \(report.revision), without older versions and free pages.\(writes)"]
     }
 
+    package func lines(_ report: RecordReport) -> [String] {
+        guard !report.records.isEmpty else { return ["No records found."] }
+        let rows = report.records.map { record -> [String] in
+            let names = (record.objects.first.map(Self.name) ?? "") + (record.totalObjects > 1 ? ", ..." : "")
+            return [record.id, record.time, record.verb, record.isFinished ? "yes" : "no", "\(record.totalObjects)", names]
+        }
+        let objects = self.request.record == nil ? [] : [""] + report.records.flatMap(\.objects).map(Self.name)
+        return self.table(["ID", "TIME", "COMMAND", "FINISHED", "COUNT", "OBJECTS"], rows) + objects
+    }
+
     package func lines(_ plan: ObjectPlan) -> [String] {
         var lines = [self.title(of: plan)]
         let titles: [(ObjectPlan.Action, String)] =
             [(.restore, "TO RESTORE"), (.cancelDeletion, "TERMINATING, TO KEEP")]
-            + (plan.period == nil ? [] : [(.revert, "TO REVERT")])
+            + (plan.period == nil ? [] : [(.revert, "TO REVERT"), (.remove, "TO REMOVE")])
         for (action, title) in titles {
             let groups = Dictionary(grouping: plan.objects.filter { $0.action == action }.map(\.object), by: \.resource)
             let rows = groups.sorted { $0.key < $1.key }.map { resource, objects in
@@ -120,10 +130,15 @@ package struct ObjectsView {
             }
             if !rows.isEmpty { lines += [""] + self.table([title, "COUNT", "NAMES"], rows) }
         }
-        if !plan.differences.isEmpty { lines += [""] + plan.differences.map { "  \($0)" } }
-        let reverted = plan.objects.filter { $0.differences?.isEmpty == false }
+        let removed = plan.objects.filter { $0.action == .remove }
+        if removed.count > Self.maxNames { lines += ["", "To remove:"] + removed.map { "  \(Self.name($0.object))" } }
+        let reverted = plan.objects.filter { $0.differences != nil }
+        if reverted.isEmpty, !plan.differences.isEmpty { lines += [""] + plan.differences.map { "  \($0)" } }
         for item in reverted.prefix(Self.maxListed) {
-            lines += ["", "\(Self.name(item.object)):"] + (item.differences ?? []).map { "  \($0)" }
+            let remark =
+                item.action == .restore ? " was also edited, and comes back without the edits (--deleted keeps them)" : ""
+            let differences = plan.period == nil ? plan.differences : Self.limited(item.differences ?? [])
+            lines += ["", "\(Self.name(item.object))\(remark):"] + (differences + Self.fields(of: item)).map { "  \($0)" }
         }
         if reverted.count > Self.maxListed {
             lines += ["", "-o json has the differences of \(reverted.count - Self.maxListed) more."]
@@ -131,15 +146,18 @@ package struct ObjectsView {
         lines += self.reasons("Not written", .yellow, plan.objects.filter { $0.action == .skip })
         lines += self.reasons(
             plan.period == nil ? "Cannot come back" : "Cannot be undone", .red, plan.objects.filter { $0.action == .blocked })
+        let state = self.request.removesCreated == true || self.request.record != nil ? "undone" : "there"
         let unchanged = plan.objects.count { $0.action == .unchanged }
         lines += [
-            "", "\(Human.count(plan.writeCount, "object")) to write" + (unchanged > 0 ? ", \(unchanged) already there." : "."),
+            "",
+            "\(Human.count(plan.writeCount, "object")) to write" + (unchanged > 0 ? ", \(unchanged) already \(state)." : "."),
         ]
         guard plan.writeCount > 0 else { return lines + plan.warnings }
         return lines + plan.warnings + ["These writes go straight to etcd, and bypass validation, admission and audit."]
     }
 
     private func title(of plan: ObjectPlan) -> String {
+        if let record = self.request.record { return "Undo of record \(record)" }
         if let period = plan.period {
             let time = period.firstTime.map { ", which began at \($0)" } ?? ""
             return "Undo of revisions \(period.firstRevision) to \(period.lastRevision)\(time)"
@@ -163,6 +181,7 @@ package struct ObjectsView {
         }
         var summary = "\(Human.count(result.present, "object")) present \(self.request.settleSeconds) s after the last write"
         if let count = result.reverted, count > 0 { summary += "; \(count) of them reverted" }
+        if let count = result.removed, count > 0 { summary += "; \(count) removed" }
         if result.repaired > 0 { summary += "; \(result.repaired) had to be written again" }
         if result.replaced > 0 { summary += "; controllers replaced \(result.replaced) more" }
         if let count = result.stillMissing {
@@ -175,9 +194,27 @@ package struct ObjectsView {
     private func reasons(_ title: String, _ colour: Style.Colour, _ items: [ObjectPlan.Item]) -> [String] {
         Dictionary(grouping: items) { $0.reason ?? "" }.sorted { $0.key < $1.key }.flatMap { reason, items -> [String] in
             let rest = items.count > Self.maxListed ? ["  and \(items.count - Self.maxListed) more; -o json lists all"] : []
-            return ["", "\(self.style.paint(title, colour)), because \(reason):"]
-                + items.prefix(Self.maxListed).map { "  \(Self.name($0.object))" } + rest
+            let listed = items.prefix(Self.maxListed).flatMap { item -> [String] in
+                let details = Self.fields(of: item) + (item.command.map { ["To remove it yourself:  \($0)"] } ?? [])
+                return ["  \(Self.name(item.object))"] + details.map { "    \($0)" }
+            }
+            return ["", "\(self.style.paint(title, colour)), because \(reason):"] + listed + rest
         }
+    }
+
+    static func fields(of item: ObjectPlan.Item) -> [String] {
+        [("undone", item.undone), ("conflict", item.conflicts), ("left alone", item.leftAlone)].flatMap { title, fields in
+            Self.limited(
+                (fields ?? []).map { field in
+                    let managers = field.managers.isEmpty ? "" : " (\(field.managers.joined(separator: ", ")))"
+                    return PatchScript.printable("\(title): \(field.path)\(managers)\(field.reason.map { ": \($0)" } ?? "")")
+                })
+        }
+    }
+
+    private static func limited(_ lines: [String]) -> [String] {
+        guard lines.count > Self.maxListed else { return lines }
+        return lines.prefix(Self.maxListed) + ["and \(lines.count - Self.maxListed) more; -o json lists all"]
     }
 
     private func table(_ header: [String], _ rows: [[String]]) -> [String] {
@@ -189,7 +226,7 @@ package struct ObjectsView {
             + (names.count > Self.maxNames ? " and \(names.count - Self.maxNames) more" : "")
     }
 
-    private static func name(_ object: ReportedObject) -> String {
+    static func name(_ object: ReportedObject) -> String {
         "\(object.resource)/\(object.name)" + (object.namespace.isEmpty ? "" : " -n \(object.namespace)")
     }
 

@@ -30,7 +30,10 @@ struct RecoveryAudit: Sendable {
                 if let subject {
                     let isComplete = result?.lost.isEmpty == true
                     let outcome =
-                        result.map { "ended with \($0.present) recovered and \($0.lost.count) not" }
+                        result.map {
+                            "ended with \($0.present) recovered and \($0.lost.count) not"
+                                + ($0.record.map { " (record \($0))" } ?? "")
+                        }
                         ?? "was refused or interrupted"
                     let reason = isComplete ? "ObjectsRecovered" : "ObjectRecoveryIncomplete"
                     // This task is cancelled if the client has left.

@@ -9,16 +9,34 @@ package struct Incident: Sendable {
     /// An object to revert.
     package struct Edit: Sendable {
         package var key: StorageKey
-        /// Its content at the end of the period. Nil for a record of a Helm release, which is reverted if it is marked as
-        /// uninstalled, whenever that happened.
-        package var result: ObjectContent?
-        /// For an encrypted record: whether the order of its writes suggests that mark.
-        package var seemsUninstalled = false
+        var before: KeyValue
+        /// The values that the period wrote, in order. Empty to undo everything up to the time of planning.
+        var during: [[UInt8]] = []
+        var scope = ObjectMerge.Scope.edits
+        /// A record of a Helm release is reverted if it is marked as uninstalled, whenever that happened.
+        var isHelmRecord = false
+        /// For an encrypted record: the revision after which a write suggests that mark.
+        var seemsUninstalledAfter: Int64?
     }
 
-    package let period: ReportedPeriod
+    /// An object to remove, as it was at the end of the period.
+    struct Creation: Sendable {
+        var object: ObjectSummary
+        var content: ObjectContent
+    }
+
+    package var period: ReportedPeriod
     /// Sorted by key.
     package var edits: [Edit] = []
+    var creations: [Creation] = []
+    /// By UID: the owners that older objects gained in the period, each with one such object.
+    var adopters: [String: StorageKey] = [:]
+    /// Those that were written or deleted in the period.
+    var autoscalers = Autoscalers()
+    /// The deleted objects that come back without the period's edits.
+    var editedDeletions: [StorageKey: ObjectPlan.Item] = [:]
+    /// Warnings that apply if the object is restored.
+    var remarks: [StorageKey: [String]] = [:]
     /// What is only listed.
     package var leftAlone: [ObjectPlan.Item] = []
     package var warnings: [String] = []
@@ -35,24 +53,25 @@ package struct Incident: Sendable {
     }
 }
 
-/// Finds the objects that an undo concerns, and their versions from before its period. Every call blocks.
+/// Finds the objects that an undo concerns, and the versions that it needs. Every call blocks.
 struct IncidentReader {
-    private typealias Versions = [StorageKey: (summary: ObjectSummary, content: ObjectContent)]
+    typealias Versions = [StorageKey: (summary: ObjectSummary, content: ObjectContent)]
 
     /// How many writes of a Helm record are stepped over. Each hook of an uninstall adds one.
     private static let maxHelmSteps = 20
     /// How shortly before the first change a write of an encrypted Helm record is taken for the start of an uninstall.
     private static let helmMarkAge = Duration.seconds(5)
 
-    private let request: ObjectRequest
+    let request: ObjectRequest
     private let history: HistoryReader
-    private let layout: KeyLayout
+    let layout: KeyLayout
     private let changes: PeriodChanges
+    let outcomes: [StorageKey: PeriodChanges.Outcome]
     /// The revision before the period.
     private let start: Int64
-    private var incident: Incident
-    /// The versions of Helm records from before an uninstall that had begun at `start`.
-    private var overrides: [StorageKey: KeyValue] = [:]
+    var incident: Incident
+    /// The versions that come back in place of those at `start`.
+    var overrides: [StorageKey: KeyValue] = [:]
     /// With a release: where its readable objects are. Encrypted objects elsewhere are not taken for its own.
     private var releaseNamespaces: Set<String>?
 
@@ -89,6 +108,7 @@ struct IncidentReader {
         self.history = history
         self.layout = request.layout
         self.changes = changes
+        self.outcomes = Dictionary(changes.outcomes.map { ($0.key, $0.outcome) }) { $1 }
         self.start = max(1, (request.firstRevision ?? first.revision) - 1)
         let period = ReportedPeriod(firstRevision: self.start + 1, lastRevision: last, firstTime: first.time?.rfc3339)
         self.incident = Incident(period: period, filter: filter)
@@ -106,21 +126,35 @@ struct IncidentReader {
                 // Its labels are not read, so it is listed in case it matches.
                 let isOfOtherRelease = self.request.release != nil && key.helmRecord.map { !filter.isNamed($0.release) } == true
                 guard !key.resource.hasTurnover, !isOfOtherRelease else { continue }
-                let reason = "it was both created and deleted in the period. To bring it back, start the period later"
+                let reason = "it was both created and deleted in the period. `objects undelete` brings it back"
                 self.incident.leftAlone.append(.init(key, .skip, reason: reason))
             } else if !self.request.isDeletedOnly {
                 if outcome.isNew { created.append(key) } else { changed.append(key) }
             }
         }
         let results = try self.versions(of: changed + created, at: self.incident.period.lastRevision)
-        let earlier = try self.versions(of: changed + self.incident.deleted, at: self.start)
+        var earlier = try self.versions(of: changed + self.incident.deleted, at: self.start)
         if self.request.release != nil {
             let namespaces = earlier.filter { filter.matches($0, $1.content) }.keys.map(\.namespace)
             self.releaseNamespaces = Set(namespaces + [self.request.namespace].compactMap(\.self))
         }
-        self.selectDeletions(earlier)
-        for key in changed { self.selectEdit(of: key, earlier, results) }
-        for key in created { self.list(created: key, results) }
+        let edited = changed.filter { self.selectsEdit(of: $0, earlier, results) }
+        let written = self.writtenBeforeDeletion(earlier)
+        let autoscalers = self.request.isDeletedOnly ? [] : self.outcomes.keys.filter { $0.resource.kind == Autoscalers.kind }
+        let versions = try ObjectVersions(
+            of: written, condensed: edited + autoscalers, during: self.request.period,
+            revisions: self.start...max(self.start, self.incident.period.lastRevision), from: self.history)
+        for key in autoscalers {
+            for value in versions[key].compactMap(\.value) { self.incident.autoscalers.add(key, value: value) }
+        }
+        for key in edited {
+            guard let before = versions[key].first?.kv, versions[key].count > 1 else { continue }
+            self.incident.edits.append(
+                Incident.Edit(key: key, before: before, during: versions[key].dropFirst().map(\.kv.value)))
+        }
+        self.selectDeletions(written: written, versions, &earlier)
+        for key in created.sorted() { self.select(created: key, results) }
+        try self.findAdopters()
         if !filter.splitsReleases { try self.addHelmRecords(earlier) }
         self.incident.edits.sort { $0.key < $1.key }
         self.incident.leftAlone.sort { $0.object.sortKey < $1.object.sortKey }
@@ -144,7 +178,7 @@ struct IncidentReader {
     // MARK: Selecting
 
     /// Whether an object is selected. Lists it if only its encryption keeps that from being known.
-    private mutating func selects(_ key: StorageKey, _ contents: [ObjectContent]) -> Bool {
+    mutating func selects(_ key: StorageKey, _ contents: [ObjectContent]) -> Bool {
         let filter = self.incident.filter
         if contents.contains(where: { filter.matches(key, $0) }) { return true }
         guard filter.mayMatch(key), key.helmRecord == nil, contents.allSatisfy({ $0.labels == nil }),
@@ -158,33 +192,47 @@ struct IncidentReader {
         return self.request.includesEncrypted
     }
 
-    private mutating func selectDeletions(_ earlier: Versions) {
-        for key in self.incident.deleted {
-            if let version = earlier[key], self.selects(key, [version.content]) { self.incident.selected.insert(key) }
-        }
-    }
-
-    private mutating func selectEdit(of key: StorageKey, _ earlier: Versions, _ results: Versions) {
+    /// Whether an object is selected, and its content changed. The merge decides which of the changes are edits.
+    private mutating func selectsEdit(of key: StorageKey, _ earlier: Versions, _ results: Versions) -> Bool {
         guard let before = earlier[key], let after = results[key], !before.summary.isGenerated, key.helmRecord == nil else {
-            return
+            return false
         }
         if after.content.isSame(as: before.content), self.incident.filter.matches(key, before.content) {
             self.incident.warnings += after.content.unknown.map { "Not compared: \($0)" }
         }
-        guard after.content.isEdited(since: before.content), self.selects(key, [before.content, after.content]) else { return }
+        guard !after.content.isSame(as: before.content), self.selects(key, [before.content, after.content]) else {
+            return false
+        }
         guard after.content.labels != nil || self.request.includesEncrypted else {
             let reason = "encryption hides whether a person or a controller changed it. Add --with-encrypted to revert it"
-            return self.incident.leftAlone.append(.init(key, .skip, reason: reason))
+            self.incident.leftAlone.append(.init(key, .skip, reason: reason))
+            return false
         }
-        self.incident.edits.append(Incident.Edit(key: key, result: after.content))
+        return true
     }
 
-    private mutating func list(created key: StorageKey, _ results: Versions) {
+    /// Removing an object must not take along the older objects that it has adopted, whatever the filter says about those.
+    private mutating func findAdopters() throws(RecoveryError) {
+        let namespaces = Set(self.incident.creations.map(\.object.key.namespace))
+        let older = self.outcomes.filter { key, outcome in
+            outcome.change == .changed && !key.resource.isMaintained && !namespaces.isDisjoint(with: ["", key.namespace])
+        }
+        for (key, version) in try self.versions(of: Array(older.keys), at: self.incident.period.lastRevision) {
+            for owner in version.summary.metadata?.owners ?? [] { self.incident.adopters[owner.uid] = key }
+        }
+    }
+
+    private mutating func select(created key: StorageKey, _ results: Versions) {
         guard let version = results[key], !version.summary.isGenerated, self.incident.filter.matches(key, version.content)
         else {
             return
         }
-        self.incident.leftAlone.append(.init(key, .skip, reason: "it was created in the period"))
+        let isRemovable = key.helmRecord == nil && !version.summary.isNamespaceDefault
+        if isRemovable, self.request.removesCreated == true {
+            return self.incident.creations.append(Incident.Creation(object: version.summary, content: version.content))
+        }
+        let remedy = isRemovable ? ". Add --remove-created to remove it" : ""
+        self.incident.leftAlone.append(.init(key, .skip, reason: "it was created in the period" + remedy))
         if let (release, number) = key.helmRecord, number > 1 {
             self.incident.warnings.append(
                 "Helm upgraded the release \(release.name) in the period, and its records are left alone. "
@@ -210,15 +258,18 @@ struct IncidentReader {
         let newest = records.values.compactMap { keys in keys.max { $0.helmRecord?.number ?? 0 < $1.helmRecord?.number ?? 0 } }
         var values: [KeyValue] = []
         try state.read(newest.compactMap { rows[$0.bytes] }) { values.append($0) }
-        let outcomes = Dictionary(self.changes.outcomes.filter { $0.key.helmRecord != nil }.map { ($0.key, $0.outcome) }) { $1 }
+        let outcomes = self.outcomes
         for (key, stored) in zip(newest, values) {
             let unmarked = try self.unmarkedVersion(of: key, stored)
             let isReadable = ObjectContent(stored.value).labels != nil
             guard unmarked != nil || outcomes[key] != nil || !isReadable else { continue }
-            self.overrides[key] = unmarked
+            if let unmarked { self.overrides[key] = unmarked }
             self.incident.selected.formUnion(records[key.helmRecord?.release] ?? [])
             let seemsUninstalled = !isReadable && (unmarked != nil || outcomes[key] != nil)
-            self.incident.edits.append(Incident.Edit(key: key, seemsUninstalled: seemsUninstalled))
+            let edit = Incident.Edit(
+                key: key, before: self.overrides[key] ?? stored, scope: .content, isHelmRecord: true,
+                seemsUninstalledAfter: seemsUninstalled ? self.start : nil)
+            self.incident.edits.append(edit)
             guard !isReadable, let release = key.helmRecord?.release else { continue }
             self.incident.warnings.append(
                 "The records of the Helm release \(release.name) are encrypted. If `helm list` does not show it as deployed "

@@ -90,6 +90,15 @@ package struct LiveObjects: Sendable {
         return definitions.compactMap(\.self)
     }
 
+    /// Visits the objects of a built-in kind in all namespaces.
+    func forEachObject(ofKind kind: String, _ body: (StorageKey, KeyValue) -> Void) async throws(EtcdError) {
+        guard let resource = APIResource.builtIn(named: kind) else { preconditionFailure("\(kind) is a built-in kind") }
+        try await self.list(self.layout.prefix(of: resource)) { stored in
+            if let key = self.layout.parse(stored.key) { body(key, stored) }
+            return true
+        }
+    }
+
     private func keys(in listing: ObjectListing) async throws(EtcdError) -> [StorageKey] {
         var keys: [StorageKey] = []
         try await self.list(listing.prefix, keysOnly: true) { stored in

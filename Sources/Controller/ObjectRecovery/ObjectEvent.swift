@@ -12,6 +12,7 @@ package enum ObjectEvent: Sendable, Hashable, Codable {
     case list(report: ListReport)
     /// The number of key lists that were rebuilt.
     case reindexed(count: Int)
+    case records(report: RecordReport)
     case plan(report: ObjectPlan)
     case result(report: ObjectResult)
     case failure(message: String, isRefusal: Bool)
@@ -162,11 +163,38 @@ package struct UsageReport: Sendable, Hashable, Codable {
     package var mostWritten: [Item]?
 }
 
+/// The records that undos, reverts and undeletes have left.
+package struct RecordReport: Sendable, Hashable, Codable {
+    /// One run.
+    package struct Item: Sendable, Hashable, Codable {
+        package var id: String
+        package var time: String
+        package var verb: String
+        /// False if it is still running or was interrupted.
+        package var isFinished: Bool
+        /// The first few, unless this record was asked for by its ID.
+        package var objects: [ReportedObject]
+        package var totalObjects: Int
+    }
+
+    /// Oldest first.
+    package var records: [Item]
+}
+
 /// What an undelete, a revert or an undo would write.
 package struct ObjectPlan: Sendable, Hashable, Codable {
     /// What is done with an object.
     package enum Action: String, Sendable, Hashable, Codable {
-        case restore, cancelDeletion, revert, unchanged, skip, blocked
+        case restore, cancelDeletion, revert, remove, unchanged, skip, blocked
+    }
+
+    /// A field of an edited object.
+    package struct Field: Sendable, Hashable, Codable {
+        package var path: String
+        /// The field managers that wrote it, where they are known.
+        package var managers: [String]
+        /// Why it conflicts or is left alone.
+        package var reason: String?
     }
 
     /// One object of the plan.
@@ -176,6 +204,12 @@ package struct ObjectPlan: Sendable, Hashable, Codable {
         package var reason: String?
         /// For an object that an undo reverts: a line each.
         package var differences: [String]?
+        /// The fields that are changed back, that were changed again, and that controllers changed.
+        package var undone: [Field]?
+        package var conflicts: [Field]?
+        package var leftAlone: [Field]?
+        /// A shell command that patches or deletes the object with kubectl.
+        package var command: String?
 
         package init(_ key: StorageKey, _ action: Action, reason: String? = nil) {
             self.object = ReportedObject(key)
@@ -207,7 +241,7 @@ package struct ObjectPlan: Sendable, Hashable, Codable {
         self.revision = revision
     }
 
-    package var writeCount: Int { self.objects.count { [.restore, .cancelDeletion, .revert].contains($0.action) } }
+    package var writeCount: Int { self.objects.count { [.restore, .cancelDeletion, .revert, .remove].contains($0.action) } }
 
     /// Whether an approval has anything to write, or to check after an interrupted run.
     package var hasEffect: Bool {
@@ -225,10 +259,14 @@ package struct ObjectResult: Sendable, Hashable, Codable {
     package var repaired = 0
     /// Objects that a controller replaced with an equivalent one.
     package var replaced = 0
-    /// Objects whose earlier version was written over a later one. Older controllers do not send it.
+    /// Objects whose edits were undone. Older controllers do not send it.
     package var reverted: Int?
     /// Deleted objects that the plan lists because they may belong to it, and that are still missing.
     package var stillMissing: Int?
+    /// Created objects that were removed, and have stayed away.
+    package var removed: Int?
+    /// What `undo --record` takes; nil if nothing was written.
+    package var record: String?
     package var lost: [ObjectPlan.Item] = []
 
     package init() {}

@@ -50,7 +50,7 @@ package struct ObjectHistoryReader {
             case .get, .undelete, .revert:
                 let past = try self.pastObjects(of: try self.keys())
                 return try Self.events(showing: try past.values(of: past.roots)[0], as: past.roots[0], self.request)
-            case .undo, .reindex: throw RecoveryError(.refused, "", "this needs a controller")
+            case .undo, .reindex, .records: throw RecoveryError(.refused, "", "this needs a controller")
             }
         }
     }
@@ -64,6 +64,13 @@ package struct ObjectHistoryReader {
             var past = try self.pastObjectsWithClaim(of: try self.keys())
             if self.request.verb == .undelete { past.bursts = self.bursts(around: past.state) }
             return past
+        }
+    }
+
+    /// The same for the undo of a record.
+    func pastObjects(undoing record: RecoveryRecord) throws(RecoveryError) -> PastObjects {
+        try self.history.withReplayFallback { () throws(RecoveryError) in
+            try record.pastObjects(self.request, try self.filter(), from: self.history)
         }
     }
 
@@ -114,15 +121,49 @@ package struct ObjectHistoryReader {
     private func pastObjects(of keys: [StorageKey]) throws(RecoveryError) -> PastObjects {
         let (layout, includesRelated) = (self.request.layout, self.request.verb == .undelete)
         let selection = PastObjects.selection(of: keys, layout, includesRelated: includesRelated)
-        let state =
-            if let target = self.request.target { try self.history.state(at: target, of: selection) } else {
-                try self.state(beforeDeleting: keys, of: selection)
+        if let target = self.request.target {
+            let state = try self.history.state(at: target, of: selection)
+            return try PastObjects(roots: keys, in: state, layout, includesRelated: includesRelated)
+        }
+        let deletions = try self.lastDeletions(of: keys)
+        let state = try self.history.state(beforeEarliestOf: deletions, of: selection)
+        let past = try PastObjects(roots: keys, in: state, layout, includesRelated: includesRelated)
+        try self.checkUnchanged(past, until: deletions.map(\.revision))
+        return past
+    }
+
+    /// Several objects are read at one revision, which must not be outdated for those that were deleted later.
+    /// - Parameter revisions: Where the deletion of each root began.
+    private func checkUnchanged(_ past: PastObjects, until revisions: [Int64]) throws(RecoveryError) {
+        guard let first = revisions.min(), let last = revisions.max(), first < last else { return }
+        var writes: [StorageKey: Int64] = [:]
+        let period = HistoryPeriod(firstRevision: first, lastRevision: last)
+        try self.history.forEachChange(in: KeyRange(prefix: []), during: period) { change in
+            guard !change.precedesPeriod, !change.kind.isDeletion, let key = self.request.layout.parse(change.key) else {
+                return
             }
-        return try PastObjects(roots: keys, in: state, layout, includesRelated: includesRelated)
+            if writes[key] == nil, !key.resource.hasTurnover || past.roots.contains(key) { writes[key] = change.revision }
+        }
+        for (root, end) in zip(past.roots, revisions) {
+            let planner = UndeletePlanner(roots: [root], among: past.objects, includesEncrypted: false, checks: ObjectChecks())
+            let scope = Set(planner.scope.map(\.key))
+            let outdated = writes.filter { key, revision in
+                revision < end
+                    && (scope.contains(key) || root.isContainer && [key.namespace, key.definitionName].contains(root.name))
+            }
+            guard let key = outdated.keys.min() else { continue }
+            throw RecoveryError(
+                .refused, "",
+                "\(key.argument) was still written after the first of these deletions; undelete \(root.argument) separately")
+        }
     }
 
     /// The state before the earliest of the keys' last deletions.
     private func state(beforeDeleting keys: [StorageKey], of selection: KeySelection) throws(RecoveryError) -> PastState {
+        try self.history.state(beforeEarliestOf: try self.lastDeletions(of: keys), of: selection)
+    }
+
+    private func lastDeletions(of keys: [StorageKey]) throws(RecoveryError) -> [Deletion] {
         var deletions: [Deletion] = []
         for key in keys {
             guard let deletion = try self.history.lastDeletion(of: key.bytes, since: self.request.since) else {
@@ -134,22 +175,7 @@ package struct ObjectHistoryReader {
             }
             deletions.append(deletion)
         }
-        let revisions = deletions.map(\.revision)
-        if let first = revisions.min(), let last = revisions.max(), first < last {
-            let ends = Dictionary(zip(keys.map(\.bytes), revisions)) { $1 }
-            var edited: [UInt8]?
-            try self.history.forEachChange(
-                in: KeyRange(prefix: []), during: HistoryPeriod(firstRevision: first, lastRevision: last)
-            ) {
-                if !$0.precedesPeriod, $0.revision < ends[$0.key] ?? 0 { edited = $0.key }
-            }
-            if let key = edited.flatMap(self.request.layout.parse) {
-                throw RecoveryError(
-                    .refused, "", "\(key.argument) was still written after the first of these deletions; undelete it separately"
-                )
-            }
-        }
-        return try self.history.state(beforeEarliestOf: deletions, of: selection)
+        return deletions
     }
 
     /// They only add advice to a plan, so they are worth no replay, and nothing is said if they cannot be read.

@@ -8,7 +8,7 @@ package import Platform
 package struct ObjectRequest: Sendable, Hashable, Codable {
     /// The subcommands of `quorate objects`.
     package enum Verb: String, Sendable, Hashable, Codable {
-        case changes, history, get, list, export, usage, undelete, revert, undo, reindex
+        case changes, history, get, list, export, usage, undelete, revert, undo, reindex, records
 
         /// Whether it writes to the cluster once it is approved.
         package var writes: Bool { [.undelete, .revert, .undo].contains(self) }
@@ -67,6 +67,12 @@ package struct ObjectRequest: Sendable, Hashable, Codable {
     package var allowsUnusedKey = false
     /// Names from ``ObjectCheck/skippableNames``. It is optional because older clients do not send it.
     package var skippedChecks: [String]?
+    /// For an undo: whether to remove the objects that the period created. Older clients send none of these three.
+    package var removesCreated: Bool?
+    /// The ID of the record to show, or to undo instead of a period.
+    package var record: String?
+    /// Whether the plan has a kubectl command for each edit.
+    package var showsPatches: Bool?
     package var isApproved = false
     /// The ID of the plan that was approved; nil to approve any.
     package var plan: String?
@@ -86,6 +92,9 @@ package struct ObjectRequest: Sendable, Hashable, Codable {
     var period: HistoryPeriod {
         HistoryPeriod(start: self.since, end: self.until, firstRevision: self.firstRevision, lastRevision: self.lastRevision)
     }
+
+    /// Whether it selects objects by type or namespace, or excludes some.
+    var isNarrowed: Bool { self.resource != nil || self.namespace != nil || self.excluded?.isEmpty == false }
 
     /// The objects that are named.
     package var names: [Name] {
@@ -134,19 +143,27 @@ package struct ObjectRequest: Sendable, Hashable, Codable {
         if self.resource?.split(separator: ",", omittingEmptySubsequences: false).contains("") == true {
             return "A type must not be empty."
         }
+        if self.showsPatches == true {
+            if ![.undo, .revert].contains(self.verb) { return "-o patch is only for `objects undo` and `objects revert`." }
+            if self.isApproved { return "-o patch only prints commands. Leave out --approve, and run them." }
+        }
         return self.problemOfVerb
     }
 
     private var problemOfVerb: String? {
         switch self.verb {
-        case .changes, .usage, .reindex: return nil
+        case .changes, .usage, .reindex, .records: return nil
         case .list, .export: return self.isBeforeDelete && self.namespace == nil ? "--before-delete requires --namespace." : nil
         case .history, .get, .revert:
             return self.names.count == 1 ? nil : "Name one object as TYPE/NAME, such as deployment/web."
         case .undelete:
             return (1...Self.maxNames).contains(self.names.count)
                 ? nil : "Name 1 to \(Self.maxNames) objects as TYPE/NAME, such as deployment/web. For more, use `objects undo`."
+        case .undo where self.record != nil:
+            let isAlone = self.period == HistoryPeriod() && self.selector == nil && self.release == nil && !self.isDeletedOnly
+            return isAlone ? nil : "--record takes no period, and can be narrowed only by type, --namespace and --exclude."
         case .undo:
+            if self.isDeletedOnly, self.removesCreated == true { return "Give either --deleted or --remove-created." }
             guard let firstRevision else {
                 let isByTime = self.since != nil && self.lastRevision == nil
                 return isByTime ? nil : "Give --since, or --since-revision. `objects changes` shows when the incident began."

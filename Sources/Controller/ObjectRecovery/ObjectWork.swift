@@ -47,6 +47,17 @@ private struct ObjectWork: Sendable {
     let cancellation = Cancellation()
 
     func run() async throws {
+        let records = RecoveryRecords(in: ClusterPaths(self.sources.cluster).cluster.dataDirectory, self.sources.running.disk)
+        if self.request.verb == .records {
+            return try await blocking { try records.events(listing: self.request.record) }.forEach(self.emit)
+        }
+        let record = self.request.verb == .undo ? try await blocking { try self.request.record.map(records.read) } : nil
+        if let record, let restore = self.sources.cluster.status.lastRestore,
+            record.header.startRevision < restore.startRevision
+        {
+            throw RecoveryError(
+                .refused, "", "this record is from before the cluster's last restore; give --since and --until instead")
+        }
         let scratch = try await self.sources.makeScratch()
         defer { scratch.remove() }
         let members = try await self.sources.members()
@@ -68,7 +79,7 @@ private struct ObjectWork: Sendable {
                 try await self.sources.awaitArchive(members) && self.sources.cluster.status.backup.recoveryWindow != nil
             if isArchived { files.recentKeyLists = await self.sources.recentKeyLists(members) }
             // A revision does not say which timeline it means.
-            let isByTime = self.request.revision == nil && self.request.firstRevision == nil
+            let isByTime = self.request.revision == nil && self.request.firstRevision == nil && record == nil
             files.backups = try await self.sources.backups(members, includesEarlierTimelines: isByTime)
         } else if let events = try await self.getFromCluster(live, definitions, members) {
             return events.forEach(self.emit)
@@ -78,8 +89,12 @@ private struct ObjectWork: Sendable {
         guard self.request.verb.writes else {
             return try await self.read(files, snapshot, scratch.path, definitions) { try $0.read() }.forEach(self.emit)
         }
-        let past = try await self.read(files, snapshot, scratch.path, definitions) { try $0.pastObjects() }
-        let recovery = ObjectWriteBack(self.request, past, client: client, clock: self.sources.running.clock, emit: self.emit) {
+        let past = try await self.read(files, snapshot, scratch.path, definitions) { reader in
+            try record.map(reader.pastObjects(undoing:)) ?? reader.pastObjects()
+        }
+        let recovery = ObjectWriteBack(
+            self.request, past, client: client, clock: self.sources.running.clock, records: records, emit: self.emit
+        ) {
             try self.sources.checkQuota(for: $0, members)
         }
         try await recovery.run()

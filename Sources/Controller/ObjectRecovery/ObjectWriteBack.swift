@@ -10,6 +10,8 @@ internal import Recovery
 struct ObjectWriteBack: Sendable {
     /// How often an object is written before a controller that keeps deleting it has its way.
     static let maxAttempts = 4
+    /// How often a guarded write is prepared again because the object changed after it was read.
+    static let maxGuardFailures = 20
     /// Limits the whole run if different objects keep disappearing.
     private static let maxRounds = 100
 
@@ -17,18 +19,21 @@ struct ObjectWriteBack: Sendable {
     private let past: PastObjects
     private let live: LiveObjects
     private let writer: UndeleteWriter
+    private let recorder: RecoveryRecorder
     private let emit: @Sendable (ObjectEvent) -> Void
     private let checkQuota: @Sendable ([Int]) throws -> Void
 
     /// - Parameter checkQuota: Throws unless the database has room for rows of these sizes.
     init(
         _ request: ObjectRequest, _ past: PastObjects, client: any KeyValueClient, clock: any WallClock,
+        records: RecoveryRecords,
         emit: @escaping @Sendable (ObjectEvent) -> Void, checkQuota: @escaping @Sendable ([Int]) throws -> Void
     ) {
         self.request = request
         self.past = past
         self.live = LiveObjects(client, request.layout)
         self.writer = UndeleteWriter(client: client, clock: clock)
+        self.recorder = RecoveryRecorder(request, in: records, writer: self.writer)
         self.emit = emit
         self.checkQuota = checkQuota
     }
@@ -44,15 +49,28 @@ struct ObjectWriteBack: Sendable {
         var current = CurrentObjects()
         try await self.refresh(&current, planner)
         current.equivalents = try await self.equivalents(of: planner.scope, in: current)
-        var reverts = UndoReverts(self.request, self.past, live: self.live, writer: self.writer)
-        try await reverts.plan()
+        // An edited object that was deleted with its owner or namespace after the period is restored instead.
+        let gone = Set(planner.scope.map(\.key).filter { current.objects[$0]?.isTerminating != false })
+        var reverts = UndoReverts(self.request, live: self.live, recorder: self.recorder)
+        if let incident {
+            try await reverts.plan(incident.edits.filter { !gone.contains($0.key) }, autoscalers: incident.autoscalers)
+        }
+        var removals = UndoRemovals(incident, self.request.layout, live: self.live, recorder: self.recorder)
+        try await removals.plan()
         // A record of a Helm release is both restored if it is missing, and reverted if it is marked.
         let steps = planner.steps(given: current).filter { !reverts.plans($0.object.key) }
         // A plan promises which objects exist afterwards. That holds while a deletion proceeds, and after an interrupted run.
-        let promised = (steps.filter { !$0.isBlocked }.map(\.object) + reverts.promised).sorted { $0.key < $1.key }
-        var plan = self.makePlan(identifiedBy: promised.map { $0.key.bytes + " \($0.modRevision)".utf8 })
-        plan.objects = steps.map(ObjectPlan.Item.init) + reverts.items + (incident?.leftAlone ?? [])
-        plan.warnings = current.warnings(onUndeleting: steps) + reverts.warnings + (incident?.warnings ?? [])
+        let promised = steps.filter { !$0.isBlocked }.map { step -> [UInt8] in
+            let mark = incident?.editedDeletions[step.object.key] == nil ? "" : " without edits"
+            return step.object.key.bytes + " \(step.object.modRevision)\(mark)".utf8
+        }
+        var plan = self.makePlan(identifiedBy: promised + reverts.identity + removals.identity)
+        for step in steps { self.add(step, to: &plan) }
+        let restored = Set(plan.objects.map(\.object))
+        let leftAlone = (incident?.leftAlone ?? []).filter { !restored.contains($0.object) }
+        plan.objects += reverts.items + removals.items + leftAlone
+        plan.warnings += current.warnings(onUndeleting: steps) + reverts.warnings
+        plan.warnings += removals.warnings + (incident?.warnings ?? [])
         plan.warnings += current.advice(onUndeleting: planner.scope, roots: self.past.roots, at: plan.revision)
         let encrypted = try await self.missing(planner.possibleDependents.map(\.key))
         plan.objects += encrypted.map {
@@ -60,16 +78,34 @@ struct ObjectWriteBack: Sendable {
         }
         let others = try await self.deletedTogether(with: Set(planner.scope.map(\.key)), except: Set(encrypted))
         plan.objects += others
-        let writes = steps.filter { $0.expectedRevision != nil }.map(\.object) + reverts.writes
-        guard try self.isApproved(plan, writes) else { return }
-        var result = try await self.undelete(planner, steps, current, &reverts)
-        try await reverts.check(into: &result)
+        let sizes = steps.filter { $0.expectedRevision != nil }.map { $0.object.size + $0.object.key.bytes.count }
+        guard try self.isApproved(plan, sizes + reverts.writeSizes) else { return }
+        var result = try await self.undelete(planner, steps, current, &reverts, &removals)
+        if incident != nil { try await reverts.check(into: &result) }
+        try await removals.check(into: &result)
+        result.lost += leftAlone.filter { $0.action == .blocked }
+        result.record = await self.recorder.finish()
         let stillMissing = try await self.missing(incident?.undecided ?? []).count + others.count + encrypted.count
         result.stillMissing = stillMissing > 0 ? stillMissing : nil
         self.emit(.result(report: result))
     }
 
     // MARK: Planning
+
+    private func add(_ step: UndeletePlanner.Step, to plan: inout ObjectPlan) {
+        var item = ObjectPlan.Item(step)
+        let key = step.object.key
+        if item.action == .restore { plan.warnings += self.past.incident?.remarks[key] ?? [] }
+        if let edited = self.past.incident?.editedDeletions[key] {
+            if item.action == .restore { item = edited }
+            if item.action == .cancelDeletion {
+                plan.warnings.append(
+                    "\(key.argument) is terminating, and keeps the edits of the period. To undo them afterwards, use `objects "
+                        + "revert \(key.argument) --to-revision \(plan.revision)`.")
+            }
+        }
+        plan.objects.append(item)
+    }
 
     private func missing(_ keys: [StorageKey]) async throws -> [StorageKey] {
         let existing = try await self.live.read(keys, known: [:])
@@ -109,7 +145,8 @@ struct ObjectWriteBack: Sendable {
     }
 
     private func makePlan(identifiedBy parts: [[UInt8]]) -> ObjectPlan {
-        let digest = SHA256.hash(Array(parts.joined(separator: [0]))).prefix(6).reduce(0) { $0 << 8 | UInt64($1) }
+        let sorted = parts.sorted { $0.lexicographicallyPrecedes($1) }
+        let digest = SHA256.hash(Array(sorted.joined(separator: [0]))).prefix(6).reduce(0) { $0 << 8 | UInt64($1) }
         var plan = ObjectPlan(id: String(digest, radix: 16), roots: self.past.roots, revision: self.past.state.revision)
         plan.period = self.past.incident?.period
         plan.deletionTime = self.past.state.deletionTime?.rfc3339
@@ -118,10 +155,12 @@ struct ObjectWriteBack: Sendable {
 
     /// Shows the plan.
     /// - Returns: Whether to carry it out.
-    private func isApproved(_ plan: ObjectPlan, _ writes: [ObjectSummary]) throws -> Bool {
+    private func isApproved(_ plan: ObjectPlan, _ sizes: [Int]) throws -> Bool {
         self.emit(.plan(report: plan))
-        if !writes.isEmpty { try self.checkQuota(writes.map { $0.size + $0.key.bytes.count }) }
+        if !sizes.isEmpty { try self.checkQuota(sizes) }
         guard self.request.isApproved, plan.hasEffect else { return false }
+        // The ID of a revert depends on what it overwrites, so it has changed if the approval is repeated.
+        if self.request.verb == .revert, plan.writeCount == 0 { return true }
         guard self.request.plan ?? plan.id == plan.id else {
             throw RecoveryError(.refused, "", "nothing was written, because the plan has changed since the preview")
         }
@@ -155,7 +194,8 @@ struct ObjectWriteBack: Sendable {
     /// Writes what is missing until everything has stayed for the requested time. A deletion that is still under way, or a
     /// garbage collector that has not seen the owner yet, can remove objects again.
     private func undelete(
-        _ planner: UndeletePlanner, _ approved: [UndeletePlanner.Step], _ initial: CurrentObjects, _ reverts: inout UndoReverts
+        _ planner: UndeletePlanner, _ approved: [UndeletePlanner.Step], _ initial: CurrentObjects, _ reverts: inout UndoReverts,
+        _ removals: inout UndoRemovals
     ) async throws -> ObjectResult {
         let expected = Set(approved.filter { $0.expectedRevision != nil || $0.decision == .exists }.map(\.object.key))
         var (steps, current) = (approved.filter { expected.contains($0.object.key) }, initial)
@@ -163,6 +203,7 @@ struct ObjectWriteBack: Sendable {
         var failures: [StorageKey: String] = [:]
         var edited: [StorageKey: [UInt8]] = [:]
         var (rounds, quietSeconds) = (0, 0)
+        var hasOtherWrites = !reverts.writeSizes.isEmpty || removals.items.contains { $0.action == .remove }
         while true {
             let due = steps.filter { step in
                 let limit = step.object.isUnfinishedJob ? 1 : Self.maxAttempts
@@ -184,11 +225,15 @@ struct ObjectWriteBack: Sendable {
                     steps = planner.steps(given: current).filter { expected.contains($0.object.key) }
                     continue
                 }
-            } else if reverts.isWritten, quietSeconds >= self.request.settleSeconds {
+            } else if !hasOtherWrites, quietSeconds >= self.request.settleSeconds {
                 break
             }
             // After the restored objects, which the earlier versions may refer to.
-            if !reverts.isWritten { try await reverts.write() }
+            if hasOtherWrites {
+                try await reverts.write()
+                try await removals.write()
+                hasOtherWrites = false
+            }
             try await self.pause(after: quietSeconds)
             quietSeconds += 1
             try await self.refresh(&current, planner)
@@ -242,7 +287,7 @@ struct ObjectWriteBack: Sendable {
                 let value = try step.checkedValue(earlier: earlier.value, current: edited[key])
                 items.append(UndeleteWriter.Item(key: earlier.key, value: value, expectedRevision: revision))
             }
-            outcomes += zip(keys, try await self.writer.write(items, stopsAtFailure: true))
+            outcomes += zip(keys, try await self.recorder.write(items, stopsAtFailure: true))
             if outcomes.last?.1 != .back { break }
             self.emit(.progress(phase: "Writing", done: Int64(batch.upperBound), total: Int64(steps.count)))
         }
@@ -263,40 +308,24 @@ struct ObjectWriteBack: Sendable {
 
     private func revert(_ object: ObjectSummary) async throws {
         let old = try await blocking { try self.past.values(of: [object.key])[0] }
-        let now = try await self.live.value(of: object.key)
-        let revert = ObjectRevert(to: old.value, from: now?.value)
-        var plan = self.makePlan(identifiedBy: [old.key, old.value, revert.identity])
-        let (write, checks) = (revert.write(of: object), self.request.checks)
-        let current = try await self.read([object.key], after: CurrentObjects()) { _ in checks.lookups(for: write) }
-        let obstacle = revert.obstacle ?? checks.conflict(write, in: current)
-        plan.objects = [
-            .init(object.key, obstacle != nil ? .blocked : revert.isNeeded ? .revert : .unchanged, reason: obstacle)
-        ]
-        if plan.writeCount > 0 {
-            plan.differences = revert.differences(showsSecrets: self.request.showsSecrets)
-            plan.warnings = checks.skippedConflicts(write, in: current) + current.uncheckedRisks(of: [object]) + revert.warnings
-        }
+        var reverts = UndoReverts(self.request, live: self.live, recorder: self.recorder)
+        try await reverts.plan([Incident.Edit(key: object.key, before: old, scope: .content)])
+        var plan = self.makePlan(identifiedBy: reverts.identity)
+        plan.objects = reverts.items
+        plan.differences = reverts.items.flatMap { $0.differences ?? [] }
+        plan.warnings = reverts.warnings
         if object.key.isContainer {
             let narrowing = object.key.resource == .namespaces ? "-n \(object.key.name)" : object.key.name
             plan.warnings.append(
                 "A revert changes only this object, and not its contents. For those, use `quorate objects undo \(narrowing) "
                     + "--since-revision \(plan.revision + 1)`.")
         }
-        guard try self.isApproved(plan, plan.writeCount > 0 ? [object] : []), let now else { return }
-        if plan.writeCount > 0 {
-            let item = UndeleteWriter.Item(key: old.key, value: old.value, lease: now.lease, expectedRevision: now.modRevision)
-            switch try await self.writer.write([item])[0] {
-            case .back: break
-            case .changedMeanwhile: throw RecoveryError(.refused, "", "the object changed while it was written; try again")
-            case .failed(let reason): throw RecoveryError(.disk, "", "the cluster refused the write: \(reason)")
-            }
-        }
+        guard try self.isApproved(plan, reverts.writeSizes) else { return }
+        try await reverts.write()
         for second in 0..<self.request.settleSeconds { try await self.pause(after: second) }
-        let final = try await self.currentValue(of: object.key)
         var result = ObjectResult()
-        if let reason = revert.loss(in: final?.value) { result.lost = [.init(object.key, .blocked, reason: reason)] }
-        result.present = 1 - result.lost.count
-        result.reverted = min(result.present, plan.writeCount)
+        try await reverts.check(into: &result)
+        result.record = await self.recorder.finish()
         self.emit(.result(report: result))
     }
 }

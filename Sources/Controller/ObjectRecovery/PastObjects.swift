@@ -13,7 +13,7 @@ package struct PastObjects: Sendable {
     /// Sorted by key. The roots are among them.
     package private(set) var objects: [ObjectSummary] = []
     private let rows: [[UInt8]: PastState.Row]
-    /// Older versions that stand in for those of the state.
+    /// Versions that replace those of the state, or that it lacks.
     private var overrides: [StorageKey: KeyValue] = [:]
 
     /// A test for the keys that ``init(roots:in:_:includesRelated:)`` reads.
@@ -56,11 +56,11 @@ package struct PastObjects: Sendable {
 
     private mutating func readSummaries(_ layout: KeyLayout) throws(RecoveryError) {
         var objects: [ObjectSummary] = []
-        try self.state.read(self.rows.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.value)) { stored in
-            let version = layout.parse(stored.key).flatMap { self.overrides[$0] } ?? stored
-            if let object = ObjectSummary(version, layout) { objects.append(object) }
+        try self.state.read(Array(self.rows.values)) { stored in
+            if let object = ObjectSummary(stored, layout), self.overrides[object.key] == nil { objects.append(object) }
         }
-        self.objects = objects
+        objects += self.overrides.values.compactMap { ObjectSummary($0, layout) }
+        self.objects = objects.map { ($0.key.bytes, $0) }.sorted { $0.0.lexicographicallyPrecedes($1.0) }.map(\.1)
     }
 
     /// Includes the empty name of cluster-scoped objects. Those are the only ones that it holds in memory.
@@ -88,10 +88,11 @@ package struct PastObjects: Sendable {
 
     /// Reads the values of some of ``objects``, in the given order. Blocks.
     package func values(of keys: [StorageKey]) throws(RecoveryError) -> [KeyValue] {
-        var values: [KeyValue] = []
-        try self.state.read(keys.compactMap { self.rows[$0.bytes] }) { values.append($0) }
+        var stored: [[UInt8]: KeyValue] = [:]
+        try self.state.read(keys.compactMap { self.rows[$0.bytes] }) { stored[$0.key] = $0 }
+        let values = keys.compactMap { self.overrides[$0] ?? stored[$0.bytes] }
         guard values.count == keys.count else { throw RecoveryError(.notFound, "", "an object is not in the earlier state") }
-        return zip(keys, values).map { self.overrides[$0] ?? $1 }
+        return values
     }
 }
 

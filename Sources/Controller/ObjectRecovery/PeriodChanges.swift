@@ -24,6 +24,20 @@ struct PeriodChanges {
         var creation: Point?
         /// How often its key was removed.
         var deletionCount = 0
+        /// For each deletion, the revisions from its beginning until the name was in use again.
+        var absences: [Range<Int64>] = []
+        /// Whether it has a version in the period that is not being deleted.
+        var isWritten = false
+
+        fileprivate mutating func track(_ change: HistoryReader.Change) {
+            let open = self.absences.last.flatMap { $0.upperBound == .max ? $0.lowerBound : nil }
+            if change.kind.isDeletion {
+                if open == nil { self.absences.append(change.revision ..< .max) }
+            } else {
+                self.isWritten = true
+                if let open { self.absences[self.absences.count - 1] = open..<max(open, change.revision) }
+            }
+        }
     }
 
     private(set) var outcomes: [(key: StorageKey, outcome: Outcome)] = []
@@ -97,6 +111,7 @@ struct PeriodChanges {
         defer {
             if isFirst, kind == .created { outcome?.creation = point }
             if kind == .deleted { outcome?.deletionCount += 1 }
+            outcome?.track(change)
             if change.time == nil {
                 let undated = Self.range(outcome?.undated, with: change.revision)
                 outcome?.undated = undated

@@ -11,10 +11,12 @@ struct UndeleteWriter: Sendable {
         var lease: Int64 = 0
         /// The mod revision that the key must have; 0 if it must be missing.
         var expectedRevision: Int64 = 0
+        /// Whether the key is deleted instead.
+        var isRemoval = false
     }
 
     enum Outcome: Sendable, Hashable {
-        /// It is there as it was.
+        /// It was written or removed as requested.
         case back
         /// Somebody wrote it first, or wrote and deleted it.
         case changedMeanwhile
@@ -90,7 +92,8 @@ struct UndeleteWriter: Sendable {
         var request = TxnRequest()
         for item in items {
             request.compare.append(.modRevision(of: item.key, .equal, item.expectedRevision))
-            request.success.append(.put(PutRequest(key: item.key, value: item.value, lease: item.lease)))
+            let put = PutRequest(key: item.key, value: item.value, lease: item.lease)
+            request.success.append(item.isRemoval ? .deleteRange(DeleteRangeRequest(key: item.key)) : .put(put))
         }
         // One item needs no question, and its value may need all the room there is.
         if items.count > 1 { request.failure = items.map { .range(RangeRequest(key: $0.key, keysOnly: true)) } }
@@ -110,6 +113,7 @@ struct UndeleteWriter: Sendable {
         let found = try await self.retrying { () async throws(EtcdError) in
             try await self.client.range(RangeRequest(key: item.key)).kvs.first
         }
+        if item.isRemoval { return found == nil ? .back : .changedMeanwhile }
         return found?.value == item.value && found?.lease == item.lease ? .back : .changedMeanwhile
     }
 

@@ -1,6 +1,7 @@
 import KubernetesStorage
 import ObjectRecovery
 import Testing
+import YAML
 
 @Suite("Checks of recovered Kubernetes objects")
 struct ObjectCheckTests {
@@ -285,16 +286,15 @@ struct ObjectCheckTests {
             "spec: {persistentVolumeReclaimPolicy: Delete, claimRef: {namespace: shop, name: gone, uid: a}}",
             "spec: {persistentVolumeReclaimPolicy: Retain, claimRef: {namespace: shop, name: gone, uid: a}}",
         ],
+        [
+            "scale-down", "statefulsets/shop/a",
+            "spec: {replicas: 1, persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}}",
+            "spec: {replicas: 3, persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}}",
+        ],
         ["immutable-field", "minions/a", "spec: {}", "spec: {podCIDR: 10.244.1.0/24}"],
         ["immutable-field", "pods/shop/a", "spec: {}", "spec: {nodeName: a}"],
-        ["immutable-field", "minions/detached", "status: {volumesAttached: [{name: a}]}", "status: {}"],
-        ["immutable-field", "minions/mounted", "status: {}", "status: {volumesInUse: [a]}"],
-        ["immutable-field", "pods/shop/ended", "status: {phase: Running}", "status: {phase: Failed}"],
         ["immutable-field", "pods/shop/debugged", "spec: {}", "spec: {ephemeralContainers: [{name: a}]}"],
-        ["immutable-field", "jobs/shop/failed", "status: {}", "status: {conditions: [{type: Failed, status: 'True'}]}"],
-        ["immutable-field", "jobs/shop/running", "status: {succeeded: 1}", "status: {succeeded: 2}"],
         ["immutable-field", "leases/shop/a", "spec: {holderIdentity: a}", "spec: {holderIdentity: b}"],
-        ["immutable-field", "resourceclaims/shop/a", "status: {reservedFor: [{uid: a}]}", "status: {reservedFor: [{uid: b}]}"],
         ["immutable-field", "servicecidrs/a", "spec: {cidrs: [10.0.0.0/16]}", "spec: {cidrs: [10.0.0.0/16, 'fd00::/112']}"],
         ["immutable-field", "persistentvolumes/pinned", "spec: {}", "spec: {nodeAffinity: {required: {}}}"],
         ["immutable-field", "persistentvolumes/tuned", "spec: {}", "spec: {volumeAttributesClassName: fast}"],
@@ -330,6 +330,12 @@ struct ObjectCheckTests {
         ["persistentvolumes/tuned", "spec: {volumeAttributesClassName: slow}", "spec: {volumeAttributesClassName: fast}"],
         ["services/specs/shop/a", "spec: {clusterIPs: [10.0.0.7]}", "spec: {clusterIPs: [10.0.0.7]}"],
         ["minions/a", "spec: {podCIDR: 10.244.1.0/24}", "spec: {podCIDR: 10.244.1.0/24}"],
+        ["minions/detached", "status: {volumesAttached: [{name: a}]}", "status: {}"],
+        ["minions/mounted", "status: {}", "status: {volumesInUse: [a]}"],
+        ["pods/shop/ended", "status: {phase: Running}", "status: {phase: Failed}"],
+        ["jobs/shop/failed", "status: {}", "status: {conditions: [{type: Failed, status: 'True'}]}"],
+        ["jobs/shop/running", "status: {succeeded: 1}", "status: {succeeded: 2}"],
+        ["resourceclaims/shop/a", "status: {reservedFor: [{uid: a}]}", "status: {reservedFor: [{uid: b}]}"],
         ["minions/reordered", "status: {volumesInUse: [a, b]}", "status: {volumesInUse: [b, a]}"],
         ["pods/shop/a", "status: {phase: Pending}", "status: {phase: Running}"],
         ["jobs/shop/a", "status: {}", "status: {conditions: [{type: Suspended, status: 'True'}]}"],
@@ -344,6 +350,8 @@ struct ObjectCheckTests {
             try await cluster.put(row[0], "metadata: {labels: {changed: 'yes'}}, \(row[2])")
             try await cluster.put(row[0] + "-other", row[2])
             #expect(try await cluster.recover(request).plan.writeCount == 1)
+            let (reverted, other) = (try await cluster.object(row[0]), try await cluster.object(row[0] + "-other"))
+            #expect(reverted["status"] == other["status"])
         }
     }
 

@@ -23,6 +23,9 @@ final class ObjectCluster {
     private let log: WriteAheadLog
     private var index: UInt64 = 0
     private(set) var revision: Int64 = 1
+    /// Whether the writes of recoveries reach the WAL too.
+    var archivesRecoveries = false
+    var records: RecoveryRecords { RecoveryRecords(in: "/cluster", self.disk) }
 
     private init() async throws {
         self.store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 1))
@@ -80,6 +83,11 @@ final class ObjectCluster {
         return Dictionary(uniqueKeysWithValues: all.map { (String(decoding: $0.key.dropFirst(10), as: UTF8.self), $0.value) })
     }
 
+    /// The objects without the bookkeeping that undoing an edit adds.
+    static func fields(of contents: [String: [UInt8]]) throws -> [String: Node] {
+        try contents.mapValues { try DecodedObject($0, revision: nil).withoutManagedFields().node }
+    }
+
     func object(_ path: String) async throws -> Node {
         let value = try await self.contents()[path]
         return try DecodedObject(try #require(value), revision: nil).node
@@ -125,7 +133,13 @@ final class ObjectCluster {
         let reader = try self.reader(request)
         let reports = Mutex<(plan: ObjectPlan?, result: ObjectResult?)>((nil, nil))
         let client = ReactingClient(store: self.store, react: react)
-        try await ObjectWriteBack(request, try reader.pastObjects(), client: client, clock: TestClock.skippingSleeps()) {
+        let past = try request.record.map { try reader.pastObjects(undoing: self.records.read($0)) } ?? reader.pastObjects()
+        defer {
+            for write in client.writes.withLock({ $0 }) where self.archivesRecoveries {
+                #expect(throws: Never.self) { try self.append(.txn(write)) }
+            }
+        }
+        try await ObjectWriteBack(request, past, client: client, clock: TestClock.skippingSleeps(), records: self.records) {
             event in
             if case .plan(let plan) = event { reports.withLock { $0.plan = plan } }
             if case .result(let result) = event { reports.withLock { $0.result = result } }
@@ -153,7 +167,7 @@ final class ObjectCluster {
 private final class ReactingClient: KeyValueClient {
     private let store: EmbeddedStore
     private let react: @Sendable (EmbeddedStore, Int) async throws -> Void
-    private let writes = Atomic(0)
+    let writes = Mutex<[TxnRequest]>([])
 
     init(store: EmbeddedStore, react: @escaping @Sendable (EmbeddedStore, Int) async throws -> Void) {
         self.store = store
@@ -163,8 +177,9 @@ private final class ReactingClient: KeyValueClient {
     func txn(_ request: TxnRequest) async throws(EtcdError) -> TxnResponse {
         let response = try await self.store.txn(request)
         guard !request.compare.isEmpty, response.succeeded else { return response }
+        self.writes.withLock { $0.append(request) }
         do {
-            try await self.react(self.store, self.writes.add(1, ordering: .relaxed).newValue)
+            try await self.react(self.store, self.writes.withLock { $0.count })
         } catch {
             throw EtcdError(.aborted, "\(error)")
         }

@@ -16,7 +16,7 @@ struct ObjectUndoTests {
     private static let installed =
         "metadata: {annotations: {meta.helm.sh/release-name: shop, meta.helm.sh/release-namespace: shop}}"
 
-    private static func undo(since revision: Int64, _ change: (inout ObjectRequest) -> Void = { _ in }) -> ObjectRequest {
+    static func undo(since revision: Int64, _ change: (inout ObjectRequest) -> Void = { _ in }) -> ObjectRequest {
         var request = ObjectRequest(.undo)
         request.firstRevision = revision
         request.isApproved = true
@@ -29,11 +29,13 @@ struct ObjectUndoTests {
     func period() async throws {
         try await ObjectCluster.run { cluster in
             let scaled =
-                "metadata: {managedFields: [{manager: kube-controller-manager, subresource: scale}]}, spec: {replicas: 9}"
+                "metadata: {managedFields: [{manager: k3s, operation: Update, subresource: scale, "
+                + "fieldsV1: {'f:spec': {'f:replicas': {}}}}]}, spec: {replicas: 9}"
             for path in ["namespaces/shop", "clusterroles/reader", "deployments/shop/gone"] { try await cluster.put(path) }
             for name in ["edited", "status", "scaled", "again"] {
                 try await cluster.put("deployments/shop/\(name)", "spec: {replicas: 1}")
             }
+            try await cluster.put("horizontalpodautoscalers/shop/a", "spec: {scaleTargetRef: {kind: Deployment, name: scaled}}")
             try await cluster.put("replicasets/shop/gone-1", owners: ["deployments/shop/gone"])
             try await cluster.put("replicasets/shop/pruned", owners: ["deployments/shop/status"])
             try await cluster.put("pods/shop/gone-1-a", owners: ["replicasets/shop/gone-1"])
@@ -56,7 +58,7 @@ struct ObjectUndoTests {
             let preview = try await cluster.recover(request).plan
             #expect(try await cluster.contents() == expected)
             #expect(preview.names(.restore) == ["reader", "gone", "gone-1"] && preview.names(.revert) == ["edited"])
-            #expect(preview.names(.skip) == ["new"] && preview.names(.blocked) == ["again"])
+            #expect(preview.names(.skip) == ["scaled", "new"] && preview.names(.blocked) == ["again"])
             #expect(preview.objects.compactMap(\.differences) == [["spec.replicas: 2 -> 1"]])
 
             // A status update does not outdate the plan, and neither does an interrupted run.
@@ -65,9 +67,12 @@ struct ObjectUndoTests {
             await #expect(throws: EtcdError.self) { try await cluster.recover(request) { _, _ in throw CancellationError() } }
             let result = try await cluster.recover(request).result
             #expect(result?.present == 4 && result?.reverted == 1 && result?.lost.map(\.object.name) == ["again"])
-            for path in ["clusterroles/reader", "deployments/shop/gone", "replicasets/shop/gone-1", "deployments/shop/edited"] {
+            for path in ["clusterroles/reader", "deployments/shop/gone", "replicasets/shop/gone-1"] {
                 expected[path] = before[path]
             }
+            let edited = try await cluster.object("deployments/shop/edited")
+            #expect(edited["spec"]?["replicas"] == .int(1) && edited["status"]?["ready"] == .int(2))
+            expected["deployments/shop/edited"] = try await cluster.contents()["deployments/shop/edited"]
             #expect(try await cluster.contents() == expected)
         }
     }
@@ -144,7 +149,8 @@ struct ObjectUndoTests {
                 ($0.lastRevision, $0.isDeletedOnly) = (period.lastRevision, true)
             }
             let (plan, result) = try await cluster.recover(request)
-            #expect(try await cluster.contents() == expected && result?.lost == [])
+            #expect(try await ObjectCluster.fields(of: cluster.contents()) == ObjectCluster.fields(of: expected))
+            #expect(result?.lost == [])
             request.plan = plan.id
             #expect(try await cluster.recover(request).plan.writeCount == 0)
         }

@@ -5,6 +5,7 @@ import KubernetesStorage
 import Platform
 import Recovery
 import Testing
+import YAML
 
 @testable import ObjectRecovery
 
@@ -221,7 +222,6 @@ struct ObjectWriteBackTests {
         try await ObjectCluster.run { cluster in
             let path = "deployments/shop/web"
             try await cluster.put(path, "spec: {replicas: 1}")
-            let original = try await cluster.contents()
             var request = ObjectRequest(.revert, "deploy/web") { $0.revision = cluster.revision }
             try await cluster.put(path, "spec: {replicas: 2}")
             request.isApproved = false
@@ -236,7 +236,9 @@ struct ObjectWriteBackTests {
             let synced = PutRequest(key: ObjectCluster.key(path), value: try await cluster.contents()[path] ?? [])
             #expect(try await cluster.recover(request) { store, _ in _ = try await store.put(synced) }.result?.lost.count == 1)
             #expect(try await cluster.recover(request).result?.present == 1)
-            #expect(try await cluster.contents() == original)
+            let object = try await cluster.object(path)
+            #expect(object["spec"]?["replicas"] == .int(1) && object["status"]?["ready"] == .int(2))
+            #expect(try await cluster.recover(request).result?.reverted == 0)
             try await cluster.put(path, uid: "new")
             #expect(try await cluster.recover(request).plan.names(.blocked) == ["web"])
         }

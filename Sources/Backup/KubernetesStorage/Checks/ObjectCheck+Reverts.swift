@@ -12,6 +12,18 @@ extension ObjectCheck {
                 + "To revert other fields, edit and apply the output of `objects get --for-apply`"
         }
     }
+
+    /// With the retention policy `whenScaled: Delete`, a StatefulSet deletes the claims of the replicas that it loses.
+    static let scaleDown = ObjectCheck("scale-down") { write, _ in
+        guard write.object.key.resource.kind == "StatefulSet", let (merged, current) = write.versions,
+            merged[path: ["spec", "persistentVolumeClaimRetentionPolicy", "whenScaled"]]?.string == "Delete"
+        else { return nil }
+        let replicas: [Int128] = [merged, current].map { $0[path: ["spec", "replicas"]]?.int ?? 1 }
+        let starts: [Int128] = [merged, current].map { $0[path: ["spec", "ordinals", "start"]]?.int ?? 0 }
+        guard replicas[0] < replicas[1] || starts[0] != starts[1] else { return nil }
+        return "it would lose replicas, and Kubernetes would delete their PersistentVolumeClaims. "
+            + "Undo a period without the scaling, or edit it with kubectl"
+    }
 }
 
 /// A field that a revert must not change, or not in some way.
@@ -25,24 +37,17 @@ private struct ProtectedField {
     static func all(of kind: String?, current: Node) -> [ProtectedField] {
         switch kind {
         case "Node":
-            // The attach/detach controller writes `volumesAttached` only when it attaches or detaches, and so never repairs it.
             Self.fields(Self.setOnce, "spec.podCIDR", "spec.podCIDRs", "spec.providerID")
-                + Self.fields(Self.sameElements, "status.volumesAttached", "status.volumesInUse")
         case "Pod":
             Self.fields(Self.setOnce, "spec.nodeName", "spec.ephemeralContainers")
-                + Self.fields(Self.finalPhase, "status.phase")
         case "PersistentVolume":
             Self.fields(Self.setOnce, "spec.capacity.storage", "spec.nodeAffinity")
                 + Self.fields(Self.staysSet, "spec.volumeAttributesClassName")
         case "PersistentVolumeClaim":
             Self.fields(Self.setOnce, "spec.resources.requests.storage", "spec.storageClassName")
-                + Self.fields(Self.staysSet, "status.currentVolumeAttributesClassName")
-        // Without the reservation of a running pod, its device is deallocated and given to another.
-        case "ResourceClaim": Self.fields(Self.setOnce, "status.allocation", "status.reservedFor")
-        // The status is the only record of the pods that have finished.
-        case "Job":
-            Self.fields(Self.finalConditions, "status.conditions")
-                + Self.fields(Self.setOnce, "status.succeeded", "status.failed")
+                + Self.fields(Self.staysSet, "spec.volumeAttributesClassName").filter { _ in
+                    current["status"]?["currentVolumeAttributesClassName"] != nil
+                }
         // The earlier holder would lead at once, while the current one continues until its renew deadline.
         case "Lease": Self.fields(Self.setOnce, "spec.holderIdentity")
         case "ServiceCIDR": Self.fields(Self.setOnce, "spec.cidrs")
@@ -59,20 +64,4 @@ private struct ProtectedField {
     private static func setOnce(_ earlier: Node?, _ current: Node?) -> Bool { current != nil && current != earlier }
 
     private static func staysSet(_ earlier: Node?, _ current: Node?) -> Bool { current != nil && earlier == nil }
-
-    private static func sameElements(_ earlier: Node?, _ current: Node?) -> Bool {
-        Set(earlier?.sequence ?? []) != Set(current?.sequence ?? [])
-    }
-
-    private static func finalPhase(_ earlier: Node?, _ current: Node?) -> Bool {
-        ["Succeeded", "Failed"].contains(current?.string) && current != earlier
-    }
-
-    private static func finalConditions(_ earlier: Node?, _ current: Node?) -> Bool {
-        func reached(_ conditions: Node?) -> Set<String> {
-            let types = (conditions?.sequence ?? []).filter { $0["status"]?.string == "True" }.compactMap { $0["type"]?.string }
-            return Set(types).intersection(["Complete", "Failed", "FailureTarget", "SuccessCriteriaMet"])
-        }
-        return !reached(current).isSubset(of: reached(earlier))
-    }
 }

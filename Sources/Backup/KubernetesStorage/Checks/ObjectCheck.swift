@@ -42,7 +42,7 @@ package struct ObjectCheck: Sendable {
         .exclusive("provider-id", .nodes, remedy: "Use that Node, or delete it first"),
         .exclusive("device-allocation", .resourceClaims, remedy: "Apply the output of `objects get --for-apply`"),
         .exclusive("default-priority", .priorityClasses, remedy: "Unset globalDefault there first"),
-        .backend, .immutableField,
+        .backend, .immutableField, .scaleDown,
     ]
 
     /// The names that `--skip-check` accepts.

@@ -11,8 +11,6 @@ package struct ObjectRevert: Sendable {
         self.current = current
     }
 
-    package var isNeeded: Bool { self.earlier != self.current }
-
     private static let remedy = "apply the output of `objects get --for-apply`"
 
     /// Why the two values are not versions of one live object.
@@ -48,42 +46,10 @@ package struct ObjectRevert: Sendable {
         return write
     }
 
-    /// Changes whenever what would be overwritten does, apart from the status. It may hold secrets.
-    package var identity: [UInt8] {
-        self.current.flatMap(Self.decode)?.cleanedForApply().node.json() ?? self.current ?? []
-    }
-
-    package func differences(showsSecrets: Bool) -> [String] {
-        guard let before = Self.decode(self.earlier), let now = self.current.flatMap(Self.decode) else { return [] }
-        return before.differences(from: now, showsSecrets: showsSecrets)
-    }
-
-    /// The same, without the status and what else the cluster sets.
+    /// A line for each difference, without the status and what else the cluster sets.
     package func contentDifferences(showsSecrets: Bool) -> [String] {
         guard let before = Self.decode(self.earlier), let now = self.current.flatMap(Self.decode) else { return [] }
         return before.cleanedForApply().differences(from: now.cleanedForApply(), showsSecrets: showsSecrets)
-    }
-
-    package var warnings: [String] {
-        guard let before = Self.decode(self.earlier), let now = self.current.flatMap(Self.decode) else {
-            return ["The object is encrypted or malformed, so its versions and their UIDs were not compared."]
-        }
-        return Set(before.unknown + now.unknown).sorted().map { "Not compared: \($0)." }
-    }
-
-    /// Why a later value shows that the revert did not last. Controllers may update the status and their own annotations.
-    package func loss(in value: [UInt8]?) -> String? {
-        guard let value, !DeletionTracker.isTerminating(value) else { return "it was deleted after the revert" }
-        guard value != self.earlier else { return nil }
-        guard let wanted = Self.decode(self.earlier), let found = Self.decode(value) else {
-            return "it was written again after the revert, and cannot be decoded to compare it"
-        }
-        let content = [wanted, found, self.current.flatMap(Self.decode)].map { $0?.cleanedForApply().node }
-        let bodies = content.map { $0?.mapping?.entries.filter { $0.key != "metadata" } }
-        // The second case is a revert of only labels or annotations.
-        guard bodies[0] != bodies[1] || content[0] != content[1] && content[1] == content[2] else { return nil }
-        return
-            "\(found.fieldManager(since: wanted) ?? "another client") changed it again. If it is applied from Git, revert it there"
     }
 
     private static func decode(_ value: [UInt8]) -> DecodedObject? { try? DecodedObject(value, revision: nil) }

@@ -126,7 +126,7 @@ package struct ObjectSummary: Sendable, Hashable {
     }
 
     /// Whether Kubernetes creates it in each new namespace.
-    var isNamespaceDefault: Bool {
+    package var isNamespaceDefault: Bool {
         let identity = (self.key.resource.kind ?? "", self.key.name)
         return identity == ("ServiceAccount", "default") || identity == ("ConfigMap", "kube-root-ca.crt")
     }

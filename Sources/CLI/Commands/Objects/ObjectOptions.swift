@@ -7,7 +7,7 @@ internal import Platform
 /// The options of every `objects` subcommand. `-n` is the objects' namespace, so that of the cluster is part of `--cluster`.
 struct ObjectOptions: ParsableArguments {
     enum Format: String, ExpressibleByArgument, CaseIterable {
-        case json, yaml
+        case json, yaml, patch
     }
 
     @Option(name: [.short, .long], help: ArgumentHelp("The namespace of the objects.", valueName: "name"))
@@ -23,7 +23,7 @@ struct ObjectOptions: ParsableArguments {
     @Option(name: .long, help: ArgumentHelp("kube-apiserver's --etcd-prefix.", valueName: "prefix"))
     var etcdPrefix = KeyLayout.defaultPrefix
 
-    @Option(name: .shortAndLong, help: ArgumentHelp("The output format.", valueName: "format"))
+    @Option(name: .shortAndLong, help: ArgumentHelp("The output format. Only undo and revert have patch.", valueName: "format"))
     var output: Format?
 
     @OptionGroup(title: "Controller") var connection: ConnectionOptions
@@ -45,6 +45,7 @@ struct ObjectOptions: ParsableArguments {
         var request = ObjectRequest(verb)
         request.etcdPrefix = self.etcdPrefix
         request.namespace = self.namespace
+        if self.output == .patch { request.showsPatches = true }
         var pairs = words.map { $0.split(separator: "/", omittingEmptySubsequences: false).map(String.init) }
         if pairs.allSatisfy({ $0.count == 1 }) { pairs = words.dropFirst().map { [words[0], $0] } }
         guard let first = pairs.first, pairs.allSatisfy({ $0.count == 2 }) else { return request }

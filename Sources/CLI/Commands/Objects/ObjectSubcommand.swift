@@ -104,8 +104,12 @@ extension ObjectSubcommand {
         case .usage(let report): try print(report, view.lines(report))
         case .list(let report): try print(report, view.lines(report))
         case .reindexed(let count): try print(["rebuilt": count], ["Rebuilt \(Human.count(count, "key list"))."])
+        case .records(let report): try print(report, view.lines(report))
+        case .plan(let report) where self.options.output == .patch: output.write(PatchScript(report).text)
         case .plan(let report): try print(report, view.lines(report))
-        case .result(let report): try print(report, view.lines(report))
+        case .result(let report):
+            let undo = report.record.map { ["", "To undo these writes:  \(self.undoCommand(forRecord: $0))"] } ?? []
+            try print(report, undo + view.lines(report))
         }
     }
 
@@ -114,7 +118,7 @@ extension ObjectSubcommand {
         let approval = plan.map { self.approval(of: $0, cluster: cluster) } ?? ""
         let retry = plan != nil && self.request.isApproved ? "\nTo try the plan above again:  \(approval)" : ""
         switch last {
-        case .changes?, .history?, .object?, .usage?, .list?, .reindexed?: return
+        case .changes?, .history?, .object?, .usage?, .list?, .reindexed?, .records?: return
         case .failure(let message, let isRefusal)?: throw CommandError(isRefusal ? .unsafe : .failed, message + retry)
         case .result(let result)?:
             guard result.lost.isEmpty else {
@@ -127,6 +131,11 @@ extension ObjectSubcommand {
                 isEmpty
                     ? "nothing that matches was deleted or edited in this period"
                     : "nothing can be recovered, for the reasons above")
+        case .plan(let plan)? where self.options.output == .patch:
+            let count = PatchScript(plan).omittedCount
+            if count > 0 {
+                throw CommandError(.failed, "the commands leave out \(Human.count(count, "object")); see the comments")
+            }
         case .plan(let plan)? where !self.request.isApproved:
             if plan.writeCount > 0 { throw CommandError.preview("Nothing was written. To approve:  \(approval)") }
         default:
@@ -151,12 +160,21 @@ extension ObjectSubcommand {
         return self.command(words + self.server.words)
     }
 
+    private func undoCommand(forRecord id: String) -> String {
+        var words = ["objects", "undo", "--record", id]
+        if let cluster = self.options.cluster { words += ["--cluster", cluster] }
+        if self.options.etcdPrefix != KeyLayout.defaultPrefix { words += ["--etcd-prefix", self.options.etcdPrefix] }
+        return self.command(words + self.server.words)
+    }
+
     private static func words(selecting request: ObjectRequest, _ period: ReportedPeriod) -> [String] {
         var words = [request.resource].compactMap(\.self) + (request.isDeletedOnly ? ["--deleted"] : [])
         for (flag, value) in [("-n", request.namespace), ("-l", request.selector), ("--release", request.release)] {
             if let value { words += [flag, value] }
         }
         words += (request.excluded ?? []).flatMap { ["--exclude", $0] }
+        if let record = request.record { return words + ["--record", record] }
+        if request.removesCreated == true { words.append("--remove-created") }
         if let since = request.since, let until = request.until, until < SystemClock().now() {
             return words + ["--since", since.rfc3339, "--until", until.rfc3339]
         }

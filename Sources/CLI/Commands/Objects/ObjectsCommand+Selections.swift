@@ -67,17 +67,21 @@ extension ObjectsCommand {
         static let configuration = CommandConfiguration(
             abstract: "Put back what was deleted or changed in a period, in all namespaces.",
             discussion: """
-                Restores deleted objects and reverts edited ones to their state before the period. What controllers maintain \
-                is left out. Objects that were created in the period are listed and left alone, and one that was edited again \
-                afterwards is a conflict. `objects changes` prints this command for each burst of deletions.
+                Restores deleted objects, and changes back the fields that the period edited. The status, what controllers \
+                maintain and later changes stay. A field that was changed again is a conflict, and holds its object back. \
+                `objects changes` prints this command for each burst of deletions.
 
-                The writes go straight to etcd, so they bypass admission and audit. An interrupted run can be repeated.
+                The writes go straight to etcd, so they bypass admission and audit; -o patch prints kubectl commands instead. \
+                An interrupted run can be repeated. Each run leaves a record, which --record undoes.
 
                 Examples:
                   quorate objects undo --release shop -n shop --since 30m
                   quorate objects undo --deleted -l team=payments --since 1h
                   quorate objects undo deployments -n shop --since 20m --until 10m
                   quorate objects undo --since-revision 41950 --exclude ns/test
+                  quorate objects undo -n shop --since 20m --remove-created
+                  quorate objects undo deployments -n shop --since 20m -o patch
+                  quorate objects undo --record 20270102-080043-5f1c
                 """)
 
         @OptionGroup var filter: ObjectFilterOptions
@@ -90,7 +94,11 @@ extension ObjectsCommand {
         var until: Timestamp?
         @Option(name: .long, help: ArgumentHelp("The first revision to undo.", valueName: "n")) var sinceRevision: Int64?
         @Option(name: .long, help: ArgumentHelp("The last revision to undo.", valueName: "n")) var untilRevision: Int64?
-        @Flag(name: .long, help: "Undo only deletions.") var deleted = false
+        @Flag(name: .long, help: "Undo only deletions. Objects return with their last content.") var deleted = false
+        @Flag(name: .long, help: "Also remove the objects that were created in the period.") var removeCreated = false
+        @Option(
+            name: .long, help: ArgumentHelp("Undo an earlier undo, revert or undelete instead of a period.", valueName: "id"))
+        var record: String?
         @Flag(name: .long, help: "Include the encrypted objects whose edits, labels or release cannot be read.")
         var withEncrypted =
             false
@@ -110,9 +118,34 @@ extension ObjectsCommand {
             request.firstRevision = self.sinceRevision
             request.lastRevision = self.untilRevision
             request.isDeletedOnly = self.deleted
+            request.removesCreated = self.removeCreated
+            request.record = self.record
             request.includesEncrypted = self.withEncrypted
             request.showsSecrets = self.showSecrets
             request.skippedChecks = self.checks.skipCheck
+            return request
+        }
+    }
+
+    struct Records: ObjectSubcommand {
+        static let configuration = CommandConfiguration(
+            abstract: "List earlier undos, reverts and undeletes, or the objects of one.",
+            discussion: """
+                The controller keeps the last 100 records of each cluster. `objects undo --record` undoes one.
+
+                Examples:
+                  quorate objects records
+                  quorate objects records 20270102-080043-5f1c
+                """)
+
+        @Argument(help: "The record whose objects to list.") var id: String?
+        @OptionGroup var options: ObjectOptions
+
+        var files: ObjectFileOptions? { nil }
+
+        var request: ObjectRequest {
+            var request = self.options.request(.records)
+            request.record = self.id
             return request
         }
     }

@@ -18,7 +18,7 @@ struct ObjectsCommand: ParsableCommand {
             """,
         subcommands: [
             Changes.self, History.self, Get.self, List.self, Export.self, Usage.self, Undo.self, Undelete.self, Revert.self,
-            Reindex.self,
+            Records.self, Reindex.self,
         ])
 
     private static var objectHelp: ArgumentHelp { ArgumentHelp("The object, such as deployment/web.", valueName: "type/name") }
@@ -183,13 +183,15 @@ struct ObjectsCommand: ParsableCommand {
 
     struct Revert: ObjectSubcommand {
         static let configuration = CommandConfiguration(
-            abstract: "Replace an object with an earlier version of itself.",
+            abstract: "Change an object's fields back to those of an earlier version.",
             discussion: """
-                The write goes straight to etcd, so it bypasses validation, admission and audit.
+                The status stays, and the generation rises. The write goes straight to etcd, so it bypasses validation, \
+                admission and audit. To keep those, run the kubectl command that -o patch prints.
 
                 Examples:
                   quorate objects revert deployment/web -n shop --to-revision 41950
                   quorate objects revert secret/db -n shop --to-time 2h --approve
+                  quorate objects revert cm/settings -n shop --to-time 2h -o patch
                 """)
 
         @Argument(help: ObjectsCommand.objectHelp) var object: [String]

@@ -56,16 +56,49 @@ extension Story {
             try await self.objects(["objects", "undo", "--since-revision", "\(bad)", "--settle", "0"], exitCode: 3))
         let exported = try await self.objects(["objects", "export", "cm", "-n", "store"])
         try #require(exported.contains("second"), "\(exported)")
+
+        let extra = "/registry/configmaps/store/extra"
+        let first = try await put(settings, "ConfigMap", body: #","data":{"mode":"bad"}"#)
+        let last = try await put(extra, "ConfigMap")
+        _ = try await put(settings, "ConfigMap", body: #","data":{"mode":"bad","later":"kept"}"#)
+        try await self.undoEditAndItsRecord(first...last, edited: settings, created: extra)
         if self.external == nil { try await self.readBeforeRestore() }
         // The ledger does not know these keys.
-        for key in [namespace, settings] { _ = try await connection.deleteRange(DeleteRangeRequest(key: Array(key.utf8))) }
+        for key in [namespace, settings, extra] {
+            _ = try await connection.deleteRange(DeleteRangeRequest(key: Array(key.utf8)))
+        }
+    }
+
+    private func undoEditAndItsRecord(_ period: ClosedRange<Int64>, edited: String, created: String) async throws {
+        func require(mode: String, hasCreated: Bool) async throws {
+            let values = try await self.clients.list().values
+            let data = try Node.read(json: try #require(values[edited]))["data"]
+            try #require(data?["mode"]?.string == mode && data?["later"]?.string == "kept")
+            try #require((values[created] != nil) == hasCreated)
+        }
+        let undo = ["objects", "undo", "--settle", "0"]
+        let selection = [
+            "--since-revision", "\(period.lowerBound)", "--until-revision", "\(period.upperBound)", "--remove-created",
+        ]
+        let script = try await self.objects(undo + selection + ["-o", "patch"])
+        try #require(script.contains("\nkubectl patch configmaps/settings -n store "), "\(script)")
+        let output = try await self.approve(try await self.objects(undo + selection, exitCode: 3))
+        try await require(mode: "second", hasCreated: false)
+
+        let flag = try #require(output.firstRange(of: "--record "), "\(output)")
+        let id = String(output[flag.upperBound...].prefix { !$0.isWhitespace })
+        let record = try await self.objects(["objects", "records", id])
+        try #require(record.contains("configmaps/settings -n store"), "\(record)")
+        try await self.approve(try await self.objects(undo + ["--record", id], exitCode: 3))
+        try await require(mode: "bad", hasCreated: true)
     }
 
     /// Runs the command that a preview prints.
-    private func approve(_ preview: String) async throws {
+    @discardableResult
+    private func approve(_ preview: String) async throws -> String {
         let line = try #require(preview.split(separator: "\n").last { $0.contains(" --approve ") }, "\(preview)")
         let approval = String(line[try #require(line.firstRange(of: "quorate ")).lowerBound...])
-        try await self.workspace.run(self.deployment.cli.prefix { $0 != "quorate" } + ["sh", "-c", approval])
+        return try await self.workspace.run(self.deployment.cli.prefix { $0 != "quorate" } + ["sh", "-c", approval])
     }
 
     /// An earlier step restored the cluster. Its previous timeline has the writer's keys, but no objects.

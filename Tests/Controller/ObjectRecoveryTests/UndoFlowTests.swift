@@ -1,0 +1,197 @@
+import EmbeddedStore
+import EtcdAPI
+import EtcdWire
+import KubernetesStorage
+import Platform
+import Recovery
+import Testing
+import YAML
+
+@testable import ObjectRecovery
+
+@Suite("Undoing edits, creations and earlier recoveries")
+struct UndoFlowTests {
+    private func undo(
+        _ first: Int64, in cluster: ObjectCluster, _ change: (inout ObjectRequest) -> Void = { _ in }
+    ) -> ObjectRequest {
+        var request = ObjectUndoTests.undo(since: first, change)
+        request.lastRevision = cluster.revision
+        return request
+    }
+
+    private func undo(record id: String?) throws -> ObjectRequest {
+        let id = try #require(id)
+        return ObjectUndoTests.undo(since: 1) { ($0.firstRevision, $0.record) = (nil, id) }
+    }
+
+    @Test("An approval survives unrelated changes and a repetition, but not a conflict")
+    func approval() async throws {
+        try await ObjectCluster.run { cluster in
+            let path = "example.com/zones/shop/a"
+            try await cluster.put(path, "metadata: {generation: 1}, spec: {image: good, env: db, size: 1}")
+            try await cluster.put(path, "metadata: {generation: 2}, spec: {image: bad, size: 1}")
+            var request = self.undo(cluster.revision, in: cluster) { $0.isApproved = false }
+            let plan = try await cluster.recover(request).plan
+            #expect(plan.objects.first?.undone?.map(\.path).sorted() == ["spec.env", "spec.image"])
+            try await cluster.put(path, "metadata: {generation: 3}, spec: {image: other, size: 1}")
+            let conflicting = try await cluster.recover(request).plan
+            #expect(conflicting.id != plan.id && conflicting.objects.first?.conflicts?.map(\.path) == ["spec.image"])
+
+            try await cluster.put(
+                path, "metadata: {generation: 4}, spec: {image: bad, size: 3}, status: {observedGeneration: 4}")
+            (request.isApproved, request.plan) = (true, plan.id)
+            #expect(try await cluster.recover(request).result?.reverted == 1)
+            let repeated = try await cluster.recover(request).result
+            #expect(repeated?.lost == [] && repeated?.record == nil)
+            let object = try await cluster.object(path)
+            #expect(object["spec"] == .mapping(["env": "db", "image": "good", "size": .int(3)]))
+            #expect(object["metadata"]?["generation"] == .int(5) && object["status"]?["observedGeneration"] == .int(4))
+        }
+    }
+
+    @Test("A deleted object returns from before its deletion began", arguments: [true, false])
+    func lastVersion(isDeletedOnly: Bool) async throws {
+        try await ObjectCluster.run { cluster in
+            let path = "configmaps/shop/db"
+            try await cluster.put("namespaces/shop")
+            try await cluster.put(path, "data: {password: leaked}")
+            let first = cluster.revision + 1
+            try await cluster.put(path, "data: {password: rotated}")
+            for name in ["lock", "new"] { try await cluster.put("configmaps/shop/\(name)") }
+            try await cluster.delete("configmaps/shop/lock")
+            try await cluster.put("namespaces/shop", terminating: true)
+            try await cluster.put(path, "data: {password: wiped}")
+            try await cluster.delete(path, "configmaps/shop/new", "namespaces/shop")
+            try cluster.compact()
+            let plan = try await cluster.recover(self.undo(first, in: cluster) { $0.isDeletedOnly = isDeletedOnly }).plan
+            #expect(try await cluster.object(path)["data"]?["password"]?.string == (isDeletedOnly ? "rotated" : "leaked"))
+            #expect(plan.names(.skip) == (isDeletedOnly ? ["lock"] : ["lock", "new"]))
+            #expect(plan.objects.contains { $0.undone != nil } == !isDeletedOnly)
+        }
+    }
+
+    @Test("An object that was replaced and then deleted returns as its replacement, and an owner's replacement stays")
+    func replacements() async throws {
+        try await ObjectCluster.run { cluster in
+            let (path, owned, owner) = ("configmaps/shop/db", "configmaps/shop/owned", "example.com/zones/shop/a")
+            for path in [path, owner] { try await cluster.put(path) }
+            try await cluster.put(owned, owners: [owner])
+            let first = cluster.revision + 1
+            try await cluster.delete(path, owned)
+            try await cluster.put(path, uid: "second")
+            try await cluster.put(owned, owners: [owner], uid: "other", "data: {a: b}")
+            try await cluster.delete(path)
+            let (plan, result) = try await cluster.recover(self.undo(first, in: cluster) { $0.isDeletedOnly = true })
+            #expect(try await cluster.object(path)["metadata"]?["uid"] == "second")
+            #expect(plan.names(.skip) == ["owned"] && result?.lost == [])
+        }
+    }
+
+    @Test("An undelete of several names refuses to bring back outdated contents")
+    func severalNames() async throws {
+        try await ObjectCluster.run { cluster in
+            for path in ["namespaces/a", "namespaces/b", "configmaps/b/x"] { try await cluster.put(path) }
+            try await cluster.delete("namespaces/a")
+            try await cluster.put("configmaps/b/x", "data: {a: new}")
+            try await cluster.delete("namespaces/b", "configmaps/b/x")
+            let request = ObjectRequest(.undelete, "ns/a") { $0.moreObjects = [.init(resource: "ns", name: "b")] }
+            let error = await #expect(throws: RecoveryError.self) { try await cluster.recover(request) }
+            #expect(error?.code == .refused)
+        }
+    }
+
+    @Test("A created object is removed only if nothing else is lost or bypassed")
+    func removals() async throws {
+        try await ObjectCluster.run { cluster in
+            try await cluster.put("secrets/shop/old")
+            let first = cluster.revision + 1
+            let manual = [
+                "namespaces/new", "pods/shop/pod", "services/specs/shop/service", "deployments/shop/top", "roles/shop/adopter",
+            ]
+            let others = ["configmaps/shop/a", "configmaps/shop/changed", "configmaps/shop/replaced", "roles/shop/raced"]
+            for path in manual + others { try await cluster.put(path) }
+            try await cluster.put("secrets/shop/old", owners: ["roles/shop/adopter"])
+            try await cluster.put("statefulsets/shop/db", owners: ["deployments/shop/top"])
+            try await cluster.put("persistentvolumeclaims/shop/data", owners: ["statefulsets/shop/db"])
+            try await cluster.put("configmaps/shop/finalized", "metadata: {finalizers: [example.com/cleanup]}")
+            try await cluster.putEncrypted("secrets/shop/hidden")
+            let request = self.undo(first, in: cluster) { $0.removesCreated = true }
+            try await cluster.put(others[1], "data: {a: b}")
+            try await cluster.put(others[2], uid: "new")
+            let before = try await cluster.contents()
+            let race = PutRequest(key: ObjectCluster.key(others[3]), value: before["roles/shop/adopter"] ?? [])
+            let (plan, result) = try await cluster.recover(request) { store, _ in _ = try await store.put(race) }
+            #expect(plan.names(.remove) == ["a", "raced"] && result?.removed == 1 && result?.lost.count == 10)
+            #expect(try await Set(before.keys).subtracting(cluster.contents().keys) == [others[0]])
+            let commands = plan.objects.filter { $0.action == .blocked }.compactMap(\.command)
+            #expect(commands.count == 7 && commands.contains("kubectl delete deployments.apps/top -n shop"))
+        }
+    }
+
+    @Test("A record undoes exactly its writes, also after an interruption", arguments: [1, 2, nil])
+    func record(interruptedAfter count: Int?) async throws {
+        try await ObjectCluster.run { cluster in
+            cluster.archivesRecoveries = true
+            for name in ["gone", "edited", "other"] { try await cluster.put("configmaps/shop/\(name)", "data: {a: hunter2}") }
+            let first = cluster.revision + 1
+            try await cluster.delete("configmaps/shop/gone")
+            for name in ["edited", "new"] { try await cluster.put("configmaps/shop/\(name)", "data: {a: bad}") }
+            var expected = try await cluster.contents()
+            let run = try? await cluster.recover(self.undo(first, in: cluster) { $0.removesCreated = true }) { _, writes in
+                if writes == count { throw CancellationError() }
+            }
+            #expect((run == nil) == (count != nil))
+            try await cluster.put("configmaps/shop/other", "data: {a: later}")
+            expected["configmaps/shop/other"] = try await cluster.contents()["configmaps/shop/other"]
+
+            let listed = try #require(try Self.list(cluster.records).first)
+            #expect(listed.totalObjects == count ?? 3 && listed.isFinished == (count == nil))
+            let file = try cluster.disk.contents(of: "/cluster/.object-records/\(listed.id).jsonl")
+            #expect(!String(decoding: file, as: UTF8.self).contains("hunter2"))
+            #expect(try await cluster.recover(self.undo(record: listed.id)).result?.lost == [])
+            #expect(try await ObjectCluster.fields(of: cluster.contents()) == ObjectCluster.fields(of: expected))
+            #expect(try await cluster.recover(self.undo(record: listed.id)).plan.writeCount == 0)
+        }
+    }
+
+    @Test("A stored record is read despite a torn line, and the oldest records are removed")
+    func storedRecords() throws {
+        let disk = SimulatedDisk(seed: 1)
+        let sample = """
+            {"etcdPrefix":"/registry","startRevision":7,"time":"2027-01-02T08:00:43Z","verb":"undo"}
+            {"digest":"00112233aabbccdd","expectedRevision":5,"key":"/registry/configmaps/shop/a"}
+            {"expectedRevision":6,"key":"/registry/configmaps/shop/b"}
+            {"expectedRev
+            """
+        try disk.makeDirectory("/cluster/.object-records")
+        try disk.open("/cluster/.object-records/1.jsonl", .createNew).write(Array(sample.utf8), at: 0)
+        let records = RecoveryRecords(in: "/cluster", disk)
+        let record = try records.read("1")
+        #expect(record.objects.map(\.key.name) == ["a", "b"])
+        for _ in 0..<RecoveryRecords.maxCount { _ = try records.create(record.header) }
+        #expect(try Self.list(records).count == RecoveryRecords.maxCount)
+        #expect(throws: RecoveryError.self) { try records.read("1") }
+    }
+
+    @Test("Patches are quoted for the shell, and hide Secrets", arguments: [false, true])
+    func patches(showsSecrets: Bool) async throws {
+        try await ObjectCluster.run { cluster in
+            for value in ["b2xk", "bmV3"] {
+                try await cluster.put("secrets/shop/db", "data: {a: \(value)}")
+                try await cluster.put(
+                    "deployments/shop/web", version: "apps/v1", "metadata: {labels: {a: \"it's \(value.prefix(2))\"}}")
+            }
+            let request = self.undo(cluster.revision - 1, in: cluster) {
+                ($0.isApproved, $0.showsPatches, $0.showsSecrets) = (false, true, showsSecrets)
+            }
+            let plan = try await cluster.recover(request).plan
+            let command = try #require(plan.objects.first { $0.object.name == "web" }?.command)
+            #expect(command.hasPrefix("kubectl patch deployments.v1.apps/web -n shop ") && command.contains(#"it'\''s"#))
+            #expect(String(decoding: ObjectJSON.encode(plan), as: UTF8.self).contains("b2xk") == showsSecrets)
+        }
+    }
+
+    private static func list(_ records: RecoveryRecords) throws -> [RecordReport.Item] {
+        if case .records(let report)? = try records.events(listing: nil).last { report.records } else { [] }
+    }
+}
