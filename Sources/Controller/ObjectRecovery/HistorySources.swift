@@ -29,6 +29,7 @@ struct HistorySources: Sendable {
 
     var cluster: EtcdCluster { self.running.resource }
     private var paths: ClusterPaths { ClusterPaths(self.cluster) }
+    var replicaDirectory: String? { self.paths.replicaDirectory }
     var backupDisk: any Disk { self.running.backupDisk }
 
     /// What to tell the user about an error, and whether the request was refused as unsafe.

@@ -67,6 +67,7 @@ private struct ObjectWork: Sendable {
 
         var files = HistoryInput()
         files.cancellation = self.cancellation
+        files.replicaDirectory = self.sources.replicaDirectory
         var isArchived = false
         if try await !self.isInClusterHistory(live, definitions) {
             if let revision = self.request.revision ?? self.request.firstRevision,

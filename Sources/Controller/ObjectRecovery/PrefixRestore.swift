@@ -111,6 +111,7 @@ private struct PrefixRestore: Sendable {
         question.takesEndedLeases = self.order.takesEndedLeases
         question.deletedUntil = self.order.deletedUntil
         question.source = self.order.from ?? ""
+        if self.order.from == nil { question.replicaDirectory = self.sources.replicaDirectory }
         let (asked, disk, progress) = (question, self.sources.backupDisk, self.sources.makeProgressReport())
         if self.order.from == nil {
             if !self.needsArchivedTimes,

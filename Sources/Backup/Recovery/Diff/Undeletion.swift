@@ -19,6 +19,8 @@ public struct Undeletion: Sendable {
         public var deletedUntil: Int64?
         /// Which backup was named, if one was: an approval is for this one alone.
         public var source = ""
+        /// See ``HistoryInput/replicaDirectory``.
+        package var replicaDirectory: String?
 
         public init(_ keys: KeyRange, at target: RestoreTarget) {
             self.keys = keys
@@ -119,6 +121,7 @@ public struct Undeletion: Sendable {
         let now = PastState(try .open(snapshot, disk: disk), disk: disk)
         var input = HistoryInput(sources, backups: backups)
         input.toleratesHiddenDeletions = true
+        input.replicaDirectory = question.replicaDirectory
         let history = try HistoryReader(input, scratch: scratch, disk: disk, progress: progress)
         // A key that existed at the limit and is missing now was deleted later, also if its tombstone is compacted.
         var survivors: Set<[UInt8]> = []
