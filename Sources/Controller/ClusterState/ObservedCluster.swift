@@ -59,6 +59,8 @@ public struct ObservedCluster: Sendable, Hashable {
     public var archives = ArchiveListing()
     /// Whether this controller is restoring from the backup store, for this cluster or another. Retention waits for that.
     package var isBackupStoreHeld = false
+    /// The names of the files that previews and restores have staged on the controller's disk; none in a plan.
+    package var stagedFiles: [String] = []
     /// One for each of `spec.backup.copies`; none in a plan.
     package var copies: [CopyObservation] = []
     /// Nil unless this controller keeps a warm replica.

@@ -1,6 +1,7 @@
 public import Backups
 public import Domain
 public import Platform
+package import Resources
 
 /// A restore target, and the data to resolve it against.
 public struct TargetQuery: Sendable, Hashable {
@@ -26,10 +27,14 @@ public struct TargetQuery: Sendable, Hashable {
     public var aside: [String] = []
     /// Whether the restore may end at damage in a log or at a gap in the archive.
     public var allowsDamagedLog = false
-    /// Whether the restored data is kept for the restore. Otherwise this is a preview, which leaves no files.
+    /// Whether a restore is to begin with the data. Otherwise this is a preview.
     public var stagesData = false
     /// The revision that the approved plan showed; nil for a restore that had no preview.
     package var plannedRevision: Int64?
+    /// The result of the request's preview, if this controller ran it. See ``reusablePreview``.
+    @Indirect package var preview: ResolvedTarget?
+    /// How far the controller has seen the cluster get.
+    package var lastSeen = ObservedPosition()
     /// The releases that the members of the replaced cluster reported last.
     public var releases: [String] = []
 
@@ -108,6 +113,12 @@ public struct ResolvedTarget: Sendable, Hashable {
     public var sizeBytes: Int64 = 0
     /// The name under which the restored database is kept; nil for a preview.
     public var staged: String?
+    /// The database of a preview; nil if it was not kept.
+    @Indirect package var kept: KeptPreview?
+    /// Whether the data was continued from the warm replica.
+    package var usesReplica = false
+    /// False if a database that was built earlier stood in for `snapshot`, which then was not verified.
+    package var isSnapshotRead = true
 
     public init(revision: Int64, snapshot: SnapshotManifest?, meaning: String) {
         self.revision = revision

@@ -159,7 +159,9 @@ public struct ClusterMemory: Sendable, Hashable {
             self.resolved[question.asker] = TargetQueryResult(question: action.id, resolution: resolution, time: now)
             guard case .restorable(let resolved) = resolution else { break }
             if question.stagesData { self.hasStagedData = true }
-            if let snapshot = resolved.snapshot { self.verification = Verification(uri: snapshot.uri, time: now) }
+            if let snapshot = resolved.snapshot, resolved.isSnapshotRead {
+                self.verification = Verification(uri: snapshot.uri, time: now)
+            }
         case (.proveSnapshot(_, _, let request), .verified(let result)):
             self.verificationResult = VerificationResult(request: request, result: result)
         case (.restore, _), (.discardStagedData, _): self.hasStagedData = false

@@ -109,6 +109,8 @@ struct RuleSet: Sendable {
         .membership { $0.delete() },
         // Nor to one that others look after from now on.
         .membership { $0.letGo() },
+        // A preview's database is plaintext, so it is removed even while the cluster is paused or has no quorum.
+        .restore { $0.discardAbandonedData() },
         // A person who pauses a cluster wants it left alone, whatever its state.
         .membership { $0.pause() },
         // What cannot be seen is not acted on.

@@ -52,6 +52,18 @@ package final class ReplicaWorkers: Sendable {
         self.workers.withLock { $0[directory] }?.state.withLock { $0.progress }
     }
 
+    /// Has the follower close its database, so that a restore can take it. This waits for the step that is running.
+    ///
+    /// A rebuild would compete with the restore for the disk, and be of the timeline that is ending. So the follower pauses
+    /// until ``resume(_:)``, until the store has a snapshot of another timeline, or for a minute.
+    package func suspend(_ directory: String) async {
+        await self.workers.withLock { $0[directory] }?.suspend(until: self.clock.uptime() + .seconds(60))
+    }
+
+    package func resume(_ directory: String) {
+        self.workers.withLock { $0[directory] }?.state.withLock { $0.suspension = nil }
+    }
+
     /// Stops the follower, if there is one, and deletes the replica.
     package func remove(_ directory: String) async throws(DiskError) {
         let files = ReplicaFiles(directory, disk: self.disk)
@@ -86,16 +98,22 @@ private final class ReplicaWorker: Sendable {
         var lastHashTime: Timestamp?
         var progress = ReplicaProgress()
         var task: Task<Void, Never>?
+        /// The timeline that is not followed, and until which uptime.
+        var suspension: (timeline: String?, until: Duration)?
+
+        var newestTimeline: String? { self.source?.backups.snapshots.last?.labels.clusterID }
     }
 
     let state = Mutex(State())
     private let queue: BlockingQueue
     private let follower: ReplicaFollower
     private let cancellation: Cancellation
+    private let clock: any WallClock
 
     init(_ directory: String, _ queue: BlockingQueue, disk: any Disk, clock: any WallClock) {
         let cancellation = Cancellation()
         self.queue = queue
+        self.clock = clock
         self.cancellation = cancellation
         self.follower = ReplicaFollower(directory: directory, disk: disk, clock: clock, cancellation: cancellation)
     }
@@ -110,10 +128,27 @@ private final class ReplicaWorker: Sendable {
     /// - Returns: The pause before the next step.
     func step() async -> Duration {
         await self.queue.run {
-            guard let source = self.state.withLock({ $0.source }) else { return Duration.milliseconds(500) }
+            guard let source = self.state.withLock({ $0.source }), !self.isSuspended else { return Duration.milliseconds(500) }
             let pause = self.follower.step(source, expecting: self.state.withLock { $0.hash.take() }, onBuild: self.publish)
             self.publish(self.follower.progress)
             return pause
+        }
+    }
+
+    private var isSuspended: Bool {
+        let state = self.state.withLock { $0 }
+        return state.suspension.map { $0.timeline == state.newestTimeline && self.clock.uptime() < $0.until } ?? false
+    }
+
+    func suspend(until end: Duration) async {
+        self.state.withLock { $0.suspension = ($0.newestTimeline, end) }
+        await self.queue.run {
+            guard self.isSuspended else { return }
+            self.follower.close()
+            var progress = self.follower.progress
+            progress.status.phase = .building
+            progress.status.message = "a restore is using its database"
+            self.publish(progress)
         }
     }
 

@@ -102,7 +102,7 @@ public protocol Runtime: RuntimeReader {
     ) async throws(RuntimeError) -> DataRequest?
 
     /// Gives a stopped member the data directory that was written where ``needsData(_:of:from:)`` said. It is put in place
-    /// whole, and is gone from where it was.
+    /// whole, and is gone from where it was. Another directory of that file system works too, and any local one for an agent.
     /// - Parameter report: Is kept with the member; see ``MemberProcess/origin``.
     func fill(
         _ member: String, of cluster: RuntimeConfiguration, from origin: DataOrigin, with directory: String,

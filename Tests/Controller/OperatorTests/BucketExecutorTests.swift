@@ -74,7 +74,8 @@ struct BucketExecutorTests {
     }
 
     enum Approval: CaseIterable {
-        case asShown, otherRestore, otherRevision, withoutPlan, otherSource, snapshotFoundDamaged, quorumLost
+        case asShown, otherRestore, otherRevision, withoutPlan, otherSource, snapshotFoundDamaged, quorumLost, otherTimeline,
+            otherCluster
     }
 
     @Test("An approval reuses the database of its own preview, and no other", arguments: Approval.allCases)
@@ -87,9 +88,12 @@ struct BucketExecutorTests {
             Issue.record("the preview failed")
             return
         }
-        #expect(try shown.staged == nil && RealDisk().stat("\(machine.directory)/data/orders/.restore") == nil)
+        let kept = try #require(shown.kept?.name)
+        let inode = try #require(try RealDisk().stat("\(machine.directory)/data/orders/.restore/\(kept)")).inode
+        #expect(await machine.stagedFiles == [kept] && shown.staged == nil)
 
         question.stagesData = true
+        question.preview = shown
         question.plannedRevision = shown.revision
         switch approval {
         case .asShown: break
@@ -98,6 +102,8 @@ struct BucketExecutorTests {
         case .withoutPlan: question.plannedRevision = nil
         case .otherSource: question.from = manifest.uri
         case .snapshotFoundDamaged: question.damagedSnapshots = [manifest.name: "its keys differ"]
+        case .otherCluster: question.clusterID = ""
+        case .otherTimeline: question.timeline = "abc"
         case .quorumLost: question.includesLaterWrites = true
         }
         // Only the preview's database is left to restore from.
@@ -115,31 +121,7 @@ struct BucketExecutorTests {
         try await machine.restore(built)
         let database = "\(machine.directory)/data/orders/orders-1/data/member/snap/db"
         #expect(try SnapshotInspector.inspect(database, RealDisk()).keys == 9)
-    }
-
-    @Test("An approval takes its preview's database without space for a second copy")
-    func previewIsMoved() throws {
-        let (directory, disk) = (try TemporaryDirectory(), RealDisk())
-        let cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())
-        let staged = StagedData(ClusterPaths(cluster, base: directory.path).cluster, disk: disk)
-        let source = try disk.open("\(directory.path)/preview", .createNew)
-        for block in 0...40 { try source.write([UInt8(block + 1)], at: Int64(block) << 20) }
-        var extra: Int64 = 0
-        let path = try staged.move(source) { extra = max(extra, ((try? source.size()) ?? $0.total) + $0.done - $0.total) }
-        let moved = try disk.open(path, .read)
-        #expect(try (0...40).flatMap { try moved.read(at: Int64($0) << 20, count: 1) } == Array(1...41))
-        #expect(try extra <= 16 << 20 && moved.size() == 40 << 20 + 1)
-    }
-
-    @Test("The database of a preview is freed when its plan expires")
-    func previewExpires() async throws {
-        let previews = PreviewedDatabases(lifetime: .milliseconds(1))
-        let file = try SimulatedDisk(seed: 1).open("/db", .createNew)
-        let question = TargetQuery(asker: "r", target: .latest, snapshots: [], clusterID: "")
-        previews.keep(
-            .init(question: question, resolved: ResolvedTarget(revision: 1, snapshot: nil, meaning: ""), file: file), of: "u1")
-        try await waitUntil("the file is closed") { (try? file.size()) == nil }
-        #expect(previews.take(of: "u1") == nil)
+        #expect(try RealDisk().stat(database)?.inode == inode, "it was never copied")
     }
 
     @Test("A verification reports its progress, so that a long one does not count as stalled")
@@ -275,6 +257,10 @@ private struct Machine {
             throw ActionError(action: "TakeSnapshot", reason: "Test", message: "\(outcome)")
         }
         return manifest
+    }
+
+    var stagedFiles: [String] {
+        get async { await self.executor.observe(self.cluster).stagedFiles }
     }
 
     /// The snapshots that the executor sees.

@@ -65,6 +65,56 @@ struct RestoreSafetyTests {
         #expect(Planner.plan(play.input).blocked == [])
     }
 
+    enum PlanEnd: CaseIterable { case expired, withdrawn, controllerRestarted }
+
+    @Test("A preview's database is removed with its plan, even during a pause", arguments: PlanEnd.allCases, [false, true])
+    func keptPreview(end: PlanEnd, isPaused: Bool) throws {
+        var play = Self.play()
+        Self.ask("r", approved: false, in: &play)
+        #expect(play.run { $0.requests.restores.first?.status.phase == .awaitingApproval })
+        guard case .resolveTarget(let question)? = play.actions.first,
+            case .restorable(var shown)? = play.memory.resolved["r"]?.resolution
+        else {
+            Issue.record("\(play.actionNames)")
+            return
+        }
+        shown.kept = KeptPreview(name: "p", answering: question, survivors: .init(fingerprints: [], hasMajority: false))
+        play.memory.resolved["r"]?.resolution = .restorable(shown)
+        func nextAction(_ play: Play) -> Action? {
+            var input = play.input
+            input.observed.stagedFiles = ["p"]
+            return decide(input).action
+        }
+        var approved = play
+        approved.requests.restores[0].spec.approved = true
+        guard case .resolveTarget(let approval)? = nextAction(approved) else {
+            Issue.record("the approval builds nothing")
+            return
+        }
+        #expect(approval.reusablePreview == shown)
+
+        play.cluster.spec.paused = isPaused
+        #expect(nextAction(play) == nil)
+        switch end {
+        case .expired: play.now = play.now + OneTimeRequests.timeout + .seconds(1)
+        case .withdrawn: play.requests.restores = []
+        case .controllerRestarted: play.memory = ClusterMemory()
+        }
+        #expect(nextAction(play) == .discardStagedData)
+    }
+
+    @Test("A preview that waits for the WAL archive does not wait for the next regular turn")
+    func archiveWait() {
+        var play = Self.play { $0.archive = ArchiveSpec() }
+        Self.ask("r", from: RestoreSource(target: .revision(12)), approved: false, in: &play)
+        var input = play.input
+        let position = LogPosition(index: 1, term: 1)
+        input.observed.archive = ArchiveObservation(
+            base: position, position: position, clusterID: play.status.clusterID ?? "", openedAt: play.now)
+        input.now = play.now + .milliseconds(10)
+        #expect(decide(input).requeueAfter <= DecisionBuilder.busyInterval)
+    }
+
     @Test("Plan and report name the same recovery point")
     func recoveryPoint() throws {
         var play = Self.play()

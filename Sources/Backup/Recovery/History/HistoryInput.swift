@@ -35,6 +35,8 @@ package struct HistoryInput: Sendable, Hashable {
     /// The directory of a warm replica, which may be absent or in use by any process. If the replica has the target, a copy of
     /// it takes the place of the snapshot and of the WAL that it has replayed.
     package var replicaDirectory: String?
+    /// Whether the replica's database is renamed instead of copied, if no follower has it open. That removes the replica.
+    package var mayTakeReplica = false
     package var cancellation: Cancellation?
 
     package init(_ sources: [String] = [], backups: BackupSource? = nil) {

@@ -287,7 +287,8 @@ package final class HistoryReader {
                 let copy = "\(RecoverySource.withoutTrailingSlash(self.scratch)).replica"
                 defer { try? self.disk.remove(copy) }
                 return try StateBuilder.build(
-                    point, from: try self.open(backups), base: files.base(along: backups.path, at: copy))
+                    point, from: try self.open(backups),
+                    base: files.base(along: backups.path, at: copy, mayTake: self.input.mayTakeReplica))
             }
         } catch {
             guard !error.isStoreAway else { throw error }

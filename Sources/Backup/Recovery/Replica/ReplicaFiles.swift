@@ -44,12 +44,12 @@ package struct ReplicaFiles: Sendable {
 
     /// Offers a restore a copy that ends within its planned files, so that the result is the one that they would give. After
     /// any error it offers nothing, and the restore starts from its snapshot.
-    func base(along plan: RecoveryPath, at path: String) -> RestoreBase {
+    func base(along plan: RecoveryPath, at path: String, mayTake: Bool = false) -> RestoreBase {
         let snapshots = plan.snapshot.map { [$0] } ?? []
         let entries = (plan.snapshot?.lastEntry ?? 0)...plan.lastEntry
         return RestoreBase { _, goal in
             guard !plan.isSnapshotAlone else { return nil }
-            return try? self.copy(goal, within: entries, to: path) { replica in
+            return try? self.copy(goal, within: entries, to: path, mayTake: mayTake) { replica in
                 replica.timeline == plan.clusterID && replica.divergenceSeconds >= snapshots.lastDivergenceSeconds
                     && !snapshots.contains(where: replica.lacksUsers)
             }
@@ -70,7 +70,8 @@ package struct ReplicaFiles: Sendable {
     /// - Parameter entries: The last entry of the copy must be among them.
     /// - Returns: Nil if the replica is absent, is not suitable, or has no such state.
     private func copy(
-        _ goal: ReplayGoal, within entries: ClosedRange<UInt64>, to path: String, if isSuitable: (ReplicaMetadata) -> Bool
+        _ goal: ReplayGoal, within entries: ClosedRange<UInt64>, to path: String, mayTake: Bool = false,
+        if isSuitable: (ReplicaMetadata) -> Bool
     ) throws -> BuiltDatabase? {
         guard self.exists else { return nil }
         return try self.withLock(timeout: .seconds(10)) {
@@ -89,10 +90,24 @@ package struct ReplicaFiles: Sendable {
                 copy.endsBeforeNextRevision = target == next - 1
             }
             guard entries.contains(target), target >= min(last, history.metadata.oldestEntry) else { return nil }
-            try self.copyImage(head.file, to: path)
+            if try !mayTake || !self.take(to: path) { try self.copyImage(head.file, to: path) }
             if target < last { try history.rewind(path, to: target, disk: self.disk) }
             return copy
         }
+    }
+
+    /// Removes the replica, and renames its database.
+    /// - Returns: False if the database is in use, or on another file system.
+    private func take(to path: String) throws(DiskError) -> Bool {
+        let file = try self.disk.open(self.database, .readWrite)
+        defer { try? file.close() }
+        guard try file.tryFlock() else { return false }
+        try self.disk.makeDirectory(parentDirectory(of: path))
+        try self.disk.remove(self.history)
+        try self.disk.syncDirectory(self.directory)
+        guard (try? self.disk.rename(self.database, to: path)) != nil else { return false }
+        try self.disk.syncDirectory(self.directory)
+        return true
     }
 
     private func copyImage(_ source: DatabaseFile, to path: String) throws {

@@ -72,6 +72,7 @@ package enum Restore {
         }
         built.bumpEvidence.highestSeen = max(built.bumpEvidence.highestSeen, request.lastSeen)
         built.report.highestRevision = built.report.revision + RevisionBump.ahead(built.bumpEvidence)
+        built.report.hasMajority = built.bumpEvidence.hasMajority
         built.report.dataDirectory = request.dataDirectory
         return built
     }

@@ -62,6 +62,8 @@ public struct RestoreReport: Sendable, Hashable {
     public var writtenBy: Timestamp?
     /// The highest revision that the sources hold or imply.
     public var highestRevision: Int64 = 0
+    /// See ``RevisionBump/Evidence/hasMajority``.
+    package var hasMajority = false
     /// The timeline and the snapshot that the catalog chose; nil if the sources had no backups.
     public var clusterOfBackups: String?
     public var snapshot: SnapshotManifest?

@@ -336,6 +336,7 @@ struct Restore: ControllerCommand {
 
     /// Waits for the preview, however long it takes. The controller cancels one that has stalled.
     private func proposal(_ restore: EtcdRestore, in context: Context) async throws -> EtcdRestore {
+        let start = context.now
         var progress = Progress(context: context, title: restore.reference)
         while true {
             let seen = try await context.client.get(EtcdRestore.self, restore.metadata.name)
@@ -351,7 +352,8 @@ struct Restore: ControllerCommand {
                     "the controller has not started the preview by \(end); to check again:  quorate describe er "
                         + restore.metadata.name)
             }
-            try await context.clock.sleep(for: Progress.interval)
+            // A preview from a warm replica is ready within a few polls.
+            try await context.clock.sleep(for: context.now - start < .seconds(3) ? .milliseconds(100) : Progress.interval)
         }
     }
 }

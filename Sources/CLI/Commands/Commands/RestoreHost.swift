@@ -178,6 +178,10 @@ struct RestoreHost: AsyncParsableCommand {
                 store: self.keyring.spec == nil ? nil : access.store)
             reader.clusterName = access.clusterName
             var source = try StoredControlPlane(at: path, access: reader, timeline: self.moment.timeline)
+            source.replicaDirectory =
+                protected.first {
+                    $0.backups.path == path && (try? RealDisk().stat($0.replicaDirectory)) != nil
+                }?.replicaDirectory
             source.commands = self.commands(for: source.store, access)
             return source
         } catch {

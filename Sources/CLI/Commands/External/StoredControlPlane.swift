@@ -11,6 +11,8 @@ internal import Rendering
 struct StoredControlPlane: HostRestoreSource {
     let store: LineageStore
     var commands = HostRestoreCommands()
+    /// Where this host's controller keeps a warm replica of the store; nil if it keeps none.
+    var replicaDirectory: String?
     private let offline: OfflineStore
     private let access: BackupAccess
     private let listed: BackupSource
@@ -92,6 +94,11 @@ struct StoredControlPlane: HostRestoreSource {
         request.backups = build.readsOwnData ? nil : source
         request.timeline = build.readsOwnData ? nil : timeline
         request.allowsDamagedLog = selection.allowsDamagedLog
+        // Several hosts must arrive at one cluster ID, which also depends on compactions and on leases without keys. A watch
+        // does not report those exactly, so only the same snapshot guarantees it.
+        if cluster.members.count == 1, !build.readsOwnData, !selection.allowsDamagedLog {
+            request.replicaDirectory = self.replicaDirectory
+        }
         request.release = build.etcd?.version
         request.lastSeen = max(build.lastSeen, self.listed.snapshots.map(\.contents.reached).max() ?? 0)
         for path in [request.dataDirectory, copy] { try disk.deleteTree(path) }
@@ -119,9 +126,10 @@ struct StoredControlPlane: HostRestoreSource {
 
     private static func describe(_ report: RestoreReport) -> [String] {
         let own = ["this member's own data, which has all that the backups have"]
+        let replica = report.usesBuiltDatabase ? ["this host's warm replica, so no snapshot was read"] : []
         let fields = [
             ("Up to", [RestoreView.recoveryPoint(report.revision, report.writtenBy)]),
-            ("From", report.snapshot == nil ? own : report.parts.map { "\($0.file): \($0.what)" }),
+            ("From", report.snapshot == nil ? own : replica + report.parts.map { "\($0.file): \($0.what)" }),
             ("Lost", ["any writes after revision \(report.revision)"] + report.omitted), ("Notes", report.notes),
         ]
         return fields.flatMap { RestoreView.field($0.0, $0.1) }

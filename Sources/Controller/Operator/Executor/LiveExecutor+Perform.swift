@@ -118,7 +118,10 @@ extension LiveExecutor {
             self.archiveListings.forget(places.cluster.uid)
             self.copies.forget(places.cluster.uid)
             self.heartbeats?.forget(places.cluster.uid)
-            if cluster.mode.runsMembers { try await self.runtime.release(places.cluster) }
+            if cluster.mode.runsMembers {
+                try await self.runtime.release(places.cluster)
+                try? await self.discardStagedData(places)
+            }
             self.listings.forget(places.snapshotOwner.uid)
             self.externalTasks?.forget(places.cluster.uid)
             self.sizeRefresher?.forget(cluster.metadata.uid)

@@ -4,34 +4,42 @@ internal import Domain
 internal import Platform
 internal import Recovery
 internal import Runtimes
+internal import WarmReplica
 
 extension LiveExecutor {
     typealias Report = @Sendable (ActionProgress) -> Void
 
-    /// Restores a target on a copy, beside the members' data, and keeps the result if a restore is to begin with it.
+    /// Restores a target on a copy, beside the members' data, and keeps the result for the approval or the restore.
     /// - Throws: Only errors that may pass, such as an unavailable store, and none for a preview.
     func resolve(_ question: TargetQuery, _ places: ClusterPaths, _ report: @escaping Report) async throws -> TargetResolution {
         let (disk, name) = (self.backupDisk(for: places, progress: Self.decoding(report)), "\(self.clock.now().nanoseconds).db")
         let staged = StagedData(places.cluster, disk: disk)
+        // The replica's timeline ends with this restore, so its file need not be copied. It is, if the follower is busy.
+        let takesReplica =
+            question.stagesData && question.reusablePreview == nil
+            && self.replicas.progress(in: places.replicaDirectory) != nil
+        if takesReplica {
+            await self.listings.wait(atMost: .milliseconds(500)) { await self.replicas.suspend(places.replicaDirectory) }
+        }
+        var hasTakenReplica = false
+        defer { if takesReplica, !hasTakenReplica { self.replicas.resume(places.replicaDirectory) } }
         do {
-            let (database, built) = try await self.build(question, places, staged, disk, report)
-            var resolved = built
-            try await self.addLostTimelines(to: &resolved, question, places, disk)
+            let built = try await self.build(question, places, staged, disk, report)
+            var resolved = built.resolved
+            if !built.isAsPreviewed { try await self.addLostTimelines(to: &resolved, question, places, disk) }
             // A job that was cancelled must not replace what a later one has staged.
             try Task.checkCancellation()
-            try await blocking {
-                defer { try? staged.removeWork() }
-                let file = try disk.open(database, .readWrite)
-                let size = try file.size()
-                guard question.stagesData else {
-                    guard question.isReusable, staged.canKeepPreview(of: size) else { return }
-                    return self.previews.keep(.init(question: question, resolved: built, file: file), of: places.cluster.uid)
+            if question.stagesData {
+                try await blocking { try staged.keep(built.database, as: name, survivors: built.survivors) }
+                resolved.staged = name
+                hasTakenReplica = resolved.usesReplica
+            } else {
+                let kept = try await blocking {
+                    defer { try? staged.removeWork() }
+                    return try staged.keepPreview(built.database, as: name)
                 }
-                // The first member's data is a copy of it, which is made when the old members are stopped already.
-                try staged.requireSpace(for: size)
-                try staged.keep(database, as: name)
+                resolved.kept = kept.map { KeptPreview(name: $0, answering: question, survivors: built.survivors) }
             }
-            if question.stagesData { resolved.staged = name }
             return .restorable(resolved)
         } catch {
             try? await blocking { try staged.removeWork() }
@@ -46,7 +54,7 @@ extension LiveExecutor {
     /// ends the replay, which frees its disk space.
     private func build(
         _ question: TargetQuery, _ places: ClusterPaths, _ staged: StagedData, _ disk: any Disk, _ report: @escaping Report
-    ) async throws -> (database: String, resolved: ResolvedTarget) {
+    ) async throws -> RestoreBuilder.Built {
         let cancellation = Cancellation()
         return try await withTaskCancellationHandler {
             try await blocking {
@@ -54,17 +62,14 @@ extension LiveExecutor {
                 // Another preview may need the downloads again. A restore needs their space for the first member's data.
                 let downloads = question.stagesData ? self.disk as? BackupDisk : nil
                 defer { downloads?.discardDownloads() }
-                // Any other preview is dropped, because this build needs the space.
-                if let preview = self.previews.take(of: places.cluster.uid), preview.answers(question) {
-                    downloads?.discardDownloads()
-                    return (try staged.move(preview.file, progress: Self.progress(report)), preview.resolved)
-                }
                 let builder = RestoreBuilder(
                     places: places, staged: staged, disk: disk, progress: Self.progress(report), cancellation: cancellation)
-                // An encoded snapshot is decoded into a file of its own first.
+                if let built = try builder.continuePreview(of: question) { return built }
+                // This build needs the space.
+                try staged.removePreviews()
+                // An encoded snapshot may be downloaded or decoded into a file of its own first.
                 try staged.requireSpace(for: question.snapshots.last.map { $0.sizeBytes * ($0.stored == nil ? 1 : 2) } ?? 0)
-                let (database, resolved) = try builder.build(question)
-                return (database.path, resolved)
+                return try builder.build(question)
             }
         } onCancel: {
             cancellation.cancel()
@@ -79,74 +84,97 @@ extension LiveExecutor {
         let disk = self.backupDisk(for: places, reserve: .disabled, progress: Self.decoding(report))
         let origin = DataOrigin(source: uri ?? RestoreOptions.leftovers, token: options.token)
         guard let wish = try await self.runtime.needsData(member, of: places.cluster, from: origin) else { return }
-        let data = try await blocking {
+        let (directory, data) = try await blocking { () -> (String, RestoredData) in
             let staged = StagedData(places.cluster, disk: disk)
             try? staged.removeAbandonedWork()
             let builder = RestoreBuilder(places: places, staged: staged, disk: disk, progress: Self.progress(report))
-            var options = options
-            let database = try staged.path(of: options.staged) ?? Self.rebuild(uri, &options, builder)
-            let only = NewCluster.Member(name: member, peerURLs: [wish.place.peerURL])
-            var request = RestoreRequest(
-                from: [database], to: wish.directory, cluster: NewCluster(name: member, members: [only], token: options.token))
-            request.lastSeen = options.lastSeen
-            request.release = EtcdLevel(validating: places.cluster.engine.version)
+            let name = options.staged ?? "rebuilt-\(options.token).db"
+            let database = InPlaceRestore(staged.location(of: name), disk: disk)
             let data: RestoredData
             do {
-                data = try Self.finish(request, options, builder)
-            } catch let error as RecoveryError where error.code == .damaged {
+                data = try Self.complete(database, named: name, uri, options, builder)
+                let only = NewCluster.Member(name: member, peerURLs: [wish.place.peerURL])
+                try database.become(
+                    NewCluster(name: member, members: [only], token: options.token),
+                    startingAt: data.startRevision > data.revision ? data.startRevision : nil,
+                    release: EtcdLevel(validating: places.cluster.engine.version))
+            } catch let error as RecoveryError where error.code != .disk {
                 // The next attempt builds it again.
                 try staged.removeAll()
                 throw error
             }
-            // The member's place keeps the report, not a file beside the directory.
-            try? disk.remove("\(wish.directory).report.json")
-            return data
+            // The runtime takes the staged directory itself, so that it is still there after a transfer that failed.
+            guard places.cluster.runtime == .processes, try !staged.canRename(to: wish.directory) else {
+                return (database.directory, data)
+            }
+            try staged.copy(database.directory, to: wish.directory, progress: builder.progress)
+            return (wish.directory, data)
         }
         try Task.checkCancellation()
-        try await self.runtime.fill(member, of: places.cluster, from: origin, with: wish.directory, report: data)
+        try await self.runtime.fill(member, of: places.cluster, from: origin, with: directory, report: data)
         try? await self.discardStagedData(places)
     }
 
     func discardStagedData(_ places: ClusterPaths) async throws {
         let disk = self.disk
-        try await blocking {
-            self.previews.take(of: places.cluster.uid)
-            try StagedData(places.cluster, disk: disk).removeAll()
-        }
+        try await blocking { try StagedData(places.cluster, disk: disk).removeAll() }
     }
 
-    /// Makes the data directory. Members of a lost cluster ran until after the database was staged, so their data is read once
-    /// more. If that fails, the staged database is restored alone: it has everything that the plan promised.
-    private static func finish(
-        _ request: RestoreRequest, _ options: RestoreOptions, _ builder: RestoreBuilder
+    /// Gives the staged database its final content, and records the revision at which the new cluster starts.
+    ///
+    /// Members of a lost cluster ran until after the database was staged, so what their WALs have gained is applied. If that
+    /// fails, the staged database is restored alone: it has everything that the plan promised.
+    private static func complete(
+        _ database: InPlaceRestore, named name: String, _ uri: String?, _ options: RestoreOptions, _ builder: RestoreBuilder
     ) throws -> RestoredData {
+        let (staged, record) = (builder.staged, try builder.staged.record(of: name))
+        if let result = record.result, try database.exists() { return result }
+        var options = options
+        var logs = record.survivors
         var notes: [String] = []
         var survivors: [String] = []
-        var result: RestoreReport?
-        if let lost = options.lostCluster, options.target == .latest {
+        let lost = options.target == .latest ? options.lostCluster : nil
+        if let lost {
             do {
-                survivors = try builder.survivors(lost.survivors.map { "\($0)/data" }, of: lost.id)
-                var all = request
-                all.sources += survivors
-                if !survivors.isEmpty { result = try Restore.run(all, disk: builder.disk, progress: builder.progress) }
+                let directories = lost.survivors.map { "\($0)/data" }
+                survivors = try builder.survivors(directories, of: lost.id)
+                if logs?.matches(builder.fingerprints(of: survivors)) != true { logs = nil }
+                if logs == nil, !survivors.isEmpty, let path = try staged.path(of: name) {
+                    var request = RestoreRequest(from: survivors, to: staged.workDirectory)
+                    request.base = RestoreBase(BuiltDatabase(path: path))
+                    let (file, report) = try Restore.materialize(request, disk: builder.disk, progress: builder.progress)
+                    try staged.keep(file.path, as: name, survivors: nil)
+                    logs = SurvivorLogs(fingerprints: nil, hasMajority: report.hasMajority)
+                    options.lastSeen = max(options.lastSeen, report.highestRevision)
+                }
             } catch {
+                logs = nil
                 notes = ["the members' data could not be read again after they were stopped: \(error)"]
             }
         }
-        let report = try result ?? Restore.run(request, disk: builder.disk, progress: builder.progress)
-        if report.revision > options.revision {
+        if try staged.path(of: name) == nil {
+            try staged.removeAll()
+            let built = try Self.rebuild(uri, &options, builder)
+            try staged.keep(built.database, as: name, survivors: built.survivors)
+            logs = built.survivors
+        }
+        var result = try database.revisions(lastSeen: options.lastSeen, hasMajority: lost != nil && logs?.hasMajority == true)
+        if result.revision > options.revision {
             notes.append("revisions after \(options.revision) were found in the members' data after they were stopped")
         }
         // The plan names the members' data by the paths that it had before it was moved aside.
-        let sources = survivors.map { "\($0): the current location of a surviving member's data" } + options.sources + notes
-        return RestoredData(revision: report.revision, startRevision: report.startRevision, sources: sources)
+        result.sources = survivors.map { "\($0): the current location of a surviving member's data" } + options.sources + notes
+        try staged.write(StagedData.Record(result: result), of: name)
+        return result
     }
 
     /// Builds the database again, where the staged one is gone or an earlier version began the restore.
-    /// - Returns: Its path.
-    private static func rebuild(_ uri: String?, _ options: inout RestoreOptions, _ builder: RestoreBuilder) throws -> String {
+    private static func rebuild(
+        _ uri: String?, _ options: inout RestoreOptions, _ builder: RestoreBuilder
+    ) throws -> RestoreBuilder.Built {
         do {
-            let (database, resolved) = try builder.build(try options.question(uri, builder.disk))
+            let built = try builder.build(try options.question(uri, builder.disk))
+            let resolved = built.resolved
             if let expected = options.sha256, let found = resolved.snapshot, options.from == nil, found.sha256 != expected {
                 throw RecoveryError(
                     .damaged, found.uri, "its image has SHA-256 \(found.sha256), not \(expected) as in the plan")
@@ -158,7 +186,7 @@ extension LiveExecutor {
             }
             (options.revision, options.sources) = (resolved.revision, resolved.sources)
             options.lastSeen = max(options.lastSeen, resolved.highestRevision)
-            return database.path
+            return built
         } catch let error as RecoveryError where error.code != .disk {
             throw ActionError(action: "Restore", reason: ActionError.unrestorable, message: error.description)
         }

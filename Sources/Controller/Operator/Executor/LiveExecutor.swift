@@ -30,7 +30,6 @@ public struct LiveExecutor: ActionExecutor {
     let retentionRecorder: RetentionRecorder
     /// Nil if no heartbeats are sent.
     var heartbeats: Heartbeats?
-    let previews = PreviewedDatabases()
     let sentRecords = SentRecords()
     let identityChecks = IdentityChecks()
     let clientScans = ClientScans()

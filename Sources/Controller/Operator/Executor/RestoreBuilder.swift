@@ -22,15 +22,65 @@ struct RestoreBuilder {
         var named: String?
         /// What to add to the report if backups next to the named snapshot are left out.
         var remedy = ""
+        /// Whether the planner chooses the snapshot. The warm replica never stands in for one that was named.
+        var isWholeStore = false
     }
 
-    func build(_ question: TargetQuery) throws -> (database: DatabaseFile, resolved: ResolvedTarget) {
+    /// A complete database that has not been kept under its next name yet.
+    struct Built {
+        var database: String
+        var resolved: ResolvedTarget
+        var survivors: SurvivorLogs
+        /// Whether it is the result of the preview, for which nothing was read again.
+        var isAsPreviewed = false
+    }
+
+    /// The database of the approved preview, with the writes that have arrived since if the query asks for them.
+    /// - Returns: Nil if the query has no such database.
+    func continuePreview(of question: TargetQuery) throws -> Built? {
+        guard var preview = question.reusablePreview, let kept = preview.kept, let path = try self.staged.path(of: kept.name)
+        else { return nil }
+        preview.kept = nil
+        preview.isSnapshotRead = false
+        let isCurrent =
+            question.target != .latest
+            || kept.lastSeen == question.lastSeen && kept.survivors.matches(self.fingerprints(of: question.survivors))
+        if isCurrent { return Built(database: path, resolved: preview, survivors: kept.survivors, isAsPreviewed: true) }
+        guard question.isOpenEnded else { return nil }
+        // A replay that fails leaves the file with later entries, so it must lose the name that the plan refers to.
+        let base = try BuiltDatabase(path: path, timeline: preview.clusterID)
+            .keep(at: "\(self.staged.workDirectory).preview", disk: self.disk)
+        var built = try self.build(question, from: RestoreBase(base))
+        guard !built.resolved.isSnapshotRead else { return built }
+        let added = built.resolved.sources.filter { !$0.hasPrefix(base.path) && !preview.sources.contains($0) }
+        built.resolved.sources = preview.sources + added
+        built.resolved.usesSurvivors = built.resolved.usesSurvivors || preview.usesSurvivors
+        built.resolved.usesReplica = preview.usesReplica
+        return built
+    }
+
+    /// - Parameter base: Is used instead of a snapshot, if it is on the path to the target.
+    func build(_ question: TargetQuery, from base: RestoreBase? = nil) throws -> Built {
+        // Taken first, so that a write during the build counts as a change.
+        let fingerprints = self.fingerprints(of: question.survivors)
         var sources = try self.sources(of: question)
+        sources.request.base = base
+        // Whoever accepts damage gets what the store itself still has.
+        if base == nil, sources.isWholeStore, !question.allowsDamagedLog,
+            (try? self.disk.stat(self.places.replicaDirectory)) != nil
+        {
+            sources.request.replicaDirectory = self.places.replicaDirectory
+            sources.request.mayTakeReplica = question.stagesData
+        }
         sources.request.allowsDamagedLog = question.allowsDamagedLog
         sources.request.timeline = question.timeline
         sources.request.sourceReleases = question.releases
         sources.request.cancellation = self.cancellation
-        let (database, report) = try self.materialize(sources.request)
+        let (database, original) = try self.materialize(sources.request)
+        let usesReplica = original.usesBuiltDatabase && base == nil
+        var report = original
+        // The plan names the replica, and not its temporary copy.
+        if usesReplica, !report.parts.isEmpty { report.parts[0].file = self.places.replicaDirectory }
         let meaning =
             report.time == nil ? report.meaning.map { ": \($0)" } ?? "" : ", the last one known to be before that time"
         var resolved = ResolvedTarget(
@@ -46,7 +96,30 @@ struct RestoreBuilder {
             question.aside.isEmpty && report.parts.contains { part in question.survivors.contains(where: part.file.hasPrefix) }
         resolved.isAuthEnabled = report.isAuthEnabled
         resolved.sizeBytes = report.databaseBytes
-        return (database, resolved)
+        resolved.usesReplica = usesReplica
+        resolved.isSnapshotRead = !report.usesBuiltDatabase
+        let survivors = SurvivorLogs(fingerprints: fingerprints, hasMajority: report.hasMajority)
+        return Built(database: database.path, resolved: resolved, survivors: survivors)
+    }
+
+    /// See ``SurvivorLogs/fingerprints``.
+    func fingerprints(of directories: [String]) -> [String]? {
+        var all: [String] = []
+        for log in directories.map({ "\($0)/member/wal" }) {
+            guard let names = try? self.disk.list(log) else { return nil }
+            var segments = ""
+            for name in names where name.hasSuffix(".wal") {
+                // Segments are preallocated, so only their times change. A write within the same tick of the file system's
+                // clock would be hidden, so a time that is coarse or recent shows nothing.
+                guard let file = try? self.disk.stat("\(log)/\(name)"),
+                    !file.modified.nanoseconds.isMultiple(of: 1_000_000_000),
+                    SystemClock().now() - file.modified > .milliseconds(100)
+                else { return nil }
+                segments += "\(name) \(file.size) \(file.modified.nanoseconds);"
+            }
+            all.append(segments)
+        }
+        return all.sorted()
     }
 
     /// A member whose database is damaged may still have a sound log, so the restore is tried again with that alone.
@@ -84,7 +157,8 @@ struct RestoreBuilder {
         request.backups = backups
         return Sources(
             request: request,
-            remedy: backups.replaysArchive ? "" : Self.remedy(request, "--to-end (target: {endOfArchive: true})"))
+            remedy: backups.replaysArchive ? "" : Self.remedy(request, "--to-end (target: {endOfArchive: true})"),
+            isWholeStore: true)
     }
 
     private static func remedy(_ request: RestoreRequest, _ advice: String) -> String {
@@ -97,7 +171,7 @@ struct RestoreBuilder {
             if store.clusterNames.contains(self.places.cluster.name) { store.select(cluster: self.places.cluster.name) }
             if path == self.places.backups.path { store.archiveRoots = self.places.archiveRoots }
             request.backups = store
-            return Sources(request: request)
+            return Sources(request: request, isWholeStore: true)
         }
         if let manifest = try SnapshotManifest.beside(path, disk: self.disk) {
             let store = String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])

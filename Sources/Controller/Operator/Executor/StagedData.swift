@@ -1,13 +1,31 @@
 internal import Backups
+internal import ClusterState
+internal import Domain
+internal import FoundationEssentials
+internal import Glibc
 internal import Platform
 internal import Recovery
 internal import Runtimes
 
-/// The database of a restore, built in full before any member is stopped. It lies in `.restore` of the cluster's data directory
-/// until the first member has it. Every call blocks.
+/// The database of a preview or restore, in `.restore` of the cluster's data directory. Every call blocks.
+///
+/// It is built once, and then only renamed:
+///
+/// | Name | State |
+/// | --- | --- |
+/// | `work-*` | Being written, without syncs. Never read after a crash |
+/// | `preview-NAME` | Complete, and waiting for approval |
+/// | `NAME`, `NAME.json` | Approved, with its ``Record`` |
+/// | `NAME.part/` | The first member's data directory, until the runtime has it |
 struct StagedData {
-    /// After how many bytes ``move(_:progress:)`` frees what it has copied.
-    private static let truncationStep: Int64 = 16 << 20
+    /// What a restore must know of its database after a crash. Earlier versions wrote none.
+    struct Record: Codable {
+        var survivors: SurvivorLogs?
+        /// Stored before the database gets its new identity, so that another attempt does not bump the revision again.
+        var result: RestoredData?
+    }
+
+    private static let previewPrefix = "preview-"
 
     private let parent: String
     private let directory: String
@@ -30,35 +48,70 @@ struct StagedData {
         throw RecoveryError(.refused, self.parent, "a copy of the database needs more space: \(shortage)")
     }
 
-    /// Whether a preview may keep a database of this size: its approval makes a copy, and members need space too.
-    func canKeepPreview(of sizeBytes: Int64) -> Bool {
-        FreeSpaceReserve.standard.shortage(writing: 2 * sizeBytes, at: self.parent) == nil
+    /// Keeps the database of a preview, unless the members would be short of space. It is synced now, so that the approval
+    /// need not wait for that.
+    /// - Returns: Its name; nil if it was not kept.
+    func keepPreview(_ database: String, as name: String) throws -> String? {
+        let size = try self.disk.stat(database)?.size ?? 0
+        guard FreeSpaceReserve.standard.shortage(writing: size, at: self.parent) == nil else { return nil }
+        try BuiltDatabase(path: database).keep(at: self.location(of: Self.previewPrefix + name), disk: self.disk)
+        return Self.previewPrefix + name
     }
 
-    /// Moves a database that has no name into the work directory. It is copied from its end, and truncated on the way, so
-    /// the two files together take no more space than one.
-    /// - Returns: Its new path.
-    func move(_ source: any DiskFile, progress: ProgressReport) throws -> String {
-        let (path, size) = ("\(self.workDirectory)/db", try source.size())
-        try self.disk.makeDirectory(self.workDirectory)
-        let file = try self.disk.open(path, .createNew)
-        for offset in stride(from: 0, to: size, by: 1 << 20).reversed() {
-            try file.write(try source.read(at: offset, count: 1 << 20), at: offset)
-            if offset.isMultiple(of: Self.truncationStep) { try source.truncate(to: offset) }
-            progress(RecoveryProgress(.copying, path, done: size - offset, total: size))
-        }
-        try file.close()
-        return path
-    }
-
-    /// Keeps a database that was built in the work directory, durably, in place of any other.
-    func keep(_ database: String, as name: String) throws(DiskError) {
-        let file = try self.disk.open(database, .readWrite)
-        try file.sync()
-        try file.close()
-        try self.disk.rename(database, to: "\(self.directory)/\(name)")
-        try self.disk.syncDirectory(self.directory)
+    /// Keeps the database of a restore, durably, in place of any other.
+    func keep(_ database: String, as name: String, survivors: SurvivorLogs?) throws {
+        try BuiltDatabase(path: database).keep(at: self.location(of: name), disk: self.disk)
         try self.remove { $0 != name }
+        if survivors?.fingerprints?.isEmpty == false { try self.write(Record(survivors: survivors), of: name) }
+    }
+
+    func location(of name: String) -> String { "\(self.directory)/\(name)" }
+
+    /// Empty if there is none, or it is damaged.
+    func record(of name: String) throws(DiskError) -> Record {
+        let bytes = try self.disk.contents(of: self.location(of: "\(name).json"), limit: 16 << 20)
+        return bytes.flatMap { try? JSONDecoder().decode(Record.self, from: Data($0)) } ?? Record()
+    }
+
+    func write(_ record: Record, of name: String) throws {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = .sortedKeys
+        try self.disk.replace(self.location(of: "\(name).json"), with: Array(try encoder.encode(record)))
+    }
+
+    /// Whether a staged directory can be renamed to a path, which must not exist. Device numbers would not tell: a rename
+    /// also fails between two mounts of one file system.
+    func canRename(to path: String) throws(DiskError) -> Bool {
+        try self.disk.open(self.workDirectory, .createNew).close()
+        do throws(DiskError) { try self.disk.rename(self.workDirectory, to: path) } catch {
+            guard error.code == EXDEV else { throw error }
+            return false
+        }
+        try self.disk.remove(path)
+        return true
+    }
+
+    /// Copies a file or directory to another file system, without syncs.
+    func copy(_ source: String, to path: String, progress: ProgressReport?) throws(DiskError) {
+        if try self.disk.stat(source)?.isDirectory == true {
+            try self.disk.makeDirectory(path)
+            for name in try self.disk.list(source) {
+                try self.copy("\(source)/\(name)", to: "\(path)/\(name)", progress: progress)
+            }
+            return
+        }
+        let (original, copy) = (try self.disk.open(source, .read), try self.disk.open(path, .createNew))
+        let size = try original.size()
+        for offset in stride(from: 0, to: size, by: 1 << 20) {
+            try copy.write(try original.read(at: offset, count: 1 << 20), at: offset)
+            progress?(RecoveryProgress(.copying, source, done: min(size, offset + 1 << 20), total: size))
+        }
+        try original.close()
+        try copy.close()
+    }
+
+    func names() throws(DiskError) -> [String] {
+        try self.disk.stat(self.directory) == nil ? [] : self.disk.list(self.directory)
     }
 
     /// Nil if it is gone, as after the operator's pod was replaced.
@@ -77,7 +130,13 @@ struct StagedData {
         try self.remove { $0.hasPrefix("work") }
     }
 
+    func removePreviews() throws(DiskError) {
+        try self.remove { $0.hasPrefix(Self.previewPrefix) }
+    }
+
     func removeAll() throws(DiskError) {
+        // After a crash, a directory that has become a member's must not reappear here.
+        if try self.disk.stat(self.directory) != nil { try self.disk.syncDirectory(self.directory) }
         try self.remove { _ in true }
     }
 

@@ -225,6 +225,7 @@ extension LiveExecutor {
         }
         let place = paths.cluster
         observed.isBackupStoreHeld = self.archives.holds.isHeld(paths.backups.path)
+        if cluster.mode.runsMembers { observed.stagedFiles = (try? StagedData(place, disk: self.disk).names()) ?? [] }
         observed.identityIDs = await self.observeIdentityIDs(paths)
         observed.hasIdentityMismatch = paths.matchesNoRecipient(observed.identityIDs)
         observed.metrics = self.latestMetrics(of: observed.members, in: cluster)

@@ -68,9 +68,11 @@ extension DecisionBuilder {
         status.backup.findings = self.spec.backup == nil && status.backup.lastSnapshot == nil ? [] : findings
         status.conditions = Conditions(builder: self, status: status, why: turn.why, findings: findings).all()
         status.observedGeneration = self.cluster.metadata.generation
+        var pause = self.jobs.isEmpty ? turn.requeueAfter : min(turn.requeueAfter, Self.jobInterval)
+        if self.previewAwaitsArchive { pause = min(pause, Self.busyInterval) }
         return Decision(
             status: status, action: turn.action, why: turn.why,
-            requeueAfter: self.jobs.isEmpty ? turn.requeueAfter : min(turn.requeueAfter, Self.jobInterval), events: self.events,
+            requeueAfter: pause, events: self.events,
             memory: self.memory, snapshots: self.snapshotWrites, restores: self.restoreWrites, cancelledJobs: self.cancelledJobs
         )
     }

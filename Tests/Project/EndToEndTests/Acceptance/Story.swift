@@ -46,6 +46,7 @@ final class Story {
             "unmount the store": self.unmountStore,
             "mount another store": self.swapStore,
             "drill": self.drill,
+            "withdraw a preview": self.withdrawPreview,
             "restore to a time": self.restoreToTime,
             "restore to the end of the archive": self.restoreToEnd,
             "edit a restore in a repository": self.editRestoreInRepository,
@@ -75,6 +76,7 @@ final class Story {
         "recover Kubernetes objects": .pods, "dashboard": .pods, "delete many keys": .pods,
         "find an incident among routine writes": .processes,
         "decrypt Secrets in a rehearsal": .processes, "keep a warm replica": .processes,
+        "withdraw a preview": .processes,
         "pin and remove a snapshot": .processes, "check and heartbeat": .processes, "lose the site and its store": .processes,
     ]
 

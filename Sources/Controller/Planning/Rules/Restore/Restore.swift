@@ -204,7 +204,24 @@ extension RestoreRules {
         return self.act(.discardStagedData, why: "No restore needs the staged data.", yielding: true)
     }
 
+    /// Removes staged files that nothing refers to: those of a plan that has ended, or of an earlier run of the controller.
+    mutating func discardAbandonedData() -> RuleResult? {
+        let files = self.input.observed.stagedFiles
+        guard !files.isEmpty, self.jobs[.restore] == nil, self.input.observed.strangers.isEmpty,
+            self.restoration == nil || self.restoration?.failure != nil
+        else { return nil }
+        let isNeeded = (self.openRestores.map(\.metadata.name) + [""]).contains { asker in
+            guard case .restorable(let resolved)? = self.memory.resolved[asker]?.resolution else { return false }
+            return (resolved.staged ?? resolved.kept?.name).map { files.contains($0) } ?? false
+        }
+        return isNeeded ? nil : self.act(.discardStagedData, why: "No plan or restore needs the staged data.", yielding: true)
+    }
+
     // MARK: The steps
+
+    /// How long the old members get to exit before they are killed. A graceful shutdown waits to hand over leadership and for
+    /// open watches, which takes seconds and is of no use here. Every acknowledged write is in their WALs.
+    private static var stopGrace: Duration { .milliseconds(200) }
 
     /// Stop all, move all aside, write the data of one member, start it. Each step looks at the machine first, so that it can
     /// be taken again after any crash. Nothing is deleted.
@@ -258,7 +275,7 @@ extension RestoreRules {
         self.report(.stopping)
         let running = self.view.members.filter(\.isRunning).map(\.name)
         if !running.isEmpty {
-            return self.act(.stop(members: running, grace: .seconds(5)), why: "The old cluster's members are stopped first.")
+            return self.act(.stop(members: running, grace: Self.stopGrace), why: "The old cluster's members are stopped first.")
         }
         self.state.running?.step = .moveAside
         return self.moveDataAside(restoration)

@@ -16,6 +16,7 @@ struct RestoreChoice {
         if self.resolved.usesSurvivors, self.resolved.snapshot != nil {
             return "the backups and the surviving members' data"
         }
+        if self.resolved.usesReplica { return "the warm replica" }
         return self.resolved.snapshot?.uri ?? self.question.from ?? RestoreOptions.leftovers
     }
 }
@@ -29,7 +30,10 @@ enum RestoreChoiceResult {
     case missing(String)
 }
 
-extension RestoreRules {
+extension RuleContext {
+    /// Whether a preview waits for the WAL archive, whose progress only another observation shows.
+    var previewAwaitsArchive: Bool { self.openRestores.contains { $0.status.basis == nil && self.awaitsArchive($0) } }
+
     /// Whether the archive still lacks entries from before the request. It gets ten seconds to catch up.
     func awaitsArchive(_ restore: EtcdRestore) -> Bool {
         guard restore.spec.source.target != .latest || restore.spec.source.isEndOfArchive, self.view.isQuorate,
@@ -41,9 +45,7 @@ extension RestoreRules {
         let until = archive.spool?.completeUntil ?? archive.completeUntil ?? archive.openedAt
         return until < asked && (.zero..<Duration.seconds(10)).contains(self.now - asked)
     }
-}
 
-extension RuleContext {
     /// How long a refusal stands for a restore that no person would ask for again.
     private static var refusalLifetime: Duration { .seconds(30) }
 
@@ -79,6 +81,14 @@ extension RuleContext {
             guard !listing.snapshots.isEmpty || !question.survivors.isEmpty else { return .missing(self.noSnapshot(source)) }
         }
         if let restore { Self.pin(&question, to: restore) }
+        if question.isOpenEnded {
+            let archive = self.input.observed.archive
+            question.lastSeen.revision = self.status.revision
+            question.lastSeen.archivedIndex = archive?.spool?.position.index ?? archive?.position.index ?? 0
+        }
+        if question.stagesData, case .restorable(let preview)? = self.memory.resolved[question.asker]?.resolution {
+            question.preview = preview
+        }
         return self.answer(to: question, of: restore)
     }
 
@@ -232,6 +242,7 @@ extension RestoreRules {
             return "it would start from \(manifest.uri), and not from the snapshot in the plan: \(artifact.uri)"
         }
         guard shown.revision > 0, choice.resolved.revision != shown.revision else { return nil }
+        if choice.question.isOpenEnded, choice.resolved.revision > shown.revision { return nil }
         return "revision \(choice.resolved.revision) would be restored, and not \(shown.revision) as planned"
     }
 

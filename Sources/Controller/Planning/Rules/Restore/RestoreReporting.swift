@@ -42,6 +42,7 @@ extension RestoreRules {
         var report = self.restoration(of: choice, for: restore).report(artifact: choice.resolved.snapshot?.artifact, nil)
         if restore.spec.source.isUndo { report.summary += self.silenceNote }
         if choice.resolved.usesSurvivors { report.summary += " The surviving members' WALs were read for this plan." }
+        if choice.resolved.usesReplica { report.summary += " The data comes from the warm replica, so no snapshot was read." }
         report.summary += self.usersNote(of: choice) + self.quotaNote(of: choice) + self.copiesNote(on: choice)
         let unreachable = self.view.members.filter(\.isUnreachable).map(\.name)
         if !unreachable.isEmpty {
