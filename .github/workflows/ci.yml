@@ -29,7 +29,8 @@ jobs:
       - name: Let root use the runner's checkout
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: ./.github/actions/cache
-      - uses: azure/setup-helm@v4
+      # With it, scripts/setup fetches helm, kube-apiserver and kube-controller-manager.
+      - uses: mamba-org/setup-micromamba@v2
         with:
-          version: v4.2.0
+          init-shell: none
       - run: .ci/run

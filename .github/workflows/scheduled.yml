@@ -33,6 +33,11 @@ jobs:
       # The other checks compile the dependencies with their own flags.
       - if: matrix.check == 'long'
         uses: ./.github/actions/cache
+      # With it, scripts/setup fetches helm, kube-apiserver and kube-controller-manager.
+      - if: matrix.check == 'long' || matrix.check == 'arm64'
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - run: scripts/setup python3
 
       - if: matrix.check == 'long'

@@ -1,4 +1,3 @@
-internal import Platform
 internal import TestSupport
 
 /// Hosts with their own processes, network, `/etc`, `/run` and `/var`, as `host.sh` sets them up. They share a bridge that has
@@ -6,8 +5,6 @@ internal import TestSupport
 final class KubeadmSite {
     /// The path of that directory on the hosts.
     static let shared = "/run/test/shared"
-    /// A real kube-apiserver, which the hosts then have on their `PATH`.
-    static let apiServer = ProcessEnvironment.variable("QUORATE_KUBE_APISERVER")
     private static let path = "/usr/sbin:/usr/bin:/sbin:/bin"
     private static let unshare = ["unshare", "--net", "--mount", "--uts", "--pid", "--fork", "--mount-proc", "--kill-child"]
 
@@ -122,7 +119,7 @@ final class KubeadmSite {
         let address = "10.0.0.\(10 + self.hosts.count)"
         let script = [
             "bash", Repository.path("Tests/Project/EndToEndTests/ControlPlane/host.sh"), name, address, self.directory.path,
-            QuorateBinary.path, try EtcdBinary.find(version).directory, Self.apiServer ?? "",
+            QuorateBinary.path, try EtcdBinary.find(version).directory, KubernetesPrograms.apiServer ?? "",
         ]
         let process = try ChildProcess(
             "/usr/bin/env", ["PATH=\(Self.path)"] + Self.unshare + script, output: "\(self.directory.path)/\(name).log")

@@ -52,7 +52,9 @@ extension EndToEnd {
             }
         }
 
-        @Test("kube-apiserver serves the restored Secrets", .enabled(if: KubeadmSite.apiServer != nil))
+        @Test(
+            "kube-apiserver serves the restored Secrets",
+            .enabled(if: KubernetesPrograms.apiServer != nil, "\(KubernetesPrograms.requirement)"))
         func apiServer() async throws {
             try await KubeadmSite.run { site in
                 _ = try await self.protect(try await site.addCluster("cp-1")[0])
