@@ -162,4 +162,5 @@ spec:
     #   clusterID: "cdf818194e3a8c32"
 
   paused: false                      # true: observe, but change nothing
+  hibernated: false                  # true: stop the members, and keep their data; see also standby.yaml
   deletionPolicy: Retain             # Retain | SnapshotThenDelete | Delete

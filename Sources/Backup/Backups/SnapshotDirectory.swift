@@ -46,6 +46,7 @@ package struct SnapshotDirectory: Sendable {
         var damaged: [String: String] = [:]
         var unreadable: Set<String> = []
         var foreign: Set<String> = []
+        var hibernatedClusters: Set<String> = []
         /// The storage classes of the snapshots in cold storage, by name.
         var cold: [String: String] = [:]
         /// Hashes of the manifests that were removed on purpose, by name.
@@ -77,6 +78,7 @@ package struct SnapshotDirectory: Sendable {
             }
             listing.unreadable = self.unreadable
             listing.foreign = self.foreign
+            listing.hibernatedClusters = self.hibernatedClusters
             listing.pinned = self.pinned.intersection(self.whole)
             listing.brokenPins = self.pinned.subtracting(self.whole)
             listing.retentionRecords = self.retentionRecords.isEmpty ? nil : self.retentionRecords
@@ -158,6 +160,9 @@ package struct SnapshotDirectory: Sendable {
                 if let name = Self.name(in: entry.name, ".", "\(Self.manifestSuffix).tmp") { catalog.marks[name] = entry }
                 if let name = Self.name(in: entry.name, ".", Self.ownerSuffix) { catalog.owned.insert(name) }
                 if let name = Self.pinnedName(entry.name) { catalog.pinned.insert(name) }
+                if let name = Self.name(in: entry.name, HibernationRecord.prefix, ".json") {
+                    catalog.hibernatedClusters.insert(name)
+                }
                 let isSame = !entry.tag.isEmpty && before.files[entry.name] == entry
                 if let name = Self.name(in: entry.name, ".verification.", ".json") {
                     catalog.verifications[name] =

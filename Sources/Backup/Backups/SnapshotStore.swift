@@ -65,6 +65,8 @@ public struct SnapshotListing: Sendable, Hashable {
     package var unreadable: Set<String> = []
     /// The names of the files and folders that are not part of a backup store, except hidden ones.
     package var foreign: Set<String> = []
+    /// The names of the clusters that have a ``HibernationRecord``.
+    package var hibernatedClusters: Set<String> = []
     /// Whole ones that are not of the cluster that was asked for, oldest first.
     public var others: [SnapshotManifest] = []
     /// Why the cluster that was asked for may not write to the store; nil if it may.

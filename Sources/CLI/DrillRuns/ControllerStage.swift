@@ -21,10 +21,11 @@ package struct ControllerStage: DrillStage {
     package let directory: DrillDirectory?
     /// Injects faults if the drill runs inside the controller. Without it, members must be processes of this host.
     package var runtime: (any Runtime)?
+    let site = ActiveSite()
 
     /// How long the controller may be out of reach before the drill is given up.
     private static let timeout: Duration = .seconds(20)
-    private static let longestRestore: Duration = .seconds(900)
+    static let longestRestore: Duration = .seconds(900)
 
     package init(
         client: ControllerClient, name: String, clock: any WallClock, disk: RealDisk, members: DrillConnector,
@@ -62,7 +63,7 @@ package struct ControllerStage: DrillStage {
         let start = self.clock.uptime()
         while true {
             do {
-                let cluster = try await self.client.get(EtcdCluster.self, self.name)
+                let cluster = try await self.client.get(EtcdCluster.self, self.activeName)
                 try await self.members.prepare(for: cluster, self.client, now: self.clock.now())
                 return cluster
             } catch is CommandError where self.clock.uptime() - start < Self.timeout {
@@ -91,19 +92,19 @@ package struct ControllerStage: DrillStage {
     }
 
     /// Puts a spec file in place whole.
-    package static func write(_ cluster: EtcdCluster, to path: String, _ disk: RealDisk) throws {
+    package static func write(_ clusters: EtcdCluster..., to path: String, _ disk: RealDisk) throws {
         let file = try disk.open("\(path).new", .create)
         try file.truncate(to: 0)
-        try file.write(Array(cluster.specDocument.yaml().utf8), at: 0)
+        try file.write(Array(clusters.map { $0.specDocument.yaml() }.joined(separator: "---\n").utf8), at: 0)
         try file.close()
         try disk.rename("\(path).new", to: path)
     }
 
     package func restore(to target: RestoreTarget) async throws {
-        var restore = EtcdRestore(metadata: ObjectMeta(name: ""), spec: EtcdRestoreSpec(clusterRef: self.name))
+        var restore = EtcdRestore(metadata: ObjectMeta(name: ""), spec: EtcdRestoreSpec(clusterRef: self.activeName))
         restore.spec.source = RestoreSource(target: target)
         restore.spec.approved = true
-        let made = try await self.client.create(restore, for: self.name, at: self.clock.now())
+        let made = try await self.client.create(restore, for: self.activeName, at: self.clock.now())
         let start = self.clock.uptime()
         while true {
             let seen = try await self.client.get(EtcdRestore.self, made.metadata.name)

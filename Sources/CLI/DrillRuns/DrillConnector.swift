@@ -14,6 +14,8 @@ package final class DrillConnector: EtcdConnector {
         var credentials: ClientCredentials
         /// The certificate is renewed long before it ends.
         var renewAt: Timestamp
+        /// The cluster whose CA issued it.
+        var cluster = ""
     }
 
     private let base: any EtcdConnector
@@ -41,7 +43,9 @@ package final class DrillConnector: EtcdConnector {
             let login = ClientCredentials(certificate: nil, key: nil, authorities: nil, user: user)
             return self.known.withLock { $0 = Known(credentials: login, renewAt: now) }
         }
-        guard self.known.withLock({ $0.map { $0.renewAt <= now } ?? true }) else { return }
+        guard self.known.withLock({ $0.map { $0.renewAt <= now || $0.cluster != cluster.metadata.name } ?? true }) else {
+            return
+        }
         var fresh: ClientCredentials
         let files = tls.client.map(ClusterPaths(cluster).absolute)
         if let files, let authorities {
@@ -61,7 +65,7 @@ package final class DrillConnector: EtcdConnector {
                 certificate: issued.certificate, key: self.pair.privateKey, authorities: issued.authorities)
         }
         fresh.user = user
-        let known = Known(credentials: fresh, renewAt: now + tls.certificateLifetime / 2)
+        let known = Known(credentials: fresh, renewAt: now + tls.certificateLifetime / 2, cluster: cluster.metadata.name)
         self.known.withLock { $0 = known }
     }
 

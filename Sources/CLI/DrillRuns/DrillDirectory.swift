@@ -10,6 +10,8 @@ package struct DrillDirectory: Sendable {
     private let lock: any DiskFile
 
     private static let prefix = "quorate-drill-"
+    /// The data directory of the second site in a promotion.
+    static let standbyData = "standby-data"
 
     /// Makes one, and removes those that killed drills have left, with the members that still run there.
     package static func make(on disk: RealDisk) throws -> DrillDirectory {
@@ -33,7 +35,7 @@ package struct DrillDirectory: Sendable {
     }
 
     private static func remove(_ path: String, _ disk: RealDisk) throws {
-        try MemberProcesses().killAll(in: "\(path)/data", disk: disk)
+        for data in ["data", self.standbyData] { try MemberProcesses().killAll(in: "\(path)/\(data)", disk: disk) }
         try disk.removeTree(path)
     }
 

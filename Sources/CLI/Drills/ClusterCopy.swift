@@ -83,6 +83,8 @@ extension EtcdCluster {
         }
         copy.spec.auth?.rootPasswordFile = self.spec.auth?.rootPasswordFile.map(resolve)
         copy.spec.paused = false
+        copy.spec.hibernated = false
+        copy.spec.standby = nil
         if self.spec.external != nil {
             copy.spec.external = nil
             copy.spec.replicas = min(self.desiredReplicas, 9)

@@ -18,11 +18,14 @@ extension EtcdDrillSpec {
     /// - Throws: `refused` if the drill would be unsafe or cannot run there, and `failed` if the cluster cannot pass it.
     package func check(on cluster: EtcdCluster, isLive: Bool) throws(DrillError) {
         if isLive { return try self.checkLive(on: cluster) }
-        if self.steps.contains(.restore), cluster.spec.backup?.archive == nil {
+        if self.steps.contains(.restore) || self.steps.contains(.promotion), cluster.spec.backup?.archive == nil {
             throw DrillError(
                 .failed,
                 "\(cluster.metadata.name) cannot be restored to a point in time, because it has no WAL archive: set "
                     + "spec.backup.archive. To test a restore from snapshots alone, run quorate rehearse")
+        }
+        if self.steps.contains(.promotion), self.needsController(for: cluster, isLive: false) {
+            throw DrillError(.refused, "promotion runs only on a local copy: add --runtime local (in a spec: runtime: Local)")
         }
         if self.steps.contains(.slowDisk), cluster.spec.runtime.kind != .processes,
             self.needsController(for: cluster, isLive: false)

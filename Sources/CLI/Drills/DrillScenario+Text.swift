@@ -21,6 +21,7 @@ extension DrillScenario {
         case .slowDisk: "The leader is paused for 200 ms, repeatedly for 10 s, as with a disk that syncs slowly."
         case .upgrade: "The engine is changed from Native to Etcd, or back. Members are restarted one at a time."
         case .defragment: "Databases with much free space are defragmented, one member at a time, the leader last."
+        case .promotion: "The cluster is hibernated and a standby is promoted. The same procedure then switches back."
         }
     }
 
@@ -29,10 +30,10 @@ extension DrillScenario {
     public var isSafeLive: Bool {
         switch self {
         case .scaleUp, .memberLoss, .leaderLoss: true
-        case .scaleDown, .diskLoss, .quorumLoss, .restore, .fullDisk, .slowDisk, .upgrade, .defragment: false
+        case .scaleDown, .diskLoss, .quorumLoss, .restore, .fullDisk, .slowDisk, .upgrade, .defragment, .promotion: false
         }
     }
 
     /// Whether writes are refused for as long as the cluster recovers.
-    public var refusesWrites: Bool { [.memberLoss, .quorumLoss, .restore, .fullDisk].contains(self) }
+    public var refusesWrites: Bool { [.memberLoss, .quorumLoss, .restore, .fullDisk, .promotion].contains(self) }
 }

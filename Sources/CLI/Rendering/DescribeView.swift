@@ -146,7 +146,8 @@ package struct DescribeView {
         // `Reconciling` and `Stalled` repeat `Ready`. `Progressing` is False when a person must act, too.
         let shown = all.filter { condition in
             switch condition.type {
-            case "Ready", "Available", "Quorate", "BackupReady", "Adopting": true
+            case "Ready", "Available", "Quorate", "BackupReady", "Adopting", "StandbyReady": true
+            case "Hibernated": condition.reason != "NotHibernated"
             case "Reconciling", "Stalled": false
             case "Progressing": condition.reason != "AsSpecified"
             default: !condition.isNormal && condition.reason != "Measuring"

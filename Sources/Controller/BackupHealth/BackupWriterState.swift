@@ -113,7 +113,7 @@ package struct BackupWriterState {
 
     /// When a snapshot was due that is not even begun.
     private var overdueSnapshot: Timestamp? {
-        guard let spec = self.spec.backup, spec.schedule != nil, !spec.suspend,
+        guard let spec = self.spec.backup, spec.schedule != nil, !spec.suspend, !self.status.isDormant,
             let due = self.status.backup.nextScheduledTime, self.now - due > .seconds(300)
         else { return nil }
         return due
@@ -342,6 +342,7 @@ package struct BackupWriterState {
         switch RetentionPause(self.cluster, self.status, self.observed) {
         case .storeUnavailable?: (.info, "while the backup store cannot be used")
         case .clusterPaused?: (.info, "while the cluster is paused")
+        case .dormant?: (.info, "while the cluster is hibernated")
         case .restoring?: (.info, "during a restore")
         case .damaged(let snapshot)?: (.info, "until a newer one than the damaged \(snapshot) has been verified")
         case .unresolvedPins(let pins)?:

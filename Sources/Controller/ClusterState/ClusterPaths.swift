@@ -13,6 +13,8 @@ public struct ClusterPaths: Sendable, Hashable {
     public var backups: BackupLocation
     /// The further stores that backups are copied to, in the order of the spec.
     package let copies: [CopyLocation]
+    /// The store of `spec.standby`, which is never written.
+    package let standbySource: BackupLocation?
     /// The snapshot store's directory; for a bucket, the local directory that has the spool.
     package let backupDirectory: String
     /// Whether members are asked for the hash of their keys when a snapshot is taken, to prove it by.
@@ -104,6 +106,7 @@ public struct ClusterPaths: Sendable, Hashable {
         self.backups =
             store?.s3.map { .s3(S3Location($0, of: cluster.metadata, base: base)) } ?? .directory(self.backupDirectory)
         self.copies = (spec.backup?.copies ?? []).map { CopyLocation($0, of: cluster.metadata, base: base) }
+        self.standbySource = spec.standby.map { BackupLocation($0.store, of: cluster.metadata, base: base) }
         self.snapshotOwner = SnapshotOwner(cluster, at: self.cluster, store: self.backups)
         for copy in cluster.status.backup.copies where copy.lastSnapshotTime != nil {
             guard self.copies.contains(where: { $0.name == copy.name && $0.store.path == copy.store }) else { continue }
@@ -153,13 +156,19 @@ package struct CopyLocation: Sendable, Hashable {
 
     fileprivate init(_ spec: BackupCopySpec, of cluster: ObjectMeta, base: String) {
         self.name = spec.name
-        self.store =
-            spec.store.s3.map { .s3(S3Location($0, of: cluster, base: base)) }
-            ?? .directory(absolutePath(spec.store.directory?.path ?? "", from: base))
+        self.store = BackupLocation(spec.store, of: cluster, base: base)
     }
 
     /// The field of the spec that names it.
     package var field: String { "spec.backup.copies.\(self.name).store" }
+}
+
+extension BackupLocation {
+    fileprivate init(_ spec: BackupStoreSpec, of cluster: ObjectMeta, base: String) {
+        self =
+            spec.s3.map { .s3(S3Location($0, of: cluster, base: base)) }
+            ?? .directory(absolutePath(spec.directory?.path ?? "", from: base))
+    }
 }
 
 /// Where a cluster's age identities are.

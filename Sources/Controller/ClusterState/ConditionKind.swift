@@ -3,6 +3,7 @@
 package enum ConditionKind: Sendable, Hashable, CaseIterable {
     case dataLost, available, progressing, degraded, quorate, allMembersReady, allMembersUpdated, backupReady
     case authenticationRequired, certificateExpiry, schedulesReady, alarmsActive, clusterIDMismatch, recovering, paused
+    case hibernated, standbyReady
     case backupVerified, updateAdvised, synced, removedData, membersShareNode, storageAdvised, backupStoreLimited
     case backupCopiesReady, heartbeatSent, backupRemovalPending, retentionDiffers, policyDiffers, requestIgnored
     case predecessorBackups, rollbackDetected, standby, encryptionKeysAtRisk, adopting, quorumAtRisk, fieldsDeferred, restarts,

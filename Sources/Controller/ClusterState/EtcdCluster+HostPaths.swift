@@ -27,9 +27,11 @@ extension EtcdCluster {
         add("spec.engine.binaryDirectory", paths.cluster.engine.binaryDirectory)
         for (name, field) in ExternalSpec.fileFields { add("spec.external.\(name)", paths.external?[keyPath: field]) }
         for path in paths.external?.hostFiles ?? [] { add("spec.external.hostFiles", path) }
-        for (field, store) in [("spec.backup.store", paths.backups)] + paths.copies.map({ ($0.field, $0.store) }) {
+        var stores = [("spec.backup.store", paths.backups)] + paths.copies.map { ($0.field, $0.store) }
+        if let source = paths.standbySource { stores.append(("spec.standby.store", source)) }
+        for (field, store) in stores {
             switch store {
-            case .directory(let path): add("\(field).directory.path", path, isWritten: true)
+            case .directory(let path): add("\(field).directory.path", path, isWritten: store != paths.standbySource)
             case .s3(let bucket):
                 add("\(field).s3.credentialsFile", bucket.credentialsFile)
                 add("\(field).s3.caFile", bucket.caFile)

@@ -65,6 +65,8 @@ public struct ObservedCluster: Sendable, Hashable {
     package var copies: [CopyObservation] = []
     /// Nil unless this controller keeps a warm replica.
     package var replica: ReplicaStatus?
+    /// Nil unless the cluster is hibernated or has `spec.standby`, and in a plan.
+    @Indirect package var site: SiteObservation?
     /// Why the last request of the heartbeat failed. It never has the URL.
     package var heartbeatFailure: String?
     /// Whether the identities of `spec.backup.encryption` can be read, and match none of its recipients.

@@ -23,6 +23,8 @@ public struct TargetQuery: Sendable, Hashable {
     public var from: String?
     /// The only timeline of the backups to restore from; nil to let the target decide.
     package var timeline: String?
+    /// See ``RestoreBasis/sourceEnd``. Data that was built before it changed is not used.
+    package var sourceEnd: String?
     /// Member directories that a restore moved aside. If there are any, no backup is read.
     public var aside: [String] = []
     /// Whether the restore may end at damage in a log or at a gap in the archive.
@@ -49,7 +51,9 @@ public struct TargetQuery: Sendable, Hashable {
     /// Identifies the question, while snapshots come and go.
     var identity: [String] {
         let source = self.aside.isEmpty ? [self.from ?? "", self.from == nil ? self.clusterID : ""] : []
-        let options = [self.timeline, self.replaysArchive ? "archive" : nil, self.allowsDamagedLog ? "damaged" : nil]
+        let options = [
+            self.timeline, self.sourceEnd, self.replaysArchive ? "archive" : nil, self.allowsDamagedLog ? "damaged" : nil,
+        ]
         return [self.target.detail, String(self.survivors.isEmpty), String(self.stagesData)] + source
             + options.compactMap(\.self)
     }
@@ -93,6 +97,8 @@ public struct ResolvedTarget: Sendable, Hashable {
     public var writtenBy: Timestamp?
     /// The highest revision that the sources hold or imply. The new cluster continues above it.
     public var highestRevision: Int64 = 0
+    /// The index of the last entry that was restored.
+    package var lastEntry: UInt64 = 0
     /// The snapshot that it begins with; nil where logs and members' data have everything.
     public var snapshot: SnapshotManifest?
     /// The id of the cluster whose backups were used, hexadecimal; empty if that is not known.

@@ -61,7 +61,7 @@ extension ClusterPaths {
         }
     }
 
-    /// Why a copy cannot be where it is, among the cluster's own places.
+    /// Why a copy or a standby's source cannot be where it is, among the cluster's own places.
     package var copyCollision: Collision? {
         func resolved(_ path: String) -> String { SnapshotLocation.isInBucket(path) ? path : Self.canonical(path) }
         var taken = [self.cluster.dataDirectory, self.backupDirectory, self.backups.path]
@@ -75,6 +75,13 @@ extension ClusterPaths {
                         "\(copy.store.path) \(relation) \(other), which the cluster already uses: give it its own \(remedy)")
             }
             taken.append(copy.store.path)
+        }
+        if let source = self.standbySource?.path,
+            let own = taken.first(where: { Self.relation(of: resolved(source), to: resolved($0)) != nil })
+        {
+            return Collision(
+                field: "spec.standby.store",
+                message: "\(source) overlaps \(own), which this cluster writes to: give each site its own directory or prefix")
         }
         return nil
     }

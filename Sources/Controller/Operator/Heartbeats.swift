@@ -79,7 +79,7 @@ final class Heartbeats: Sendable {
     /// Whether this controller is making backups, and no finding is a failure. The heartbeat's own failure is retried.
     private static func shouldSend(for cluster: EtcdCluster) -> Bool {
         let isStopped = cluster.spec.backup?.archive == nil && (cluster.spec.paused || cluster.spec.backup?.suspend == true)
-        return !isStopped && !cluster.status.isStandby
+        return !isStopped && !cluster.status.isStandby && cluster.status.standby == nil
             && !cluster.status.backup.findings.contains { $0.severity.isFailure && $0.condition != HeartbeatSpec.condition }
     }
 

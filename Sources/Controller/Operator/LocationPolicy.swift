@@ -97,6 +97,11 @@ public struct LocationPolicy: Sendable {
         {
             refusals.append(("spec.bootstrap.restore.from", refusal))
         }
+        if let source = ClusterPaths(cluster, base: self.base).standbySource,
+            let refusal = self.refusal(ofSource: source.path, in: namespace, for: cluster, usage)
+        {
+            refusals.append(("spec.standby.store", refusal))
+        }
         return refusals
     }
 
@@ -121,6 +126,9 @@ public struct LocationPolicy: Sendable {
         var own = usage.owners.filter { $0.value == namespace }.map(\.key)
         if let cluster {
             own += self.locations(of: cluster).map(\.path)
+            if case .s3(let source)? = ClusterPaths(cluster, base: self.base).standbySource, source.credentialsSecret != nil {
+                own.append(source.uri)
+            }
             for case .s3(var bucket) in ClusterPaths(cluster, base: self.base).stores.map(\.store) {
                 bucket.prefix = bucket.credentialsSecret == nil ? namespace : ""
                 own.append(bucket.uri)

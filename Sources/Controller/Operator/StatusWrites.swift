@@ -45,6 +45,9 @@ extension EtcdClusterStatus {
         status.jobs = status.jobs.map { JobStatus(type: $0.type, target: $0.target, startedAt: Timestamp(seconds: 0)) }
         status.backup.recoveryWindow?.latest = Timestamp(seconds: 0)
         status.backup.lastAgreement = nil
+        status.standby?.sourceTime = nil
+        status.standby?.lagSeconds = nil
+        status.standby?.missing = self.standby?.missing.map { _ in "" } ?? []
         status.backup.replica = self.backup.replica?.withoutMeasurements
         for index in status.backup.findings.indices { status.backup.findings[index].message = "" }
         for index in status.backup.copies.indices {

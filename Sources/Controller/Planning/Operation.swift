@@ -102,6 +102,8 @@ package struct Restoration: Hashable {
     /// The source that the request named, and whether it may end at damage.
     var from: String?
     var allowsDamagedLog = false
+    /// Whether it promotes a standby that has every write of its hibernated source.
+    var isLossless = false
     /// The database that was built before the restore began, and its size in bytes. Earlier versions built none.
     var staged: String?
     var sizeBytes: Int64 = 0
@@ -200,6 +202,7 @@ extension Restoration {
         self.undone = lines("undone")
         self.since = Int64(details["since"] ?? "") ?? 0
         self.from = details["from"]
+        self.isLossless = details["lossless"] == "true"
         self.allowsDamagedLog = details["allowDamagedLog"] == "true"
         self.staged = details["staged"]
         self.sizeBytes = Int64(details["sizeBytes"] ?? "") ?? 0
@@ -233,6 +236,7 @@ extension Restoration {
         if !self.undone.isEmpty { details["undone"] = self.undone.joined(separator: "\n") }
         if self.since > 0 { details["since"] = String(self.since) }
         details["from"] = self.from
+        if self.isLossless { details["lossless"] = "true" }
         if self.allowsDamagedLog { details["allowDamagedLog"] = "true" }
         details["staged"] = self.staged
         if self.sizeBytes > 0 { details["sizeBytes"] = String(self.sizeBytes) }

@@ -108,7 +108,7 @@ struct RuleSet: Sendable {
         // Nothing else is worth doing to a cluster that is to go.
         .membership { $0.delete() },
         // Nor to one that others look after from now on.
-        .membership { $0.letGo() },
+        .membership { $0.withholdRelease() ? nil : $0.letGo() },
         // A preview's database is plaintext, so it is removed even while the cluster is paused or has no quorum.
         .restore { $0.discardAbandonedData() },
         // A person who pauses a cluster wants it left alone, whatever its state.
@@ -117,8 +117,12 @@ struct RuleSet: Sendable {
         .membership { $0.waitForObservation() },
         // The old members are gone once a restore has begun: only its end brings the cluster back.
         .restore { $0.continueRestore() },
+        // Members that are stopped on purpose are neither repaired nor restored.
+        .membership { $0.hibernate() },
         // A restore replaces every member, so that nothing done to them before it would last.
         .restore { $0.withholdRestore() ? nil : $0.beginRestore() },
+        // Only a restore gives a standby members.
+        .membership { $0.awaitPromotion() },
         // Nothing is made for a cluster that runs already before somebody approved that it is taken over.
         .membership { $0.adopt() },
         // An empty cluster must not silently take the place of a lost one.

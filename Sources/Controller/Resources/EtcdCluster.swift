@@ -52,6 +52,9 @@ public struct EtcdClusterSpec: Sendable, Hashable {
     /// Nil if the controller runs the members.
     @Indirect package var external: ExternalSpec?
     public var paused = false
+    /// Whether the members are to be stopped, with their data kept.
+    package var hibernated = false
+    @Indirect package var standby: StandbySpec?
     public var deletionPolicy: DeletionPolicy = .retain
 
     @Indirect private var storedRuntime = RuntimeSpec()
@@ -300,6 +303,8 @@ public struct RestoreSource: Sendable, Hashable {
     package var isEndOfArchive = false
     /// Makes a request differ from an otherwise equal one that has already run.
     package var requestID: String?
+    /// The user's confirmation that a standby's source accepts no more writes. Only an ``EtcdRestore`` has it.
+    package var isFenced = false
 
     public init(from: String? = nil, target: RestoreTarget = .latest) {
         self.from = from

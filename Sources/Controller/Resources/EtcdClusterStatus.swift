@@ -57,6 +57,9 @@ public struct EtcdClusterStatus: Sendable, Hashable {
         get { self.storedAdoption }
         set { self.storedAdoption = newValue }
     }
+    @Indirect package var hibernation: HibernationStatus?
+    /// Nil unless this is a standby cluster. ``isStandby`` is about the controllers of an external cluster instead.
+    @Indirect package var standby: StandbyStatus?
     /// Why nothing is happening.
     public var blocked: [BlockedAction] = []
     public var conditions: [Condition] = []
@@ -81,6 +84,9 @@ public enum ClusterPhase: String, Sendable, Hashable, CaseIterable {
     case recovering = "Recovering"
     case paused = "Paused"
     case deleting = "Deleting"
+    case hibernating = "Hibernating"
+    case hibernated = "Hibernated"
+    case standby = "Standby"
 }
 
 /// An alarm of etcd, by etcd's name for it.
@@ -96,6 +102,8 @@ public enum MemberState: String, Sendable, Hashable, CaseIterable {
     case learner = "Learner"
     case unhealthy = "Unhealthy"
     case removing = "Removing"
+    /// A voter of a hibernated or standby cluster.
+    case stopped = "Stopped"
     /// A member of an external cluster that has no client URL of its own which the controller could reach.
     case unknown = "Unknown"
 }

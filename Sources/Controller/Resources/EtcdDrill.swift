@@ -67,6 +67,7 @@ public enum DrillScenario: String, Sendable, Hashable, CaseIterable {
     case slowDisk = "slow-disk"
     case upgrade
     case defragment
+    case promotion
 }
 
 /// What clients do during a drill.

@@ -79,6 +79,9 @@ extension Metric {
         "Age of the oldest committed write that is not known to be in the backup store. Absent while that is unknown.")
     package static let archiveMaxLag = Metric(
         "quorate_backup_archive_max_lag_seconds", .gauge, labels: Self.cluster, "The WAL archive's maxLag in the spec.")
+    package static let standbyLag = Metric(
+        "quorate_standby_lag_seconds", .gauge, labels: Self.cluster,
+        "Age of the latest point in a standby's source store. 0 while the source is hibernated.")
     package static let copyReady = Metric(
         "quorate_backup_copy_ready", .gauge, labels: Self.cluster + ["copy"], "1 while the copy is known to be up to date.")
     package static let copyLag = Metric(
@@ -158,7 +161,8 @@ extension EtcdCluster {
         MetricRow(.plannedDisruption) { [$0.sample($0.status.isDisruptionPlanned ? 1 : 0)] },
         MetricRow(.desiredMembers) { [$0.sample(Double($0.desiredReplicas))] },
         MetricRow(.members) { cluster in
-            MemberState.allCases.map { state in
+            MemberState.allCases.filter { $0 != .stopped || cluster.status.members.contains { $0.state == .stopped } }.map {
+                state in
                 cluster.sample(Double(cluster.status.members.count { $0.state == state }), state.rawValue)
             }
         },
@@ -192,6 +196,7 @@ extension EtcdCluster {
         MetricRow(.archiveMaxLag) { cluster in
             cluster.spec.backup?.archive.map { [cluster.sample($0.maxLag / .seconds(1))] } ?? []
         },
+        MetricRow(.standbyLag) { cluster in cluster.status.standby?.lagSeconds.map { [cluster.sample(Double($0))] } ?? [] },
         MetricRow(.copyReady) { $0.copySamples { $0.ready == .true ? 1 : 0 } },
         MetricRow(.copyLag) { $0.copySamples(\.lagSeconds) },
         MetricRow(.copyWindowStart) { $0.copySamples(\.recoveryWindow?.earliest.seconds) },

@@ -37,6 +37,10 @@ public enum OneTimeRequests {
         case unknownCluster = "ClusterNotFound"
         /// Another controller writes the cluster's backups.
         case standby = "Standby"
+        /// The cluster was hibernated.
+        case hibernated = "Hibernated"
+        /// The source of a standby cluster may still accept writes.
+        case sourceNotFenced = "SourceNotFenced"
     }
 
     /// The name among those of clusters that a slip of the hand may have turned into `name`.
@@ -103,6 +107,7 @@ extension EtcdRestore: OneTimeRequest {
         let source = self.spec.source
         var words = ["quorate restore \(self.spec.clusterRef)"]
         if source.isUndo { words.append("--undo") }
+        if source.isFenced { words.append("--fenced") }
         if let from = source.from { words.append("--from \(Self.quoted(from))") }
         return (words + Self.targetFlags(of: source)).joined(separator: " ")
     }

@@ -16,6 +16,7 @@ extension RestoreSource {
         let all: [String: String?] = [
             "from": self.from, "target": target, "timeline": self.timeline, "requestID": self.requestID,
             "undo": self.isUndo ? "true" : nil, "allowDamagedLog": self.allowsDamagedLog ? "true" : nil,
+            "fenced": self.isFenced ? "true" : nil,
         ]
         return all.compactMapValues { $0 }
     }

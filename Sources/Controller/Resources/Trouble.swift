@@ -204,7 +204,7 @@ private struct Alarm: Sendable {
             "Available", .false, "Not available",
             when: { cluster, condition in
                 // A full database and one that differs are told of by their alarms.
-                !["Creating", "NoSpace", "Corrupt"].contains(condition.reason) && !cluster.isRestoring
+                !["Creating", "NoSpace", "Corrupt", "Hibernated", "Standby"].contains(condition.reason) && !cluster.isRestoring
                     && (MemberDisruption(rawValue: condition.reason) == nil
                         || cluster.status.members.contains { $0.state == .unhealthy && $0.disruption == nil })
             },

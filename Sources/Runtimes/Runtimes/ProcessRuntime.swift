@@ -362,8 +362,8 @@ public actor ProcessRuntime: Runtime {
         let directory = try cluster.memberDirectory(member)
         let record = try self.record(in: directory, of: cluster)
         let processes = try self.table.scan(for: [directory.data])[directory.data] ?? []
-        if !processes.isEmpty, grace > .zero, let record, !record.stopped {
-            // This only silences its last words, so a full disk must not prevent the stop.
+        if grace > .zero, let record, !record.stopped {
+            // This keeps an agent from restarting it, and silences its last words. A full disk must not prevent the stop.
             try? self.updateRecord(of: directory) { $0.stopped = true }
         }
         for process in processes { try await self.end(process, on: directory, grace: grace) }

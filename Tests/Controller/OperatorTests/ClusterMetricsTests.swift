@@ -71,6 +71,8 @@ struct ClusterMetricsTests {
                 time: Timestamp(seconds: 500), restoreMilliseconds: 2500, message: secret)
         ]
         (cluster.status.backup.failedSnapshots, cluster.status.backup.lastFailure) = (2, secret)
+        cluster.status.standby = StandbyStatus()
+        cluster.status.standby?.lagSeconds = 3
         cluster.status.tls = TLSStatus()
         cluster.status.tls?.certificateExpiry = Timestamp(seconds: 900)
         return cluster

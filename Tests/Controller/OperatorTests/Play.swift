@@ -28,6 +28,7 @@ struct Play {
     /// Why members' data cannot be compared now.
     var obstacle: String?
     var migration: MigrationResult?
+    var sites: ModelSites?
     /// The restore history in the members' directories.
     var recordedRestores: [String]?
     /// The uid of a lost cluster of this name, whose snapshots the store lists as another's.
@@ -68,6 +69,7 @@ struct Play {
         observed.snapshots?.damaged = self.damagedFiles
         observed.comparison = self.comparison
         observed.migration = self.migration
+        observed.site = self.sites?.observe(self.cluster, now: self.now)
         for (index, probe) in observed.probes.enumerated() where self.withoutLogin.contains(probe.name) {
             observed.probes[index] = MemberProbe(name: probe.name, status: nil, failure: ModelCluster.userRefusal)
             observed.probes[index].isRefusal = true

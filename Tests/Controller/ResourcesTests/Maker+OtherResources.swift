@@ -16,6 +16,25 @@ extension Maker {
         return snapshot
     }
 
+    mutating func hibernation() -> HibernationStatus {
+        var status = HibernationStatus(self.pick(HibernationStatus.Step.allCases), since: self.time())
+        status.raftIndex = self.maybe { _ in 42 }
+        status.member = self.maybe { $0.text() }
+        status.stores = self.list { $0.text() }
+        return status
+    }
+
+    mutating func standby() -> StandbyStatus {
+        var status = StandbyStatus()
+        status.source = self.text()
+        status.timelineID = self.maybe { $0.text() }
+        status.sourceTime = self.maybe { $0.time() }
+        status.lagSeconds = self.maybe { $0.int() }
+        status.isSourceHibernated = self.pick([true, false])
+        status.missing = self.list { $0.text() }
+        return status
+    }
+
     mutating func restore() -> EtcdRestore {
         var restore = EtcdRestore(
             metadata: self.metadata(), spec: EtcdRestoreSpec(clusterRef: self.label()))
@@ -26,6 +45,7 @@ extension Maker {
         restore.spec.source.allowsDamagedLog = self.pick([true, false])
         if !restore.spec.source.isUndo { restore.spec.source.timeline = self.maybe { $0.pick(["a1", "6b02f5a1c41d9e07"]) } }
         restore.spec.source.requestID = self.maybe { $0.text() }
+        restore.spec.source.isFenced = self.pick([true, false])
         restore.spec.approved = self.pick([true, false])
         restore.spec.expires = self.maybe { $0.time() }
         restore.status.reason = self.pick(["", "Outdated"])
@@ -33,6 +53,7 @@ extension Maker {
         restore.status.basis = self.maybe { make in
             RestoreBasis(clusterID: make.text(), isQuorate: make.pick([true, false]), survivors: make.pick([[], ["a-1"]]))
         }
+        restore.status.basis?.sourceEnd = self.maybe { $0.text() }
         restore.status.basis?.specHash = self.maybe { $0.text() }
         restore.status.basis?.generation = self.maybe { $0.int() }
         restore.status.phase = self.pick(RestorePhase.allCases)

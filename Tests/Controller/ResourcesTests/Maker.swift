@@ -320,6 +320,12 @@ struct Maker {
             return bootstrap
         }
         spec.paused = self.pick([true, false])
+        spec.hibernated = self.pick([true, false])
+        if let store = spec.backup?.store, store != BackupStoreSpec() {
+            spec.standby = self.maybe { _ in StandbySpec() }
+            spec.standby?.store = store
+            spec.standby?.maxLag = self.pick([.seconds(30), .seconds(300)])
+        }
         spec.deletionPolicy = self.pick(DeletionPolicy.allCases)
         return self.pick([true, true, true, false]) ? spec : self.externalSpec(backup: spec.backup)
     }
@@ -435,6 +441,8 @@ struct Maker {
         status.members = self.list { $0.member() }
         status.lastMemberNumber = self.int()
         status.moveAttempts = self.int()
+        status.hibernation = self.maybe { $0.hibernation() }
+        status.standby = self.maybe { $0.standby() }
         status.acceptedRequests = self.maybe { $0.list { $0.text() } }
         status.alarms = self.list { $0.pick(ClusterAlarm.allCases) }
         status.jobs = self.list { $0.job() }

@@ -63,7 +63,7 @@ import YAML
     }
 
     @Test(arguments: [
-        ("smallest", ["scratch"]), ("orders", ["orders"]), ("fullest", ["fullest"]),
+        ("smallest", ["scratch"]), ("orders", ["orders"]), ("fullest", ["fullest"]), ("standby", ["orders"]),
         ("restore-into-new", ["orders-copy"]), ("s3", ["payments"]), ("kubernetes", ["orders"]),
         ("two-clusters", ["sessions", "inventory"]), ("adopt", ["adopted"]), ("adopt-on-kubernetes", ["carts"]),
         ("external", ["control-plane"]), ("external-on-kubernetes", ["control-plane"]),
@@ -85,7 +85,7 @@ import YAML
         ]
         let files = [
             "fullest", "s3", "machines", "kubernetes", "adopt", "adopt-on-kubernetes", "external", "external-on-kubernetes",
-            "adopt-bitnami",
+            "adopt-bitnami", "standby",
         ]
         let shown = try files.reduce(into: Set<String>()) { shown, name in
             let root = try #require(Node.read(yaml: try Repository.read("examples/\(name).yaml")).first?.root)
@@ -110,9 +110,9 @@ import YAML
             "user", "passwordFile", "passwordSecret.name", "passwordSecret.key", "clusterID", "metricsURLs",
             "metricsURLs[]", "quota", "clearNoSpace", "hostFiles", "hostFiles[]",
         ].map { "spec.external.\($0)" }
-        // A copy has the fields of the first store.
-        let ofCopies = shown.filter { $0.hasPrefix("spec.backup.") }.map {
-            "spec.backup.copies[]." + $0.dropFirst("spec.backup.".count)
+        // A copy and a standby's source have the fields of the first store.
+        let ofCopies = shown.filter { $0.hasPrefix("spec.backup.") }.flatMap { path in
+            ["spec.backup.copies[].", "spec.standby."].map { "\($0)\(path.dropFirst("spec.backup.".count))" }
         }
         let missing = all.subtracting(shown).subtracting(ofCopies).subtracting(targets).subtracting(ofPods)
             .subtracting(refused + optional + ["spec.backup.heartbeat.urlSecret.name"])

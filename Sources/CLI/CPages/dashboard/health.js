@@ -18,6 +18,7 @@ function availability(cluster) {
     return available?.status === "True" && status.leader
       ? answer("warn", "Serving during a restore", `${ready}.`) : answer("bad", "Being restored");
   }
+  if (["Hibernated", "Standby"].includes(available?.reason)) return answer("soft", status.phase, available.message);
   if (available?.reason === "Creating") return answer("soft", "Being created", available.message);
   if (available?.status === "True") {
     // The condition outlasts a leader by a few seconds, so that an election raises no alert.
@@ -64,6 +65,8 @@ function faultTolerance(cluster) {
 }
 
 function recoverability(cluster) {
+  const standby = conditionOf(cluster, "StandbyReady");
+  if (standby) return answer(standby.status === "True" ? "good" : "warn", "By promotion", standby.message);
   const { recoveryWindow: window, lastSnapshot: last, oldestSnapshot: oldest, findings = [] } = cluster.status.backup ?? {};
   if (!window && !last) {
     return cluster.spec.backup ? answer("warn", "No known backup") : answer("warn", "No backups", "Add spec.backup.");

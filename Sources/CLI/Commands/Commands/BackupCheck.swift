@@ -71,6 +71,9 @@ struct BackupCheck {
     mutating func add(_ cluster: EtcdCluster, _ report: BackupReport) {
         let (name, status) = (cluster.metadata.name, cluster.status)
         guard let spec = cluster.effective.spec.backup else { return self.add(name, "it has no spec.backup", isGood: false) }
+        if let standby = status.conditions.first(where: { $0.type == StandbyStatus.condition }) {
+            return self.add(name, standby.message, isGood: standby.status == .true)
+        }
         let isArchived = spec.archive != nil
         if report.isStoreUnreadable || report.isOutOfDate {
             self.add(name, report.notes.first ?? "the backup store cannot be read", isGood: false)
@@ -80,7 +83,9 @@ struct BackupCheck {
                 !isArchived && report.snapshots.last?.revision ?? 0 >= max(status.revision, 1)
                 && status.conditions.contains { $0.type == "Quorate" && $0.status == .true }
             let limit = self.maxAge ?? (isArchived ? Self.archiveAge : Self.snapshotAge)
-            self.add(name, "the newest restorable point", at: isIdle ? self.now : latest, limit: limit)
+            self.add(
+                name, "the newest restorable point", at: isIdle || status.hibernation?.isArchived == true ? self.now : latest,
+                limit: limit)
         } else {
             let place = status.backup.copies.isEmpty ? "" : " from the first store"
             self.add(name, "nothing can be restored\(place)", isGood: false)
@@ -97,7 +102,9 @@ struct BackupCheck {
         }
         // The writer verifies and copies. A standby has a finding that says so.
         guard !status.isStandby else { return }
-        if let last = status.backup.verification?.lastGood?.time {
+        if status.hibernation != nil {
+            self.add(name, "it is hibernated, so no verification is due", isGood: true)
+        } else if let last = status.backup.verification?.lastGood?.time {
             self.addVerification(name, at: last)
         } else if spec.verification == nil {
             self.addVerification(name, at: nil)
@@ -125,6 +132,13 @@ struct BackupCheck {
             let own = try access.ownBackups(in: source, at: path)
             for store in AssessedStore.all(in: own, at: path, access, readsVerification: self.maxVerificationAge != .zero) {
                 for finding in store.findings { self.add(store.name, finding.message, severity: finding.severity) }
+                if let record = try? HibernationRecord.read(of: store.name, in: OfflineStore(path).files),
+                    store.planner.plan(to: .latest).path.map(record.matches) == true
+                {
+                    self.add(
+                        store.name, "it is hibernated since \(record.since), and the store has its last write", isGood: true)
+                    continue
+                }
                 try self.addNewestPoint(of: store.planner, store.name, access.disk)
                 if store.verification?.damage == nil { self.addVerification(store.name, at: store.verification?.time) }
             }

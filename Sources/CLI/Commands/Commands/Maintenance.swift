@@ -207,6 +207,9 @@ extension EtcdCluster {
         let name = self.metadata.name
         if self.metadata.deletionTimestamp != nil { throw CommandError(.unsafe, "\(name) is being deleted") }
         if self.mode == .adopting { throw CommandError(.unsafe, "\(name) is being adopted; try again afterwards") }
+        if self.status.isDormant {
+            throw CommandError(.unsafe, "\(self.metadata.name) is hibernated or a standby, so no member is running")
+        }
         if self.spec.paused { throw CommandError(.unsafe, "\(name) is paused; first run:  quorate resume \(name)") }
         guard self.condition("Quorate")?.status == .true else {
             throw CommandError(.unsafe, "\(name) has no quorum; to see why:  quorate describe \(name)")

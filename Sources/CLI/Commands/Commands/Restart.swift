@@ -86,6 +86,9 @@ struct Restart: ControllerCommand {
         if cluster.metadata.deletionTimestamp != nil {
             throw CommandError(.unsafe, "\(name) is being deleted, so no member is restarted")
         }
+        if cluster.status.isDormant {
+            throw CommandError(.unsafe, "\(cluster.metadata.name) is hibernated or a standby, so no member is running")
+        }
         if cluster.spec.paused {
             throw CommandError(.unsafe, "\(name) is paused, so no member is restarted; first run:  quorate resume \(name)")
         }

@@ -27,6 +27,8 @@ struct Restore: ControllerCommand {
             With --prefix, only deleted keys are restored, into the running cluster. Nothing is stopped, and later writes are \
             not touched.
 
+            On a standby cluster, this is the promotion: it restores the latest point in the source's store.
+
             To restore without a controller, use `quorate restore-files`.
 
             Examples:
@@ -43,6 +45,7 @@ struct Restore: ControllerCommand {
               quorate restore orders \\
                 --from s3://backups@2026-11-22T14:03:22Z/default/orders
               quorate restore orders --undo
+              quorate restore orders --fenced
             """)
 
     @Argument(help: .cluster, completion: .names(.clusters), transform: clusterName)
@@ -75,6 +78,9 @@ struct Restore: ControllerCommand {
                 + "newest snapshot; with a target or after a quorum loss, its WAL is used too.",
             valueName: "uri"), completion: .file())
     var from: [String] = []
+
+    @Flag(name: .long, help: "To promote a standby whose source is not hibernated: confirm that no client can write to it.")
+    var fenced = false
 
     @Flag(name: .long, help: "Run the restore.")
     var approve = false
@@ -109,6 +115,7 @@ struct Restore: ControllerCommand {
             if self.keys.isGiven, self.moment.allowDamagedLog {
                 throw ValidationError("--allow-damaged-log and --prefix cannot be combined.")
             }
+            if self.keys.isGiven, self.fenced { throw ValidationError("--fenced and --prefix cannot be combined.") }
             if self.keys.isGiven, self.moment.timeline != nil {
                 throw ValidationError("--timeline and --prefix cannot be combined. Choose the timeline with --to-time.")
             }
@@ -125,7 +132,7 @@ struct Restore: ControllerCommand {
             }
             return
         }
-        guard self.name == nil, self.planOption == nil, !self.toEnd, !self.approve, self.server.server == nil,
+        guard self.name == nil, self.planOption == nil, !self.toEnd, !self.approve, !self.fenced, self.server.server == nil,
             !self.keys.isGiven, !self.takeBack.undo,
             !self.takeBack.cancel
         else {
@@ -224,6 +231,7 @@ struct Restore: ControllerCommand {
         var source = RestoreSource(from: self.from.first.map(RestoreSource.uri), target: self.moment.target)
         source.isUndo = self.takeBack.undo
         source.isEndOfArchive = self.toEnd
+        source.isFenced = self.fenced
         source.timeline = self.moment.timeline
         source.allowsDamagedLog = self.moment.allowDamagedLog
         return source

@@ -51,6 +51,11 @@ struct Scale: ControllerCommand {
         if let text = Self.file(of: cluster) { context.note("\(text)\n") }
         guard let state = Self.state(of: cluster) else { return }
         let waits = self.wait || self.timeout != nil
+        if cluster.status.isDormant {
+            let message = "\(name) is hibernated or a standby: the change applies once it has running members"
+            guard !waits else { throw CommandError(.failed, message) }
+            return context.note("\(message)\n")
+        }
         if cluster.spec.paused {
             let words = "\(name) is paused: no member is added or removed until you run  quorate resume \(name)"
             guard !waits else { throw CommandError(.failed, words) }

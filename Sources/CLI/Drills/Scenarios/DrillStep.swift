@@ -40,6 +40,7 @@ struct DrillStep: Sendable {
             case .slowDisk: try await self.slowDisk()
             case .upgrade: try await self.changeEngine()
             case .defragment: try await self.defragment()
+            case .promotion: try await self.switchSites()
             }
         return DrillStepReport(
             scenario: self.scenario, summary: course.summary, start: course.start, end: self.clients.elapsed,

@@ -6,6 +6,8 @@ package enum RetentionPause: Sendable, Hashable {
     /// The first store cannot be listed, or another cluster or controller writes to it.
     case storeUnavailable
     case clusterPaused
+    /// The cluster is hibernated or a standby, so no new snapshot replaces an old one.
+    case dormant
     case restoring
     /// Verification found this snapshot damaged, so the older ones may be all that is intact.
     case damaged(snapshot: String)
@@ -19,6 +21,8 @@ package enum RetentionPause: Sendable, Hashable {
             self = .storeUnavailable
         } else if cluster.spec.paused {
             self = .clusterPaused
+        } else if status.isDormant {
+            self = .dormant
         } else if status.operation?.type == .restore {
             self = .restoring
         } else if let damage = status.backup.verification?.damage {

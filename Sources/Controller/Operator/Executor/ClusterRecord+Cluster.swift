@@ -29,6 +29,8 @@ extension EtcdCluster {
         )
         status.completedRestores = self.status.completedRestores
         status.operation?.details[progressDetail] = nil
+        status.hibernation = self.status.hibernation
+        status.standby = self.status.standby.map { _ in StandbyStatus() }
         status.lastMemberNumber = self.status.lastMemberNumber
         // Without it old members would pass for lost ones of this cluster, and their data for what a restore must bring back.
         status.adoption = self.status.adoption

@@ -19,7 +19,8 @@ extension LiveExecutor {
         if !sharesDownloads, places.backups.isInBucket, let buckets {
             disk = BackupDisk(disk, stores: buckets, scratch: places.cluster.dataDirectory)
         }
-        let named = ([places.backups] + places.copies.map(\.store)).compactMap { store -> S3Location? in
+        let stores = [places.standbySource].compactMap(\.self) + [places.backups] + places.copies.map(\.store)
+        let named = stores.compactMap { store -> S3Location? in
             if case .s3(let place) = store { place } else { nil }
         }
         // A copy may be in a bucket of the same name elsewhere, so it is reached by its own settings.

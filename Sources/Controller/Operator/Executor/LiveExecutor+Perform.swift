@@ -117,6 +117,7 @@ extension LiveExecutor {
             self.identityChecks.forget(places.cluster.uid)
             self.archiveListings.forget(places.cluster.uid)
             self.copies.forget(places.cluster.uid)
+            self.siteTasks.forget(places.cluster.uid)
             self.heartbeats?.forget(places.cluster.uid)
             if cluster.mode.runsMembers {
                 try await self.runtime.release(places.cluster)

@@ -159,6 +159,7 @@ extension LiveExecutor {
             logs = built.survivors
         }
         var result = try database.revisions(lastSeen: options.lastSeen, hasMajority: lost != nil && logs?.hasMajority == true)
+        if options.keepsRevision { result.startRevision = result.revision }
         if result.revision > options.revision {
             notes.append("revisions after \(options.revision) were found in the members' data after they were stopped")
         }

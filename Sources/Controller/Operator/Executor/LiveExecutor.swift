@@ -27,6 +27,7 @@ public struct LiveExecutor: ActionExecutor {
     var externalTasks: ExternalTasks?
     let copies: CopyWorkers
     let replicas: ReplicaWorkers
+    let siteTasks: PeriodicTasks<SiteObservation>
     let retentionRecorder: RetentionRecorder
     /// Nil if no heartbeats are sent.
     var heartbeats: Heartbeats?
@@ -67,6 +68,7 @@ public struct LiveExecutor: ActionExecutor {
         self.retentionRecorder = RetentionRecorder(clock: clock)
         self.copies = CopyWorkers(isAwaited: !boundsStoreWaits)
         self.replicas = ReplicaWorkers(disk: disk, clock: clock, isAwaited: !boundsStoreWaits)
+        self.siteTasks = PeriodicTasks(clock)
         self.archives = archives
         self.clock = clock
         self.disk = disk
@@ -168,6 +170,10 @@ extension LiveObserver {
         of cluster: EtcdCluster, _ places: ClusterPaths, _ observed: ObservedCluster, _ observedAt: Timestamp,
         continuesArchive: Bool?
     ) async -> ArchiveObservation? {
+        // Once the archive is complete, the members' hosts may be shut down.
+        if cluster.status.isDormant, ![.stopping, .archiving].contains(cluster.status.hibernation?.step) {
+            return await self.archives.state(of: cluster.storeKey, following: nil)
+        }
         // While the store is missing, the spool keeps the writes for when it is back.
         guard let spec = cluster.spec.backup?.archive, [nil, .missing].contains(observed.snapshots?.conflict),
             let continuesArchive, !cluster.status.isStandby
@@ -198,6 +204,13 @@ extension LiveObserver {
     private func addLog(
         of cluster: EtcdCluster, _ observed: ObservedCluster, _ observedAt: Timestamp, to source: inout LogArchives.Source
     ) async -> Bool {
+        if let hibernation = cluster.status.hibernation, let index = hibernation.raftIndex,
+            let stopped = observed.processes.first(where: { $0.place.name == hibernation.member && $0.pid == nil })
+        {
+            source.log = "\(stopped.place.dataDirectory)/member/wal"
+            source.commit = LogArchiver.Commit(index: index, at: observedAt)
+            return true
+        }
         let leader = Self.leader(observed, of: cluster.expectedClusterID(observed.probes))
         // Only a member with a process has a WAL that can be read.
         let running = observed.members.compactMap(\.process).filter { $0.pid != nil && $0.data == .present }

@@ -88,6 +88,7 @@ struct RestoreBuilder {
             meaning: "revision \(report.revision)\(meaning)")
         resolved.writtenBy = report.writtenBy
         resolved.highestRevision = report.highestRevision
+        resolved.lastEntry = report.index
         resolved.clusterID = report.clusterOfBackups ?? ""
         resolved.timing = report.time?.sentences ?? []
         resolved.sources = report.restored.sources

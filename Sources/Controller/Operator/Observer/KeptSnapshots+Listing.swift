@@ -19,7 +19,9 @@ extension KeptSnapshots {
         let own = SnapshotLineage(cluster, cluster.status, listing).own.map(\.ignoringColdStorage)
         let catalog = BackupCatalog(StoreContents(snapshots: own), verification?.results(for: []) ?? VerificationResults())
         // While retention is paused, it would keep pinned snapshots without their pins too.
-        let isPaused = cluster.spec.paused || cluster.status.rollbackID != nil || verification?.damage(isCopy: isCopy) != nil
+        let isPaused =
+            cluster.spec.paused || cluster.status.isDormant || cluster.status.rollbackID != nil
+            || verification?.damage(isCopy: isCopy) != nil
         guard let usable = isPaused ? catalog.usableSnapshots : retention?.walBases(in: catalog),
             let since = usable.map(\.labels.takenAt).min()
         else { return nil }

@@ -27,8 +27,15 @@ extension LiveExecutor {
         return await self.replicas.follow(source, in: paths.replicaDirectory)
     }
 
-    /// Follows the cluster's own store if the spec asks for that, and otherwise removes the replica.
+    /// Follows a standby's source, or the cluster's own store if the spec asks for that, and otherwise removes the replica.
     func observeReplica(of cluster: EtcdCluster, _ paths: ClusterPaths, _ observed: ObservedCluster) async -> ReplicaStatus? {
+        if cluster.status.standby != nil, let store = paths.standbySource {
+            var source = paths
+            source.backups = store
+            let snapshots = observed.site?.source.flatMap { $0.failure == nil ? $0.snapshots : nil }
+            return await self.followReplica(
+                cluster.spec.backup?.replica ?? ReplicaSpec(), source, snapshots: snapshots, timeline: nil)
+        }
         guard let spec = cluster.replicaSpec, let archive = cluster.spec.backup?.archive else {
             return await self.removeReplica(of: cluster, paths)
         }

@@ -231,6 +231,7 @@ extension LiveExecutor {
         observed.metrics = self.latestMetrics(of: observed.members, in: cluster)
         await self.keepRecord(of: cluster, observed)
         observed.copies = await self.copies.observe(cluster, paths, observed, executor: self)
+        observed.site = await self.observeSites(of: cluster, paths, observed)
         observed.heartbeatFailure = self.heartbeats?.failure(of: cluster)
         // People may have made root themselves: when the spec names another password, theirs is needed to change it.
         if let root = observed.root, root.login == .asSpecified, !root.isKept, observed.isAuthEnabled == true {

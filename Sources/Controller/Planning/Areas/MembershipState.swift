@@ -18,6 +18,8 @@ struct MembershipState: AreaState {
     var moveAttempts: Int
     var restart: RestartStatus?
     var adoption: AdoptionStatus?
+    var hibernation: HibernationStatus?
+    var standby: StandbyStatus?
     var highestRevision: Int64
     var restarts: [String: ClusterMemory.Attempt]
     var caughtUp: [String: Int]
@@ -41,6 +43,8 @@ struct MembershipState: AreaState {
         self.moveAttempts = all.status.moveAttempts
         self.restart = all.status.restart
         self.adoption = all.status.adoption
+        self.hibernation = all.status.hibernation
+        self.standby = all.status.standby
         self.highestRevision = all.memory.revision
         self.restarts = all.memory.restarts
         self.caughtUp = all.memory.caughtUp
@@ -65,6 +69,8 @@ struct MembershipState: AreaState {
         all.status.moveAttempts = self.moveAttempts
         all.status.restart = self.restart
         all.status.adoption = self.adoption
+        all.status.hibernation = self.hibernation
+        all.status.standby = self.standby
         all.memory.revision = self.highestRevision
         all.memory.restarts = self.restarts
         all.memory.caughtUp = self.caughtUp
@@ -85,6 +91,7 @@ struct MembershipState: AreaState {
         self.clusterID = String(id, radix: 16)
         self.revision = revision
         self.highestRevision = revision
+        self.standby = nil
     }
 }
 

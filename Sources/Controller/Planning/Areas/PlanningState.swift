@@ -31,7 +31,7 @@ struct PlanningState {
         self.memory.failures = input.memory.failures.filter { $0.value.last > horizon || pending.contains($0.key) }
         self.operation = self.status.operation.flatMap { Operation($0) }
         // What is missing while people work on a paused cluster is not held against it afterwards.
-        let isWatched = input.observed.runtimeFailure == nil && !input.cluster.spec.paused
+        let isWatched = input.observed.runtimeFailure == nil && !input.cluster.spec.paused && !input.cluster.status.isDormant
         let unreachable = input.observed.processes.filter(\.isUnreachable).map(\.place.name)
         self.memory.absences.observe(
             isWatched ? view : nil, unreachable: unreachable, busy: input.jobs.defragmentingMember, self.memory.restarts,

@@ -7,6 +7,12 @@ internal import Resources
 extension DecisionBuilder {
     /// - Parameter status: The status of this turn, except for its conditions.
     func backupFindings(_ status: EtcdClusterStatus) -> [BackupFinding] {
+        if status.isDormant, status.standby != nil {
+            // A plan does not read the source.
+            if self.input.isPlan, self.cluster.status.standby != nil { return self.cluster.status.backup.findings }
+            return BackupVerdict.findings(ofStandby: self.spec.standby, self.input.observed, now: self.now)
+        }
+        if status.isDormant, status.clusterID == nil { return [] }
         var writer = BackupWriterState(self.cluster, status, self.input.observed, now: self.now)
         writer.ownershipProblem = self.ownershipProblem
         writer.storeProblem = self.storeProblem

@@ -8,7 +8,7 @@ extension Conditions {
         let details = mode.conditions.flatMap { kind in
             (mode.runsMembers ? nil : self.seenAsClient(kind)) ?? self.evaluate(kind)
         }
-        return self.summary(of: details) + details
+        return self.status.isDormant ? self.whileDormant(details) : self.summary(of: details) + details
     }
 
     private func evaluate(_ kind: ConditionKind) -> [Condition] {
@@ -29,6 +29,8 @@ extension Conditions {
         case .clusterIDMismatch: [self.clusterIDMismatch()]
         case .recovering: [self.recovering()]
         case .paused: [self.paused()]
+        case .hibernated: ifAny(self.hibernated())
+        case .standbyReady: ifAny(self.standbyReady())
         case .backupVerified: ifAny(self.backupVerified())
         case .updateAdvised: ifAny(self.updateAdvised())
         case .synced: ifAny(self.synced())

@@ -14,6 +14,9 @@ extension Conditions {
             ]
         }
         if let synced = find("Synced"), synced.reason == "SpecRefused" { return notReady(synced, isStalled: true) }
+        if self.builder.spec.hibernated, let pending = find(HibernationStatus.condition) {
+            return notReady(pending, isStalled: false)
+        }
         let isSettled = progressing.reason == "AsSpecified"
         let needsPerson = progressing.status == .false && !isSettled
         if available.status != .true {

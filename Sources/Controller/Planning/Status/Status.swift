@@ -36,18 +36,7 @@ extension DecisionBuilder {
                     : "the controller is started with its previous --data-dir, or once with `quorate run "
                         + "--recover`; or, if the data is not needed, it is moved away")
         }
-        self.security { $0.reportCertificates() }
-        self.membership {
-            $0.reportHosts()
-            $0.reportSpread()
-        }
-        self.maintenance { $0.reportQuota() }
-        self.membership {
-            $0.reportVolumes()
-            $0.reportLoss()
-            $0.reportProcesses()
-        }
-        self.health { $0.judgeTroubles() }
+        if self.status.isDormant { self.membership { $0.reportLoss() } } else { self.reportMembers() }
         var status = self.status
         status.operation = self.operation?.status
         self.reportJobs(starting: turn.action, in: &status)
@@ -56,7 +45,7 @@ extension DecisionBuilder {
             alarms.contains { $0.alarm == (kind == .corrupt ? .corrupt : .noSpace) }
         }
         status.members = self.memberStatuses()
-        self.membership { $0.reportRelease(status.members) }
+        if !status.isDormant { self.membership { $0.reportRelease(status.members) } }
         status.leader = self.view.isQuorate ? self.view.leader : nil
         status.readyReplicas = status.members.count { $0.state == .ready }
         status.selector = self.spec.runtime.kubernetes != nil && self.mode.runsMembers ? self.cluster.podSelector : nil
@@ -77,6 +66,21 @@ extension DecisionBuilder {
         )
     }
 
+    private mutating func reportMembers() {
+        self.security { $0.reportCertificates() }
+        self.membership {
+            $0.reportHosts()
+            $0.reportSpread()
+        }
+        self.maintenance { $0.reportQuota() }
+        self.membership {
+            $0.reportVolumes()
+            $0.reportLoss()
+            $0.reportProcesses()
+        }
+        self.health { $0.judgeTroubles() }
+    }
+
     /// Lists the running jobs, and the one that this turn starts: its intent is stored before it runs.
     private func reportJobs(starting action: Action?, in status: inout EtcdClusterStatus) {
         var jobs = self.jobs
@@ -95,6 +99,8 @@ extension DecisionBuilder {
         default: break
         }
         if self.operation?.type == .restore { return .recovering }
+        if let step = status.hibernation?.step { return step == .stopping || step == .archiving ? .hibernating : .hibernated }
+        if status.standby != nil { return .standby }
         let isLost = self.status.phase == .quorumLost && self.withheld == nil
         if status.clusterID == nil { return isLost ? .quorumLost : self.mode.runsMembers ? .creating : .pending }
         if !self.view.isServing { return isLost ? .quorumLost : .degraded }
@@ -162,7 +168,7 @@ extension DecisionBuilder {
         member.disruption = self.disruption(of: view)
         member.role = self.role(of: view)
         let healthy =
-            member.state == .ready || member.state == .unknown
+            member.state == .ready || member.state == .unknown || member.state == .stopped
             || ((member.state == .learner || view.isAdopted) && view.isHealthy)
         member.unhealthySince = healthy ? nil : (member.unhealthySince ?? self.now)
         return member
@@ -182,7 +188,8 @@ extension DecisionBuilder {
             return .unknown
         }
         if view.isLearner { return .learner }
-        let wasReady = view.previous?.state == .ready || view.previous?.state == .unhealthy
+        if self.status.isDormant, !view.isRunning { return .stopped }
+        let wasReady = view.previous?.state == .ready || view.previous?.state == .unhealthy || view.previous?.state == .stopped
         return wasReady || view.isUnmanaged ? .unhealthy : .starting
     }
 

@@ -108,7 +108,8 @@ extension ClusterPhase {
     public var tone: Tone {
         switch self {
         case .running: .good
-        case .pending, .creating, .scaling, .degraded, .recovering, .paused, .deleting: .notice
+        case .pending, .creating, .scaling, .degraded, .recovering, .paused, .deleting, .hibernating, .hibernated, .standby:
+            .notice
         case .quorumLost, .noSpace: .bad
         }
     }
@@ -118,7 +119,7 @@ extension MemberState {
     public var tone: Tone {
         switch self {
         case .ready: .good
-        case .starting, .learner, .removing, .unknown: .notice
+        case .starting, .learner, .removing, .stopped, .unknown: .notice
         case .unhealthy: .bad
         }
     }

@@ -35,6 +35,16 @@ extension EtcdClusterSpec: Fielded {
             "A cluster that something else runs, which is backed up and monitored through its client API.")
         list.field("paused", &self.paused, .bool, "While true, the controller observes the cluster and changes nothing.")
         list.field(
+            "hibernated", &self.hibernated, .bool,
+            "While true, the members are stopped. Their data is kept, and the WAL archive gets their last writes.",
+            isOmitted: !self.hibernated)
+        list.field(
+            "standby", &self.standby, .object,
+            "The other site's backups. A new cluster follows them without members, until a restore promotes it.")
+        list.rule(
+            "standby", "backup",
+            message: self.standby != nil && self.backup == nil ? "a standby needs a store of its own: add spec.backup" : nil)
+        list.field(
             "deletionPolicy", &self.deletionPolicy, .choice,
             "What happens to the members' data when the cluster is deleted. Retain keeps it, Delete removes it, and "
                 + "SnapshotThenDelete removes it after a final snapshot.")

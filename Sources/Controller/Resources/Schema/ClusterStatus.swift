@@ -9,7 +9,8 @@ extension EtcdClusterStatus: Fielded {
             "The generation of the spec that this status describes.")
         list.field(
             "phase", &self.phase, .choice(unknown: .pending),
-            "Pending, Creating, Running, Scaling, Degraded, NOSPACE, QuorumLost, Recovering, Paused or Deleting.")
+            "Pending, Creating, Running, Scaling, Degraded, NOSPACE, QuorumLost, Recovering, Paused, Hibernating, "
+                + "Hibernated, Standby or Deleting.")
         list.field("clusterID", &self.clusterID, .text, "The etcd cluster ID, in hexadecimal.")
         list.field(
             "timelineID", &self.timelineID, .text, "For an external cluster, the ID that its new backups are stored under.")
@@ -54,6 +55,8 @@ extension EtcdClusterStatus: Fielded {
             isOmitted: self.completedRestores.isEmpty)
         list.field(
             "adoption", &self.adoption, .object, "The progress of an adoption, if any.")
+        list.field("hibernation", &self.hibernation, .object, "The progress of a hibernation, if any.")
+        list.field("standby", &self.standby, .object, "The source and the lag of a standby cluster.")
         list.field("blocked", &self.blocked, .list(of: .object), "Actions that are due but blocked, and why.")
         list.field("conditions", &self.conditions, .list(of: .object), "The conditions of the cluster.")
     }
@@ -67,7 +70,8 @@ extension MemberStatus: Fielded {
         list.field("id", &self.id, .text, "The member's etcd ID, in hexadecimal. Empty until it is known.")
         list.field("role", &self.role, .text, "Leader, Follower or Learner. Empty if unknown.")
         list.field(
-            "state", &self.state, .choice(unknown: .unhealthy), "Starting, Ready, Learner, Unhealthy, Removing or Unknown.")
+            "state", &self.state, .choice(unknown: .unhealthy),
+            "Starting, Ready, Learner, Unhealthy, Removing, Stopped or Unknown.")
         list.field("endpoint", &self.endpoint, .text, "The member's client URL.")
         list.field("peerURL", &self.peerURL, .text, "The member's peer URL.")
         list.field("host", &self.host, .text, "The host or node that the member runs on.", isOmitted: self.host.isEmpty)

@@ -66,6 +66,7 @@ extension EtcdClusterSpec {
             "options": self.options != defaults.options, "tls": self.tls != nil, "auth": self.auth != nil,
             "recovery": self.recovery != defaults.recovery, "bootstrap": self.bootstrap != nil,
             "deletionPolicy": self.deletionPolicy != defaults.deletionPolicy,
+            "hibernated": self.hibernated, "standby": self.standby != nil,
         ]
         for (field, isSet) in isSet where isSet {
             list.rule(field, message: "cannot be set for an external cluster, because Quorate does not run its members")

@@ -43,6 +43,10 @@ extension EtcdRestoreSpec: Fielded {
             "undo", "timeline",
             message: self.source.isUndo && self.source.timeline != nil ? "undo reads no backups: remove timeline" : nil)
         list.unsupported("mode", instead: "the cluster is restored in place; for a new one use spec.bootstrap.restore")
+        list.field(
+            "fenced", &self.source.isFenced, .bool,
+            "Confirms that no client can write to a standby's source. Required unless the source is hibernated.",
+            isOmitted: !self.source.isFenced)
         list.field("approved", &self.approved, .bool, "Nothing is restored until this is true.")
         list.field("expires", &self.expires, .timestamp, expiryNote)
     }
@@ -84,6 +88,7 @@ extension RestoreBasis: Fielded {
             "survivors", &self.survivors, .list(of: .text),
             "The members whose data was available, if the cluster had no quorum."
         )
+        list.field("sourceEnd", &self.sourceEnd, .text, "The cluster ID and last entry of a standby's hibernated source.")
         list.field("specHash", &self.specHash, .text, "Identifies the source and target that the plan was computed from.")
         list.field("generation", &self.generation, .integer, "The metadata.generation that the plan was computed from.")
     }

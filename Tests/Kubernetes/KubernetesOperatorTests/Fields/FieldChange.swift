@@ -35,6 +35,8 @@ struct FieldChange {
 
     private static let members: [Self] = [
         Self("replicas", "1"), Self("paused", "true"), Self("engine.type", "Etcd"), Self("engine.version", "'3.6'"),
+        Self("hibernated", "true"),
+        Self("standby", "{store: {directory: {path: /other}}}", .paths, given: scheduled, isWhole: true),
         Self("engine.binaryDirectory", "/opt", .model(.crash)), Self("storage.quota", "3Gi"),
         Self("runtime.process.host", "127.0.0.2"), Self("runtime.process.dataDirectory", "/srv"),
         Self("runtime.ports.client", "3001"), Self("runtime.ports.peer", "3002"),

@@ -17,7 +17,7 @@ extension Story {
     }
 
     /// The cluster has exactly the writes that it should, and the watcher's cache agrees with it.
-    private func checkData(through write: WriteLedger.Write) async throws {
+    func checkData(through write: WriteLedger.Write) async throws {
         let ledger = self.clients.ledger.withLock { $0 }
         let violations = ledger.violations(in: try await self.clients.list().values)
         try #require(violations.count == 0, "\(violations.prefix(10))")

@@ -64,6 +64,7 @@ final class Story {
             "pin and remove a snapshot": self.pinSnapshot,
             "check and heartbeat": self.monitorBackups,
             "lose the site and its store": self.loseSite,
+            "switch sites, and lose one": self.switchSites,
         ]
     }
 
@@ -76,7 +77,7 @@ final class Story {
         "recover Kubernetes objects": .pods, "dashboard": .pods, "delete many keys": .pods,
         "find an incident among routine writes": .processes,
         "decrypt Secrets in a rehearsal": .processes, "keep a warm replica": .processes,
-        "withdraw a preview": .processes,
+        "withdraw a preview": .processes, "switch sites, and lose one": .processes,
         "pin and remove a snapshot": .processes, "check and heartbeat": .processes, "lose the site and its store": .processes,
     ]
 
@@ -177,16 +178,20 @@ final class Story {
         try await self.workspace.run(self.deployment.applier + ["apply", "-f", "cluster.yaml"])
     }
 
-    private var manifest: String {
-        let isInPods = self.configuration.runtime == .pods
-        func secret(_ name: String, hasKey: Bool = true) -> String {
-            isInPods ? "\(name)Secret: {name: secrets\(hasKey ? ", key: \(name)" : "")}" : "\(name)File: ../secrets/\(name)"
-        }
-        let store =
-            self.bucket.map {
-                "s3: {bucket: \(StoryBucket.name), endpoint: '\($0.endpoint)', \(secret("credentials", hasKey: false))}"
-            } ?? "directory: {path: \(isInPods ? "." : "..")/backups/\(Workspace.cluster)}"
-        let encryption = "encryption: {recipients: [\(self.workspace.recipient)], \(secret("identity"))}"
+    private var isInPods: Bool { self.configuration.runtime == .pods }
+
+    private func secret(_ name: String, hasKey: Bool = true) -> String {
+        self.isInPods ? "\(name)Secret: {name: secrets\(hasKey ? ", key: \(name)" : "")}" : "\(name)File: ../secrets/\(name)"
+    }
+
+    var storeSpec: String {
+        self.bucket.map {
+            "s3: {bucket: \(StoryBucket.name), endpoint: '\($0.endpoint)', \(self.secret("credentials", hasKey: false))}"
+        } ?? "directory: {path: \(self.isInPods ? "." : "..")/backups/\(Workspace.cluster)}"
+    }
+
+    var manifest: String {
+        let encryption = "encryption: {recipients: [\(self.workspace.recipient)], \(self.secret("identity"))}"
         let members =
             self.external.map { "external: \($0.spec)" }
             ?? "bootstrap: \(self.bootstrap)\n  recovery: {quorumLoss: {mode: Approve, waitFor: 2s}}"
@@ -201,9 +206,9 @@ final class Story {
               \(members)
               maintenance: \(self.maintenance)
               \(self.configuration.usesTLS ? "tls: \(self.deployment.tlsSpec)" : "")
-              \(self.configuration.has(.users) ? "auth: {\(secret("rootPassword"))}" : "")
+              \(self.configuration.has(.users) ? "auth: {\(self.secret("rootPassword"))}" : "")
               backup:
-                store: {\(store)}
+                store: {\(self.storeSpec)}
                 archive: \(self.archive)
                 \(self.supersedes.map { "supersedes: \($0)" } ?? "")
                 retention: {keepLast: \(self.keepLast)}

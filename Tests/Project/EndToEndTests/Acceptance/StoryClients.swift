@@ -21,6 +21,8 @@ final class StoryClients: Sendable {
         var endpoints: [String] = []
         var credentials: ClientCredentials?
         var failures = 0
+        /// Replaces the first site's resolver.
+        var resolve: (@Sendable () async throws -> [String])?
     }
 
     let ledger = Mutex(WriteLedger())
@@ -39,8 +41,15 @@ final class StoryClients: Sendable {
 
     func use(_ credentials: ClientCredentials) { self.route.withLock { $0.credentials = credentials } }
 
+    /// Points the clients at another site.
+    func move(to resolve: @escaping @Sendable () async throws -> [String]) async {
+        self.route.withLock { $0.resolve = resolve }
+        await self.refreshEndpoints()
+    }
+
     func refreshEndpoints() async {
-        guard let endpoints = try? await self.resolve(), !endpoints.isEmpty else { return }
+        let resolve = self.route.withLock { $0.resolve } ?? self.resolve
+        guard let endpoints = try? await resolve(), !endpoints.isEmpty else { return }
         self.route.withLock { $0.endpoints = endpoints }
     }
 

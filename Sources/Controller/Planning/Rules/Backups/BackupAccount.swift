@@ -253,6 +253,8 @@ package enum BackupAccount {
         }
         if builder.spec.paused {
             report.notes.append("the cluster is paused: no snapshots are taken, and none are removed")
+        } else if builder.status.isDormant {
+            report.notes.append("the cluster is hibernated or a standby: no snapshots are taken, and none are removed")
         } else if backup.suspend {
             report.notes.append("spec.backup.suspend is true: no scheduled snapshots are taken")
         } else if backup.schedule == nil {
@@ -283,7 +285,7 @@ extension RuleContext {
 
     /// When the schedule takes the next snapshot, and the one after a time; nil where it takes none.
     fileprivate var snapshotRuns: (next: Timestamp, following: (Timestamp) -> Timestamp?)? {
-        guard let backup = self.spec.backup, !backup.suspend, !self.spec.paused,
+        guard let backup = self.spec.backup, !backup.suspend, !self.spec.paused, !self.status.isDormant,
             let rules = backup.timeZone.map({ self.input.zones[$0] }) ?? .utc
         else { return nil }
         let cron = backup.schedule.flatMap { try? Cron($0) }

@@ -49,7 +49,8 @@ extension BackupRules {
         guard let archive = self.input.observed.archive, !archive.clusterID.isEmpty else {
             // The old lag may be wrong by now. The old window holds until the store has been listed.
             let isListed = self.input.observed.archives.isCurrent && self.input.observed.snapshots != nil
-            self.state.backup.archiveLag = nil
+            let isComplete = self.status.hibernation?.isArchived == true
+            self.state.backup.archiveLag = isComplete ? ArchiveLag(revisions: 0, seconds: 0) : nil
             self.state.backup.recoveryWindow = self.storedPoints.window ?? (isListed ? nil : self.status.backup.recoveryWindow)
             return
         }
@@ -64,7 +65,7 @@ extension BackupRules {
         let observed = self.input.observed
         let commit =
             if let external = observed.external { external.revision.map { UInt64(clamping: $0) } } else {
-                observed.probes.compactMap { $0.status?.raftIndex }.max()
+                observed.probes.compactMap { $0.status?.raftIndex }.max() ?? self.status.hibernation?.raftIndex
             }
         guard let commit else { return nil }
         guard commit > archive.position.index else { return ArchiveLag(revisions: 0, seconds: 0) }

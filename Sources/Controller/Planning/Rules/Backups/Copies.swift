@@ -57,6 +57,7 @@ extension BackupRules {
     }
 
     private func lag(of copy: CopyObservation, since recorded: Timestamp?) -> Duration? {
+        if self.status.hibernation?.isArchived == true { return .zero }
         guard self.spec.backup?.archive != nil else {
             guard let copied = copy.snapshots?.snapshots, self.input.observed.snapshots != nil || self.isFirstStoreFailing
             else { return nil }
@@ -118,10 +119,11 @@ extension BackupRules {
             return (.false, "Behind", "It is \(lag) s behind.\(failure)\(cause)")
         }
         guard archive != nil else { return status.lagSeconds == nil ? (.unknown, "CatchingUp", "Its lag is not known.") : nil }
-        if copy.archives.isCurrent, copy.archive != nil, let gap = timeline.path(from: snapshot).gap {
+        let hasEnd = copy.archive != nil || self.status.hibernation?.isArchived == true
+        if copy.archives.isCurrent, hasEnd, let gap = timeline.path(from: snapshot).gap {
             return (.false, "ArchiveDamaged", "Later writes cannot be restored from it: \(gap.message).\(cause) \(remedy)")
         }
-        guard status.lagSeconds != nil, copy.archive != nil, status.recoveryWindow != nil else {
+        guard status.lagSeconds != nil, hasEnd, status.recoveryWindow != nil else {
             return (.unknown, "CatchingUp", "It is not known to have the latest writes yet.")
         }
         return nil

@@ -22,7 +22,7 @@ extension BackupRules {
         case .damaged(let snapshot)?:
             self.block("Retention", "\(snapshot) is damaged", until: "a newer snapshot has been verified", isTransient: true)
             return nil
-        case .storeUnavailable?, .clusterPaused?, .restoring?, .unresolvedPins?: return nil
+        case .storeUnavailable?, .clusterPaused?, .dormant?, .restoring?, .unresolvedPins?: return nil
         }
         // Only the archive shows which snapshots a recovery window begins with.
         if let failure = observed.archives.failure {

@@ -34,6 +34,11 @@ extension BackupRules {
             let why = (obstacle ?? (self.view.isQuorate ? nil : "no quorum")).map { " (\($0))" } ?? ""
             return (.expired, "The request expired at \(end) before it started\(why). No snapshot was taken; \(again).")
         }
+        if self.status.isDormant, !snapshot.isScheduled {
+            return self.status.standby == nil
+                ? (.hibernated, "\(self.name) is hibernated, so no snapshot is taken. Set spec.hibernated: false first.")
+                : (.standby, "\(self.name) is a standby, and has no members. Take the snapshot at its source.")
+        }
         // A schedule's own is taken late rather than never, and a late one does no harm.
         guard self.spec.paused, !snapshot.isScheduled else { return nil }
         return (.paused, "\(self.name) is paused, so no snapshot is taken. After quorate resume \(self.name), \(again).")

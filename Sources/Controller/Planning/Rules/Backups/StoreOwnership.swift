@@ -31,7 +31,9 @@ extension BackupRules {
 
     /// Records an event when the cluster finds that it may not write to its store, and tells waiting requests why.
     mutating func reportStoreOwnership() {
-        guard self.cluster.metadata.deletionTimestamp == nil, let problem = self.ownershipProblem else { return }
+        guard self.cluster.metadata.deletionTimestamp == nil, !self.status.isDormant, let problem = self.ownershipProblem else {
+            return
+        }
         if self.cluster.status.conditions.first(where: { $0.type == "BackupReady" })?.reason != problem.reason {
             self.event(problem.reason, problem.message, .warning)
         }
@@ -70,7 +72,7 @@ extension RuleContext {
     /// Whether the next step of a new cluster would be to create members without data.
     private var wouldStartEmpty: Bool {
         self.status.clusterID == nil && self.operation == nil && self.spec.bootstrap?.adopt == nil && self.spec.external == nil
-            && self.retainedMembers.isEmpty && self.initialData == .local
+            && self.status.standby == nil && self.retainedMembers.isEmpty && self.initialData == .local
     }
 
     /// A bucket that does not exist has no backups.

@@ -51,8 +51,10 @@ extension MembershipRules {
         }
         if self.spec.deletionPolicy == .retain || unsaved != nil, let turn = self.retireLeftMember() { return turn }
         if let unsaved {
+            let data = self.runtime.usesVolumeClaims ? "PVCs" : "directories"
             self.event(
-                "ClaimsKept", "There is no durable final snapshot, so the members' PVCs are not deleted: \(unsaved).", .warning
+                "ClaimsKept", "There is no durable final snapshot, so the members' \(data) are not deleted: \(unsaved).",
+                .warning
             )
         } else if self.spec.deletionPolicy != .retain, kept.isEmpty, self.view.members.contains(where: { $0.process != nil }) {
             self.state.operation?.step = .deleteData
@@ -78,6 +80,9 @@ extension MembershipRules {
 
     /// Why `SnapshotThenDelete` keeps the claims instead. A deletion in Kubernetes must end: it holds up its whole namespace.
     private var whyFinalSnapshotIsSkipped: String? {
+        if self.status.isDormant, self.spec.deletionPolicy == .snapshotThenDelete, self.lacksFinalSnapshot {
+            return "a hibernated or standby cluster is not started to take one"
+        }
         guard self.runtime.collectsGarbage, self.spec.deletionPolicy == .snapshotThenDelete else { return nil }
         if let problem = self.ephemeralStore { return problem }
         guard self.lacksFinalSnapshot else { return nil }

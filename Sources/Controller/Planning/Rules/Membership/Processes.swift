@@ -9,6 +9,7 @@ extension MembershipRules {
     /// Starts every member of the cluster that does not run. This is always safe: the member's own data, or the cluster's list,
     /// says which member it is.
     mutating func startMembers() -> RuleResult? {
+        guard !self.status.isDormant else { return nil }
         var starts: [MemberStart] = []
         var waiting = false
         for member in self.view.members {

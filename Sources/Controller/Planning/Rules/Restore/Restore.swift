@@ -32,6 +32,7 @@ extension RestoreRules {
 
     /// Finds the data that a restore begins with, and begins it if it was approved; else it is shown.
     mutating func attend(to restore: EtcdRestore) -> RuleResult? {
+        guard self.allowsPromotion(by: restore) else { return nil }
         if let difference = self.difference(since: restore) { return self.outdate(restore, difference) }
         // Whoever approves a plan has seen what it would do now.
         if restore.spec.approved, restore.status.basis == nil, !restore.isAutomatic {
@@ -57,7 +58,7 @@ extension RestoreRules {
         if self.awaitsArchive(restore) {
             return restore.spec.approved ? self.wait("Waiting for the WAL archive to catch up with the cluster.") : nil
         }
-        switch self.choice(for: restore.spec.source, of: restore) {
+        switch self.choice(for: self.effectiveSource(restore.spec.source), of: restore) {
         case .known(let choice):
             self.state.attended.remove(restore.metadata.name)
             guard restore.spec.approved else {
@@ -373,7 +374,7 @@ extension RuleContext {
     /// Whether the surviving logs and the archive are restored with the snapshot: when the cluster has no quorum, and the
     /// request names no source.
     func bringsBackAll(_ restore: EtcdRestore) -> Bool {
-        restore.spec.source.from == nil && !restore.spec.source.isUndo && !self.view.isQuorate
+        self.effectiveSource(restore.spec.source).from == nil && !restore.spec.source.isUndo && !self.view.isQuorate
     }
 
     /// What a restore of this data does, without the name of its first member.
@@ -388,6 +389,7 @@ extension RuleContext {
         // If the staged database is lost, the archive must not be replayed further than the first time.
         if question.replaysArchive { restoration.target = .revision(max(1, resolved.revision)) }
         restoration.from = question.from
+        restoration.isLossless = self.isLossless(choice, for: restore)
         restoration.allowsDamagedLog = question.allowsDamagedLog
         restoration.staged = resolved.staged
         restoration.sizeBytes = resolved.sizeBytes
@@ -434,6 +436,7 @@ extension Restoration {
         options.revision = self.revision
         options.staged = self.staged
         options.from = self.from
+        options.keepsRevision = self.isLossless
         options.sources = self.sources
         options.allowsDamagedLog = self.allowsDamagedLog
         options.aside = self.undone

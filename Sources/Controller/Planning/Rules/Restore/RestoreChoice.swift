@@ -58,6 +58,7 @@ extension RuleContext {
             from: source.from)
         question.allowsDamagedLog = source.allowsDamagedLog
         question.timeline = source.timeline
+        question.sourceEnd = self.sourceEnd
         if source.from == nil, !source.isUndo { question.releases = self.status.members.map(\.version).filter { !$0.isEmpty } }
         question.stagesData = restore?.spec.approved ?? true
         question.includesLaterWrites = restore.map(self.bringsBackAll) ?? false
@@ -81,6 +82,8 @@ extension RuleContext {
             guard !listing.snapshots.isEmpty || !question.survivors.isEmpty else { return .missing(self.noSnapshot(source)) }
         }
         if let restore { Self.pin(&question, to: restore) }
+        // The entries after the last revision, such as new leases, belong to a switchover too.
+        if self.isSwitchover(restore) { question.target = .latest }
         if question.isOpenEnded {
             let archive = self.input.observed.archive
             question.lastSeen.revision = self.status.revision
@@ -221,6 +224,7 @@ extension RestoreRules {
         if !shown.isQuorate, now.isQuorate {
             return "\(self.name) has regained quorum since the plan was made, and would be stopped"
         }
+        guard self.effectiveSource(restore.spec.source).from == nil else { return nil }
         let gone = shown.survivors.filter { !now.survivors.contains($0) }
         if !gone.isEmpty, restore.spec.source.from == nil, !restore.spec.source.isUndo {
             return "the data of \(gone.joined(separator: ", ")) has disappeared since the plan was made, and would "

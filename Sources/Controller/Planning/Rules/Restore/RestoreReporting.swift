@@ -44,6 +44,7 @@ extension RestoreRules {
         if choice.resolved.usesSurvivors { report.summary += " The surviving members' WALs were read for this plan." }
         if choice.resolved.usesReplica { report.summary += " The data comes from the warm replica, so no snapshot was read." }
         report.summary += self.usersNote(of: choice) + self.quotaNote(of: choice) + self.copiesNote(on: choice)
+        report.summary += self.promotionNote
         let unreachable = self.view.members.filter(\.isUnreachable).map(\.name)
         if !unreachable.isEmpty {
             report.summary +=
@@ -53,6 +54,7 @@ extension RestoreRules {
         }
         restore.status.report = report
         restore.status.basis = self.basis
+        restore.status.basis?.sourceEnd = self.sourceEnd
         restore.status.basis?.specHash = restore.spec.source.specHash
         restore.status.basis?.generation = restore.metadata.generation
         // However long it took to read the snapshot, a person has time to read this.
@@ -125,6 +127,7 @@ extension Restoration {
         let revision = restored ?? self.revision
         let time = (revision == self.revision ? self.writtenBy : nil).map { ", written at or before \($0)" } ?? ""
         let point = "\(restored == nil ? "Restores" : "Restored") up to revision \(revision)\(time)"
+        if self.isLossless { return "\(point). The source is hibernated, so no acknowledged write is lost." }
         let undone = self.undone.isEmpty ? "" : ", as the cluster was before the last restore"
         let known = self.lostRevisions(after: revision).map { lost in
             lost.count == 1

@@ -92,6 +92,10 @@ extension RestoreRules {
         }
         if let message = self.specMismatch(of: restore) { return (.outdated, message) }
         guard !self.hasBegun(restore) else { return nil }
+        // A restore that has failed must still be replaceable.
+        if self.spec.hibernated, self.restoration == nil {
+            return (.hibernated, "\(self.name) is hibernated, so nothing is restored. Set spec.hibernated: false first.")
+        }
         if restore.isAutomatic {
             return self.view.isQuorate ? (.outdated, "\(self.name) has quorum again, so nothing is restored.") : nil
         }

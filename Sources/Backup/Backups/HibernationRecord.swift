@@ -1,0 +1,54 @@
+package import Platform
+internal import YAML
+
+/// States that a cluster's members are stopped, and which entry they committed last. It is stored as
+/// `.hibernation.NAME.json` once the store has that entry, and removed before any member starts again.
+package struct HibernationRecord: Sendable, Hashable {
+    static let prefix = ".hibernation."
+    private static let kind = "HibernationRecord"
+
+    package let clusterID: String
+    package let raftIndex: UInt64
+    package let since: Timestamp
+
+    package init(clusterID: String, raftIndex: UInt64, since: Timestamp) {
+        self.clusterID = clusterID
+        self.raftIndex = raftIndex
+        self.since = since
+    }
+
+    /// Nil if the store has none. Blocks.
+    package static func read(of cluster: String, in files: any BackupFiles) throws(BackupError) -> HibernationRecord? {
+        guard let bytes = try files.readIfPresent(self.fileName(cluster), limit: 1 << 16) else { return nil }
+        let path = "\(files.uri)/\(self.fileName(cluster))"
+        let reader = FieldReader(object: try SealedText.read(bytes, of: path), path: path)
+        try reader.kind(among: [self.kind])
+        guard let index = UInt64(try reader.text("raftIndex")) else { throw reader.error("raftIndex") }
+        return HibernationRecord(clusterID: try reader.text("clusterID"), raftIndex: index, since: try reader.time("since"))
+    }
+
+    /// Writes it unless the store has the same already. Blocks.
+    package func write(of cluster: String, to files: any BackupFiles) throws(BackupError) {
+        guard (try? Self.read(of: cluster, in: files)) != self else { return }
+        let object: Mapping = [
+            "apiVersion": .string(FieldReader.apiVersion), "kind": .string(Self.kind), "clusterID": .string(self.clusterID),
+            "raftIndex": .string(String(self.raftIndex)), "since": .string(self.since.rfc3339),
+        ]
+        try files.put(Self.fileName(cluster), SealedText.write(object), if: .always)
+    }
+
+    /// Returns whether there was one. Blocks.
+    package static func remove(of cluster: String, from files: any BackupFiles) throws(BackupError) -> Bool {
+        guard try files.stat(self.fileName(cluster)) != nil else { return false }
+        try files.remove([self.fileName(cluster)])
+        return true
+    }
+
+    /// Whether a restore along this path ends exactly where the cluster stopped. A cluster that starts again appends an entry,
+    /// so a record that was left behind stops matching.
+    package func matches(_ path: RecoveryPath) -> Bool {
+        path.clusterID == self.clusterID && path.lastEntry == self.raftIndex && path.gap == nil
+    }
+
+    private static func fileName(_ cluster: String) -> String { "\(self.prefix)\(FileName(cluster).leaf).json" }
+}

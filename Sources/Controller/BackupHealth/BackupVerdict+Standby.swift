@@ -1,0 +1,46 @@
+package import ClusterState
+package import Platform
+package import Resources
+
+extension BackupVerdict {
+    /// Why a standby cluster could not be promoted with recent data. It writes no backups, so it has no other findings.
+    package static func findings(ofStandby spec: StandbySpec?, _ observed: ObservedCluster, now: Timestamp) -> [BackupFinding] {
+        func finding(_ severity: BackupFinding.Severity, _ reason: String, _ message: String) -> [BackupFinding] {
+            [BackupFinding(severity, reason, message, condition: StandbyStatus.condition)]
+        }
+        guard let spec else {
+            return finding(
+                .critical, "NoSource",
+                "spec.standby was removed, which does not promote a standby. Put it back, or approve a restore with --fenced.")
+        }
+        guard let source = observed.site?.source else {
+            return finding(.unknown, "SourceUnknown", "The store in spec.standby has not been read yet.")
+        }
+        if let failure = source.failure {
+            return finding(.critical, "SourceUnreadable", "The store in spec.standby cannot be read: \(failure).")
+        }
+        if let refusal = source.refusal {
+            return finding(.critical, "RestoreRefused", "A promotion from \(source.path) would be refused: \(refusal).")
+        }
+        if !source.missingIdentities.isEmpty {
+            let ids = source.missingIdentities.joined(separator: ", ")
+            return finding(
+                .critical, "IdentityMissing",
+                "The source's backups are encrypted. Add the identity for \(ids) to spec.backup.encryption.")
+        }
+        if let lag = source.lag(at: now), lag > spec.maxLag + source.idleAllowance {
+            return finding(
+                .critical, "SourceBehind",
+                "The latest point in \(source.path) is \(lag.components.seconds) s old. Check the source and its backups.")
+        }
+        guard let replica = observed.replica else { return [] }
+        guard replica.phase == .following else {
+            let message = "The standby's replica is not ready: \(replica.summary(at: now))."
+            return finding(replica.phase == .failed ? .critical : .unknown, "Replica\(replica.phase.rawValue)", message)
+        }
+        guard let stored = source.time, let replayed = replica.sourceTime,
+            stored - replayed > spec.maxLag + source.idleAllowance
+        else { return [] }
+        return finding(.warning, "ReplicaBehind", "The replica is at \(replayed), and the source's store at \(stored).")
+    }
+}

@@ -1,0 +1,54 @@
+package import Backups
+package import Platform
+package import Resources
+
+/// The result of one round of the background work for a hibernation or a standby cluster.
+package struct SiteObservation: Sendable, Hashable {
+    /// The status that the round worked for. The fields about the hibernation say nothing about any other.
+    package var hibernation: HibernationStatus?
+    package var startedAt: Timestamp
+    /// The last committed entry of the stopped members, and one that has it.
+    package var raftIndex: UInt64?
+    package var member: String?
+    /// The paths of the cluster's stores that can restore that entry.
+    package var completeStores: [String] = []
+    /// Why the hibernation's step is not done; each without a full stop.
+    package var obstacles: [String] = []
+    /// The store of `spec.standby`, which is read after the cluster's own records were withdrawn.
+    package var source: StoreHead?
+
+    package init(for hibernation: HibernationStatus?, startedAt: Timestamp) {
+        self.hibernation = hibernation
+        self.startedAt = startedAt
+    }
+}
+
+/// The latest point of a backup store, by its listing and time marks.
+package struct StoreHead: Sendable, Hashable {
+    package var path: String
+    /// Why the store cannot be read. Nothing else is known then.
+    package var failure: String?
+    /// The cluster's snapshots, oldest first.
+    package var snapshots: [SnapshotManifest] = []
+    /// Why a restore of the latest point would be refused.
+    package var refusal: String?
+    package var time: Timestamp?
+    /// How much longer than usual an idle source may take to write its next time mark.
+    package var idleAllowance = Duration.zero
+    /// The recipient IDs that the latest point needs an identity for, and the cluster has none.
+    package var missingIdentities: [String] = []
+    /// Set only if the latest point is the one that it names.
+    package var record: HibernationRecord?
+
+    package init(path: String) {
+        self.path = path
+    }
+
+    /// The age of the oldest write that the store may lack.
+    package func lag(at now: Timestamp) -> Duration? { self.record != nil ? .zero : self.time.map { max(.zero, now - $0) } }
+}
+
+extension ClusterPaths {
+    /// The paths of the first store and the copies.
+    package var storePaths: [String] { [self.backups.path] + self.copies.map(\.store.path) }
+}

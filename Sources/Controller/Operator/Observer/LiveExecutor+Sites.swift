@@ -1,0 +1,148 @@
+internal import Backups
+internal import ClusterState
+internal import Domain
+internal import Platform
+internal import Recovery
+internal import Resources
+internal import Runtimes
+internal import WALArchive
+
+extension LiveExecutor {
+    /// Makes the hibernation records match the stored status, and reads the store of `spec.standby`. A cluster's rounds never
+    /// overlap, so a slow write of a record cannot overtake its withdrawal.
+    func observeSites(of cluster: EtcdCluster, _ paths: ClusterPaths, _ observed: ObservedCluster) async -> SiteObservation? {
+        let status = cluster.status
+        guard status.hibernation != nil || paths.standbySource != nil else { return nil }
+        let isAwaited = status.blocked.contains { $0.action == StandbyStatus.sourceCheck }
+        let isChanging = status.hibernation.map { $0.step != .hibernated } ?? false
+        let interval: Duration = isAwaited ? .milliseconds(200) : .seconds(isChanging ? 1 : status.isDormant ? 5 : 60)
+        let input = [status.hibernation.hashValue, paths.standbySource.hashValue, interval.hashValue].map { String($0) }
+        var site = await self.siteTasks.result(for: cluster.metadata.uid, input: input) { _ in
+            var site = SiteObservation(for: status.hibernation, startedAt: self.clock.now())
+            if !cluster.spec.paused, isChanging { await self.advanceHibernation(of: cluster, paths, observed, &site) }
+            if let source = paths.standbySource {
+                site.source = await self.readHead(of: source, paths, identityIDs: observed.identityIDs ?? []).head
+            }
+            return (site, interval)
+        }
+        if site?.source?.path != paths.standbySource?.path { site?.source = nil }
+        return site
+    }
+
+    private func advanceHibernation(
+        of cluster: EtcdCluster, _ paths: ClusterPaths, _ observed: ObservedCluster, _ site: inout SiteObservation
+    ) async {
+        guard let hibernation = site.hibernation, let backup = cluster.spec.backup else { return }
+        let (name, clusterID) = (cluster.metadata.name, cluster.status.clusterID)
+        let stores = [(paths.backups, paths.snapshotOwner)] + paths.copies.map { ($0.store, paths.snapshotOwner(in: $0)) }
+        for (store, owner) in stores {
+            let isListed = hibernation.stores.contains(store.path)
+            do {
+                if hibernation.step == .archiving, let index = hibernation.raftIndex, let clusterID {
+                    let record = HibernationRecord(clusterID: clusterID, raftIndex: index, since: hibernation.since)
+                    let (head, latest) = await self.readHead(of: store, paths, identityIDs: [])
+                    guard let latest, record.matches(latest) else {
+                        let cause = head.failure ?? head.refusal ?? "it does not have entry \(index) yet"
+                        site.obstacles.append("\(store.path): \(cause)")
+                        continue
+                    }
+                    site.completeStores.append(store.path)
+                    guard isListed else { continue }
+                    try await blocking {
+                        let files = try self.files(of: store)
+                        try record.write(of: name, to: FencedFiles(files: files, writer: owner.boundWriter))
+                    }
+                } else if isListed {
+                    try await blocking {
+                        let files = try self.files(of: store)
+                        guard try !HibernationRecord.remove(of: name, from: files), clusterID != nil else { return }
+                        // An unmounted store has no record either.
+                        try owner.boundWriter.requireOwnership(of: files, isClaimRequired: true)
+                    }
+                    self.listings.change(store)
+                }
+            } catch {
+                site.obstacles.append("\(error)")
+            }
+        }
+        if hibernation.step == .archiving, hibernation.raftIndex == nil, backup.archive != nil {
+            await self.readLastCommitted(of: cluster, observed, &site)
+        }
+    }
+
+    private func readLastCommitted(of cluster: EtcdCluster, _ observed: ObservedCluster, _ site: inout SiteObservation) async {
+        let voters = cluster.status.members.filter { !$0.id.isEmpty && $0.state != .learner && $0.state != .removing }
+        var tails: [String: LogTail] = [:]
+        var causes: [String] = []
+        for name in voters.map(\.name) {
+            guard let process = observed.processes.first(where: { $0.place.name == name }), process.pid == nil,
+                process.data == .present, !process.isUnreachable
+            else {
+                causes.append("\(name) is unreachable or has no data")
+                continue
+            }
+            do {
+                tails[name] = try await blocking {
+                    try LogTail.read("\(process.place.dataDirectory)/member/wal", disk: self.disk)
+                }
+            } catch {
+                causes.append("\(name): \(error)")
+            }
+        }
+        guard let end = LogTail.lastCommitted(in: tails, voters: voters.count) else {
+            return site.obstacles.append("the last acknowledged write is not known, because \(causes.joined(separator: "; "))")
+        }
+        site.raftIndex = end.index
+        site.member = end.member
+    }
+
+    /// Changes nothing in the store, and decrypts nothing.
+    /// - Returns: Also the files of the latest point, unless its restore would be refused.
+    private func readHead(
+        of store: BackupLocation, _ paths: ClusterPaths, identityIDs: Set<String>
+    ) async -> (head: StoreHead, latest: RecoveryPath?) {
+        do {
+            let listing = try await self.store(store).list()
+            return try await blocking { try self.head(of: store, listing, paths, identityIDs: identityIDs) }
+        } catch {
+            var head = StoreHead(path: store.path)
+            head.failure = "\(error)"
+            return (head, nil)
+        }
+    }
+
+    /// Blocks.
+    private func head(
+        of store: BackupLocation, _ listing: SnapshotListing, _ paths: ClusterPaths, identityIDs: Set<String>
+    ) throws -> (head: StoreHead, latest: RecoveryPath?) {
+        var head = StoreHead(path: store.path)
+        var source = BackupSource(snapshots: listing.snapshots, archiveRoots: ["\(store.path)/archive"])
+        if source.clusterNames.contains(paths.cluster.name) { source.select(cluster: paths.cluster.name) }
+        guard let newest = source.snapshots.last, source.clusterNames.count < 2 else {
+            if source.snapshots.isEmpty, let damage = listing.damaged.values.min() { throw BackupError(.damaged, damage) }
+            head.refusal = "it has no snapshot of \(paths.cluster.name)"
+            return (head, nil)
+        }
+        head.snapshots = source.snapshots
+        source.clusterIDs = [newest.labels.clusterID]
+        let disk = self.backupDisk(for: paths)
+        let reader = CatalogReader(source, disk: disk, comparesManifests: true)
+        if let error = reader.unreadableRoots.first { throw error }
+        let plan = RestorePlanner(reader.catalog, current: nil, divergences: source.snapshots.divergences).plan(to: .latest)
+        head.refusal = plan.refusal?.message
+        guard let path = plan.path else { return (head, nil) }
+        let marked = path.segments.last { $0.times != nil }
+        head.time = [path.snapshot?.labels.takenAt, marked?.runs.last?.last.time].compactMap(\.self).max()
+        if let marked, let time = head.time, self.clock.now() - time > .seconds(120) {
+            let marks = try ArchiveDirectory(marked.directory, disk: disk).times(of: marked.name)
+            let idleSince = marks.first { $0.index == marks.last?.index }?.time ?? time
+            head.idleAllowance = TimeMark.idleInterval(since: idleSince, at: time)
+        }
+        head.missingIdentities = Array(RequiredIdentities(along: [path]).missing(from: identityIDs))
+        guard head.refusal == nil else { return (head, nil) }
+        // A record that cannot be read proves nothing.
+        let record = try? HibernationRecord.read(of: newest.labels.cluster, in: self.files(of: store))
+        if record?.matches(path) == true { head.record = record }
+        return (head, path)
+    }
+}

@@ -1,0 +1,171 @@
+internal import Backups
+internal import ClusterState
+internal import Platform
+internal import Resources
+internal import Runtimes
+
+// Each step of a hibernation is stored before the executor's background work acts on it; see `SiteObservation`.
+
+extension MembershipRules {
+    /// Stops the members for `spec.hibernated`, and keeps every later rule from running until they may start again.
+    mutating func hibernate() -> RuleResult? {
+        guard var hibernation = self.status.hibernation ?? self.beginHibernation() else { return nil }
+        let result = self.spec.hibernated ? self.stop(&hibernation) : self.wake(&hibernation)
+        self.state.hibernation = result == nil ? nil : hibernation
+        return result
+    }
+
+    /// Whoever ran a released cluster would start it without withdrawing its hibernation record.
+    mutating func withholdRelease() -> Bool {
+        guard self.status.hibernation != nil, ReleaseRequest.isGiven(to: self.cluster.metadata) else { return false }
+        self.block("Release", "the cluster is hibernated", until: "spec.hibernated is false")
+        return true
+    }
+
+    private mutating func beginHibernation() -> HibernationStatus? {
+        let isUncreated =
+            self.status.clusterID == nil && self.operation == nil && !self.view.members.contains(where: \.isRunning)
+        guard self.spec.hibernated else {
+            // The object of a hibernated cluster may have been deleted and created again.
+            let isRecorded = self.input.observed.snapshots?.hibernatedClusters.contains(self.name) == true
+            let mayBeSuperseded = self.spec.standby != nil && self.status.standby == nil && !self.retainedMembers.isEmpty
+            guard isUncreated, self.spec.backup != nil, isRecorded && self.emptyStartObstacle == nil || mayBeSuperseded
+            else { return nil }
+            return HibernationStatus(.hibernated, since: self.now)
+        }
+        if isUncreated || self.status.standby != nil { return HibernationStatus(.hibernated, since: self.now) }
+        if let obstacle = self.hibernationObstacle {
+            let isStoreUsable = self.ownsStore && self.input.observed.storeTrouble == nil
+            self.block("Hibernate", obstacle.why, until: obstacle.until, isTransient: isStoreUsable)
+            return nil
+        }
+        self.event("Hibernating", "spec.hibernated is true, so the members are stopped. Their data is kept.")
+        return HibernationStatus(.stopping, since: self.now)
+    }
+
+    /// What needs running members first.
+    private var hibernationObstacle: (why: String, until: String)? {
+        if self.status.clusterID == nil || self.mode == .adopting {
+            return ("the cluster is being created or adopted", "that is complete")
+        }
+        guard self.view.isQuorate else { return nil }
+        if !self.hasCopy { return ("no member has its data on a disk", "the cluster is restored from a snapshot") }
+        if let operation = self.operation, operation.change != .freeSpace {
+            return ("the membership is changing", "that change is complete")
+        }
+        if let job = self.jobs[.snapshot] ?? self.jobs[.defragmentation] {
+            return ("\(job.action.description) is running", "it completes")
+        }
+        guard self.spec.backup?.archive != nil else { return nil }
+        if self.input.observed.snapshots == nil || self.input.observed.storeTrouble != nil || !self.ownsStore {
+            return ("the backup store cannot take the last writes", "it can, or spec.backup.archive is removed")
+        }
+        guard self.lacksBase || self.archiveDamage != nil else { return nil }
+        return ("the latest writes cannot be restored from the backup store", "a snapshot is taken")
+    }
+
+    /// The result of the background work for exactly this state.
+    private func progress(of hibernation: HibernationStatus) -> SiteObservation? {
+        self.input.observed.site.flatMap { $0.hibernation == hibernation ? $0 : nil }
+    }
+
+    private mutating func stop(_ hibernation: inout HibernationStatus) -> RuleResult {
+        // An agent restarts a crashed member while the controller is away, unless that member was stopped too.
+        let isFirst = self.status.hibernation == nil && hibernation.step == .stopping
+        let running = self.view.members.filter {
+            ($0.isRunning || isFirst && $0.process?.data == .present) && !$0.isUnreachable
+        }.map(\.name)
+        if !running.isEmpty || hibernation.step == .waking {
+            hibernation.step = .stopping
+            hibernation.raftIndex = nil
+            hibernation.member = nil
+        }
+        if !running.isEmpty {
+            let why = "spec.hibernated is true."
+            return self.act(.stop(members: running, grace: .seconds(5)), why: why) ?? self.wait(why)
+        }
+        let unreachable = self.view.voters.filter(\.isUnreachable).map(\.name)
+        if hibernation.step == .stopping, unreachable.count >= ClusterView.quorum(of: self.view.voters.count) {
+            let why = "\(unreachable.joined(separator: ", ")) cannot be stopped, and may still accept writes"
+            self.block("Hibernate", why, until: "their \(self.whereabouts) respond")
+            return self.wait("\(why).", for: .seconds(1))
+        }
+        let archives = self.spec.backup?.archive != nil && self.status.clusterID != nil && self.status.standby == nil
+        if archives, !hibernation.isArchived || !self.input.paths.storePaths.allSatisfy(hibernation.stores.contains) {
+            hibernation.step = .archiving
+            if let result = self.completeArchive(&hibernation) { return result }
+        } else if hibernation.step != .hibernated {
+            hibernation.raftIndex = nil
+        }
+        let archived =
+            hibernation.raftIndex.map { "The backup store and any copies have every acknowledged write, up to entry \($0)." }
+            ?? "The backups are not known to have the last writes."
+        let message = "No member is running, and the data is kept. \(archived)"
+        if hibernation.step != .hibernated { self.event("Hibernated", message) }
+        hibernation.step = .hibernated
+        return self.wait(message, for: Self.steadyInterval)
+    }
+
+    /// Returns nil once every store has the last write and the record.
+    private mutating func completeArchive(_ hibernation: inout HibernationStatus) -> RuleResult? {
+        let why = "The members are stopped, and their last writes are being archived."
+        guard let progress = self.progress(of: hibernation) else {
+            return self.wait(why, for: self.input.isPlan ? Self.steadyInterval : Self.busyInterval)
+        }
+        let added = progress.completeStores.filter { !hibernation.stores.contains($0) }
+        if let index = progress.raftIndex {
+            hibernation.raftIndex = index
+            hibernation.member = progress.member
+        } else if !added.isEmpty {
+            hibernation.stores += added
+        } else if !progress.obstacles.isEmpty {
+            let causes = progress.obstacles + [self.input.observed.archive?.failure].compactMap(\.self)
+            let isRecent = self.now - hibernation.since < .seconds(120)
+            self.block(
+                "Hibernate", causes.joined(separator: "; "), until: "that is resolved, or spec.hibernated is false",
+                isTransient: isRecent)
+            return self.wait(why, for: isRecent ? Self.busyInterval : Self.steadyInterval)
+        } else if self.input.paths.storePaths.allSatisfy(progress.completeStores.contains) {
+            return nil
+        }
+        return self.wait(why, for: .milliseconds(10))
+    }
+
+    /// Returns nil once the records are withdrawn, and the other site's store was read after that.
+    private mutating func wake(_ hibernation: inout HibernationStatus) -> RuleResult? {
+        let stores = self.spec.backup == nil ? [] : self.input.paths.storePaths
+        if self.status.clusterID == nil { hibernation.stores = stores }
+        hibernation.step = .waking
+        let checksSource = self.spec.standby != nil && self.status.standby == nil
+        if checksSource || !hibernation.stores.isEmpty && !self.input.isPlan {
+            let why = "Before any member starts, the hibernation record is withdrawn, and any other site is checked."
+            guard let progress = self.progress(of: hibernation), progress.source != nil || !checksSource else {
+                return self.wait(why)
+            }
+            // Without a status, only its own snapshots tell which cluster this is.
+            if self.status.clusterID == nil, self.input.observed.snapshots == nil, progress.obstacles.isEmpty {
+                return self.wait(why)
+            }
+            if !progress.obstacles.isEmpty {
+                self.block(
+                    "Wake", "the hibernation record cannot be withdrawn: \(progress.obstacles.joined(separator: "; "))",
+                    until: "that store can be written, or the spec no longer names it")
+                return self.wait(why, for: .seconds(1))
+            }
+            if checksSource, let failure = progress.source?.failure {
+                self.block(
+                    "Wake", "the standby may have been promoted, and its store cannot be read: \(failure)",
+                    until: "it can be read; or, if you know that the other site does not run, spec.standby is removed")
+                return self.wait(why, for: .seconds(1))
+            }
+        }
+        for store in hibernation.stores where !stores.contains(store) {
+            self.event(
+                "HibernationRecordLeft",
+                "The spec no longer names \(store). Delete .hibernation.\(self.name).json there, or a standby that reads it "
+                    + "takes this cluster for stopped.", .warning)
+        }
+        if self.status.standby == nil, self.status.clusterID != nil { self.event("Waking", "The members are started again.") }
+        return nil
+    }
+}

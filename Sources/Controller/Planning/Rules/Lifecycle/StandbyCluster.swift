@@ -1,0 +1,192 @@
+internal import Backups
+internal import ClusterState
+internal import Domain
+internal import Platform
+internal import Resources
+internal import Runtimes
+
+extension MembershipRules {
+    /// Makes a standby of a cluster that has no data, or is hibernated and superseded, and reports on its source.
+    mutating func followSource() {
+        if self.status.standby == nil {
+            guard self.spec.standby != nil, self.input.observed.runtimeFailure == nil else { return }
+            if self.status.clusterID != nil || self.operation != nil || !self.retainedMembers.isEmpty {
+                guard let successor = self.successor else { return }
+                let cause = "the other site was promoted, and continues this cluster's data as cluster \(successor)"
+                // A site that was promoted as a test must not stop production.
+                guard self.status.hibernation != nil else {
+                    return self.block(
+                        "Standby", "\(cause), so both sites may accept writes",
+                        until: "spec.hibernated is true, which makes this site the standby; or spec.standby is removed")
+                }
+                self.event("Superseded", "\(self.name) is a standby now, and will not wake on its own data: \(cause).")
+            }
+        }
+        var standby = StandbyStatus()
+        standby.source = self.input.paths.standbySource?.path ?? ""
+        standby.timelineID = self.sourceHead?.snapshots.last?.labels.clusterID
+        standby.sourceTime = self.sourceHead?.time
+        standby.lagSeconds = self.sourceHead?.lag(at: self.now)?.components.seconds
+        standby.isSourceHibernated = self.sourceHead?.record != nil
+        standby.missing = (standby.isSourceHibernated ? [] : [self.missingWrites]) + self.missingForPromotion
+        self.state.standby = standby
+    }
+
+    /// The other site's timeline, if it has replaced this cluster's.
+    private var successor: String? {
+        guard let snapshots = self.sourceHead?.snapshots, let newest = snapshots.last?.labels else { return nil }
+        let own = self.input.observed.snapshots.flatMap { $0.snapshots.last ?? $0.others.last }?.labels
+        guard let id = self.status.clusterID ?? own?.clusterID, newest.clusterID != id, self.operation?.type != .restore,
+            newest.clusterID != self.status.lastRestore?.sourceClusterID
+        else { return nil }
+        // After further restores there, retention may have removed every snapshot that names this cluster.
+        let ranSince = self.status.hibernation.map { newest.takenAt > $0.since } ?? false
+        return ranSince || snapshots.contains { $0.labels.ancestorClusterIDs.contains(id) } ? newest.clusterID : nil
+    }
+
+    /// Keeps a standby from creating or starting members.
+    mutating func awaitPromotion() -> RuleResult? {
+        guard self.status.standby != nil else { return nil }
+        let isChecking = self.blocked.contains { $0.action == StandbyStatus.sourceCheck }
+        return self.wait(
+            "\(self.name) is a standby, and runs no members. To plan its promotion: quorate restore \(self.name)",
+            for: isChecking ? .milliseconds(25) : Self.steadyInterval)
+    }
+}
+
+extension RestoreRules {
+    /// Whether a restore may go on. Every restore of a standby is a promotion, and needs a source that accepts no writes.
+    /// Otherwise the request has failed, or waits for the source's store to be read.
+    mutating func allowsPromotion(by restore: EtcdRestore) -> Bool {
+        guard self.status.standby != nil else { return true }
+        let (name, source) = (restore.metadata.name, restore.spec.source)
+        let isUnplanned = restore.spec.approved && restore.status.basis == nil
+        // The source may have stopped just before the request, or started while the data was built.
+        let due = [restore.metadata.creationTimestamp, self.memory.resolved[name]?.time].compactMap(\.self).max() ?? self.now
+        let startedAt = self.sourceHead == nil ? nil : self.input.observed.site?.startedAt
+        let isFresh = startedAt.map { source.isFenced || $0 >= due } ?? (source.isFenced && !isUnplanned)
+        if self.spec.standby != nil, !isFresh { return self.awaitSource() }
+        let own = self.input.observed.snapshots.map { $0.snapshots + $0.others } ?? []
+        let fingerprint = self.fingerprint(of: source, named: name)
+        if isUnplanned,
+            (own + (self.sourceHead?.snapshots ?? [])).contains(where: { $0.labels.completedRestores.contains(fingerprint) })
+        {
+            _ = self.outdate(restore, "this request has already run at one of the sites")
+            return false
+        }
+        guard source.isFenced || self.sourceHead?.record != nil else {
+            // Requests are dated in whole seconds.
+            if let startedAt, startedAt < due + .seconds(1) { return self.awaitSource() }
+            let evidence =
+                self.sourceHead?.failure.map { " Its store cannot be read: \($0)." }
+                ?? self.sourceHead?.time.map { " Its last time mark is from \($0)." } ?? ""
+            self.refuse(
+                restore, .sourceNotFenced,
+                "\(self.name) is a standby, and its source may still accept writes.\(evidence) Set spec.hibernated: true "
+                    + "there, and wait for the condition Hibernated. If that site is lost, make sure that no client can reach "
+                    + "it, and confirm that (in a spec: fenced: true) with: \(restore.planCommand) --fenced")
+            return false
+        }
+        if restore.spec.approved, let shown = restore.status.basis, shown.sourceEnd != self.sourceEnd {
+            _ = self.outdate(restore, "the source has started or stopped since the plan was made")
+            return false
+        }
+        return true
+    }
+
+    private mutating func awaitSource() -> Bool {
+        self.block(
+            StandbyStatus.sourceCheck, "a promotion needs the source's current state", until: "its store has been read",
+            isTransient: true)
+        return false
+    }
+}
+
+extension RuleContext {
+    var sourceHead: StoreHead? { self.input.observed.site?.source }
+
+    /// Identifies the last entry of a standby's source; nil unless that is hibernated.
+    var sourceEnd: String? {
+        self.status.standby == nil ? nil : self.sourceHead?.record.map { "\($0.clusterID)/\($0.raftIndex)" }
+    }
+
+    /// What a request restores: on a standby, the source's store unless it names other data.
+    func effectiveSource(_ requested: RestoreSource) -> RestoreSource {
+        guard self.status.standby != nil, requested.from == nil, !requested.isUndo, let store = self.input.paths.standbySource
+        else { return requested }
+        var source = requested
+        source.from = SnapshotLocation(path: store.path).uri
+        source.isEndOfArchive = false
+        return source
+    }
+
+    /// Whether a request asks for everything that a hibernated source has acknowledged.
+    func isSwitchover(_ restore: EtcdRestore?) -> Bool {
+        guard self.sourceEnd != nil, let source = restore?.spec.source else { return false }
+        return source.from == nil && source.target == .latest && source.timeline == nil && !source.isUndo
+            && !source.allowsDamagedLog && !source.isFenced
+    }
+
+    /// Whether a restore has lost nothing, so that revisions can continue without a bump.
+    func isLossless(_ choice: RestoreChoice, for restore: EtcdRestore?) -> Bool {
+        guard self.isSwitchover(restore), !self.isSourceOutdated, let record = self.sourceHead?.record else { return false }
+        let resolved = choice.resolved
+        return resolved.clusterID == record.clusterID && resolved.lastEntry == record.raftIndex
+            && resolved.revision >= self.status.revision
+    }
+
+    /// Whether the cluster's own store continues the source's data, as when a promoted site is lost and created again.
+    private var isSourceOutdated: Bool {
+        guard let id = self.sourceHead?.snapshots.last?.labels.clusterID, let own = self.input.observed.snapshots else {
+            return false
+        }
+        return (own.snapshots + own.others).contains { $0.labels.ancestorClusterIDs.contains(id) }
+    }
+
+    fileprivate var missingWrites: String {
+        self.sourceHead?.time.map { "Any writes that the source acknowledged after \($0)." }
+            ?? "The source's data: no backup of it has been read."
+    }
+
+    /// What a promoted cluster would lack, apart from writes.
+    fileprivate var missingForPromotion: [String] {
+        let observed = self.input.observed
+        var missing: [String] = []
+        if self.isSourceOutdated {
+            missing.append("The writes since this site's earlier promotion, which are in \(self.storePath).")
+        }
+        if let ids = self.sourceHead?.missingIdentities, !ids.isEmpty {
+            missing.append("An identity for \(ids.joined(separator: ", ")) in spec.backup.encryption.")
+        }
+        if let snapshot = self.sourceHead?.snapshots.last {
+            if snapshot.contents.isAuthEnabled == true, self.spec.auth == nil, self.spec.tls == nil {
+                missing.append("The root password in spec.auth: the source has authentication enabled.")
+            }
+            if case let least = StorageSpec.leastQuota(forDatabaseOf: snapshot.sizeBytes), self.spec.storage.quota < least {
+                missing.append("A spec.storage.quota of at least \(StorageSpec.text(least)).")
+            }
+            if let theirs = EtcdLevel(validating: snapshot.labels.etcdVersion ?? ""),
+                let own = EtcdLevel(validating: self.spec.engine.version), own < theirs
+            {
+                missing.append("The source's etcd version, \(theirs), in spec.engine.version.")
+            }
+        }
+        if let failure = observed.root?.failure { missing.append("The root password: \(failure).") }
+        if self.spec.runtime.hosts != nil, case let ready = observed.hosts.count(where: \.isReady), ready < self.spec.replicas {
+            missing.append("Hosts for \(self.spec.replicas) members: \(ready) are ready.")
+        }
+        if let failure = observed.storeTrouble?.error.message { missing.append("A backup store of its own: \(failure).") }
+        if self.spec.tls != nil, self.spec.tls?.client == nil {
+            missing.append("The source's CA: this site has its own, so clients need its certificates.")
+        }
+        return missing
+    }
+
+    /// Sentences for a promotion's plan, after a space; empty for any other restore.
+    var promotionNote: String {
+        guard self.status.standby != nil else { return "" }
+        let missing = self.missingForPromotion
+        return " This promotes the standby, which then writes its backups to \(self.storePath)."
+            + (missing.isEmpty ? "" : " It lacks: \(missing.joined(separator: " "))")
+    }
+}

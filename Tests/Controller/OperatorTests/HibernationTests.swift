@@ -1,0 +1,203 @@
+import Backups
+import Platform
+import Resources
+import Runtimes
+import Testing
+import WALArchive
+
+@testable import ClusterModel
+@testable import ClusterState
+@testable import Planning
+
+/// The result of the executor's background work for a hibernation or a standby.
+struct ModelSites {
+    var obstacle: String?
+    var source = StoreHead(path: "/other")
+    /// While set, no round has started since.
+    var stuckSince: Timestamp?
+
+    func observe(_ cluster: EtcdCluster, now: Timestamp) -> SiteObservation {
+        var site = SiteObservation(for: cluster.status.hibernation, startedAt: self.stuckSince ?? now)
+        site.source = cluster.spec.standby.map { _ in self.source }
+        site.obstacles = [self.obstacle].compactMap(\.self)
+        guard site.hibernation?.step == .archiving, self.obstacle == nil else { return site }
+        if site.hibernation?.raftIndex == nil {
+            site.raftIndex = 42
+        } else {
+            site.completeStores = ClusterPaths(cluster).storePaths
+        }
+        return site
+    }
+}
+
+@Suite struct HibernationTests {
+    private func play(isStandby: Bool = false) -> Play {
+        var play = Play {
+            $0.backup = BackupSpec()
+            $0.backup?.archive = ArchiveSpec()
+            $0.backup?.schedule = "* * * * *"
+            $0.recovery.quorumLossMode = .automatic
+        }
+        play.sites = ModelSites()
+        play.model.trustsSources = true
+        if isStandby { play.nameOtherSite() }
+        play.step(for: .seconds(20))
+        return play
+    }
+
+    private func hibernated() -> Play {
+        var play = self.play()
+        play.cluster.spec.hibernated = true
+        play.expect { $0.status.phase == .hibernated }
+        play.actions = []
+        play.events = []
+        return play
+    }
+
+    @Test func aHibernatedClusterIsLeftAloneAndWakesOnItsData() {
+        var play = self.hibernated()
+        let id = play.status.clusterID
+        play.memory = ClusterMemory()
+        play.step(for: .seconds(420))
+        #expect(play.actions.isEmpty && play.events.isEmpty && play.requests.restores.isEmpty)
+        #expect(play.cluster.troubles(at: play.now) == [])
+        #expect(play.holds("Hibernated") && play.holds("Ready") && play.status.hibernation?.raftIndex == 42)
+        #expect(RetentionPause(play.cluster, play.status, play.input.observed) == .dormant)
+        play.cluster.spec.hibernated = false
+        play.expect { $0.isSettled }
+        #expect(play.status.clusterID == id && play.status.hibernation == nil && !play.actionNames.contains("Retire"))
+    }
+
+    @Test func anIncompleteArchiveIsReportedAndDoesNotPreventWaking() {
+        var play = self.play()
+        play.sites?.obstacle = "the store is down"
+        play.cluster.spec.hibernated = true
+        play.expect { $0.status.hibernation?.step == .archiving }
+        play.now = play.now + .seconds(180)
+        play.step()
+        #expect(!play.holds("Hibernated") && play.holds("Stalled"))
+        play.cluster.spec.hibernated = false
+        play.expect { $0.isSettled }
+    }
+
+    @Test(arguments: [false, true]) func noMemberStartsUntilBothStoresRespond(isOtherSite: Bool) {
+        var play = self.hibernated()
+        play.nameOtherSite()
+        if isOtherSite { play.sites?.source.failure = "timeout" } else { play.sites?.obstacle = "timeout" }
+        play.cluster.spec.hibernated = false
+        play.step(for: .seconds(90))
+        #expect(play.actions.isEmpty && play.holds("Stalled"))
+        play.sites = ModelSites()
+        play.expect { $0.isSettled }
+    }
+
+    @Test func aSupersededClusterStartsOnlyByARestore() throws {
+        var play = self.hibernated()
+        var snapshot = try #require(play.model.snapshots.last)
+        snapshot.labels.ancestorClusterIDs = [snapshot.labels.clusterID]
+        snapshot.labels.clusterID = "b"
+        play.sites?.source.snapshots = [snapshot]
+        play.nameOtherSite()
+        play.cluster.spec.hibernated = false
+        play.step(for: .seconds(10))
+        play.cluster.spec.standby = nil
+        play.step(for: .seconds(90))
+        #expect(play.actions.isEmpty && play.status.phase == .standby)
+
+        play.nameOtherSite()
+        play.hibernateSource(at: 7)
+        play.slowJobs = [.restore]
+        play.promote()
+        play.step(for: .seconds(5))
+        #expect(play.actionNames == ["ResolveTarget"])
+        play.slowJobs = []
+        play.finishJob(.restore)
+        play.expect { $0.isSettled && $0.status.standby == nil }
+    }
+
+    @Test func noEditPromotesAStandby() {
+        var play = self.play(isStandby: true)
+        play.cluster.spec.standby = nil
+        play.cluster.spec.bootstrap = BootstrapSpec()
+        play.cluster.spec.bootstrap?.mode = .auto
+        play.step(for: .seconds(90))
+        #expect(play.actions.isEmpty && play.status.backup.findings.map(\.reason) == ["NoSource"])
+    }
+
+    @Test func aSilentSourceIsBehindAndMustBeFenced() {
+        var play = self.play(isStandby: true)
+        let time = play.now - .seconds(3600)
+        play.sites?.source.time = time
+        play.promote()
+        play.expect { $0.requests.restores.isEmpty }
+        #expect(play.actions.isEmpty && play.status.backup.findings.map(\.reason) == ["SourceBehind"])
+        play.promote(isFenced: true)
+        play.expect { $0.isSettled }
+    }
+
+    @Test func aPromotionWaitsForTheSourcesCurrentState() {
+        var play = self.play(isStandby: true)
+        let time = play.now - .seconds(3)
+        play.hibernateSource(at: 7)
+        play.sites?.stuckSince = time
+        play.promote()
+        play.step(for: .seconds(1))
+        #expect(play.actions.isEmpty)
+        play.sites?.stuckSince = nil
+        play.expect { $0.isSettled }
+    }
+
+    @Test func aPlanDoesNotOutlastTheHibernationThatItSaw() throws {
+        var play = self.play(isStandby: true)
+        play.hibernateSource(at: 7)
+        play.promote(isApproved: false)
+        play.expect { $0.requests.restores.first?.status.phase == .awaitingApproval }
+        try #require(play.requests.restores.count == 1)
+        play.hibernateSource(at: 9)
+        play.requests.restores[0].spec.approved = true
+        #expect(play.step().restores.map(\.status.reason) == ["Outdated"])
+    }
+
+    @Test func theLastWriteIsWhatAMajorityHas() {
+        func end(_ logs: [UInt64: UInt64]..., voters: Int = 3) -> UInt64? {
+            let tails = logs.enumerated().map { ("m\($0.offset)", LogTail(ends: $0.element, commit: 5)) }
+            return LogTail.lastCommitted(in: Dictionary(uniqueKeysWithValues: tails), voters: voters)?.index
+        }
+        #expect(end([2: 12], voters: 1) == 12)
+        #expect(end([2: 12], [2: 11], [2: 9]) == 11)
+        // Leadership moved while the members stopped.
+        #expect(end([2: 12], [2: 10, 3: 11], [2: 10]) == 10)
+        #expect(end([2: 12], [2: 10, 3: 11], [2: 10, 3: 11]) == 11)
+        // A WAL that cannot be read matters only if it could complete a majority.
+        #expect(end([2: 12], [2: 12]) == 12)
+        #expect(end([2: 12], [2: 11]) == nil)
+        #expect(end([2: 12]) == nil)
+    }
+}
+
+extension Play {
+    fileprivate func holds(_ type: String) -> Bool { self.status.conditions.contains { $0.type == type && $0.status == .true } }
+
+    fileprivate mutating func expect(at location: SourceLocation = #_sourceLocation, _ isDone: (Play) -> Bool) {
+        let isReached = self.run(until: isDone)
+        #expect(isReached, "\(self.status.phase): \(self.status.blocked)", sourceLocation: location)
+    }
+
+    fileprivate mutating func nameOtherSite() {
+        self.cluster.spec.standby = StandbySpec()
+        self.cluster.spec.standby?.store.directory = DirectoryStoreSpec(path: "/other")
+    }
+
+    fileprivate mutating func hibernateSource(at index: UInt64) {
+        let record = HibernationRecord(clusterID: "b", raftIndex: index, since: self.now)
+        self.sites?.source.record = record
+    }
+
+    fileprivate mutating func promote(isApproved: Bool = true, isFenced: Bool = false) {
+        var restore = EtcdRestore(metadata: ObjectMeta(name: "promote"), spec: EtcdRestoreSpec(clusterRef: "orders"))
+        restore.metadata.creationTimestamp = self.now
+        restore.spec.approved = isApproved
+        restore.spec.source.isFenced = isFenced
+        self.requests.restores.append(restore)
+    }
+}

@@ -1,0 +1,15 @@
+# A standby of the cluster "orders" at another site. See docs/guides/standby.md.
+apiVersion: quorate.dev/v1alpha1
+kind: EtcdCluster
+metadata:
+  name: orders
+spec:
+  standby:
+    store:                           # the other site's store, or a copy of it; only read
+      s3: {bucket: backups-east}
+    maxLag: 5m
+  backup:
+    store:                           # written after the promotion
+      s3: {bucket: backups-west}
+    archive: {}
+    replica: {}
