@@ -47,7 +47,8 @@ extension TargetQuery {
     /// Everything but the target that selects the data.
     fileprivate var selection: [String?] {
         let flags = [self.allowsDamagedLog, self.includesLaterWrites, self.replaysArchive].map { String($0) }
-        return [self.asker, self.from, self.clusterID, self.timeline] + (flags + self.aside).map { Optional($0) }
+        return [self.asker, self.from, self.clusterID, self.timeline, self.sourceEnd]
+            + (flags + self.aside).map { Optional($0) }
     }
 
     /// Whether it asks for all that remains of a cluster without quorum, including writes that arrive after the preview.
