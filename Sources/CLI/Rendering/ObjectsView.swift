@@ -196,7 +196,7 @@ package struct ObjectsView {
             let rest = items.count > Self.maxListed ? ["  and \(items.count - Self.maxListed) more; -o json lists all"] : []
             let listed = items.prefix(Self.maxListed).flatMap { item -> [String] in
                 let details = Self.fields(of: item) + (item.command.map { ["To remove it yourself:  \($0)"] } ?? [])
-                return ["  \(Self.name(item.object))"] + details.map { "    \($0)" }
+                return ["  \(Self.name(item.object))"] + details.map { "    \(PatchScript.printable($0))" }
             }
             return ["", "\(self.style.paint(title, colour)), because \(reason):"] + listed + rest
         }
@@ -227,7 +227,7 @@ package struct ObjectsView {
     }
 
     static func name(_ object: ReportedObject) -> String {
-        "\(object.resource)/\(object.name)" + (object.namespace.isEmpty ? "" : " -n \(object.namespace)")
+        PatchScript.printable("\(object.resource)/\(object.name)" + (object.namespace.isEmpty ? "" : " -n \(object.namespace)"))
     }
 
     private static func omission(_ which: String, _ shown: Int, of total: Int, _ noun: String) -> [String] {

@@ -27,6 +27,19 @@ extension IncidentReader {
         }
     }
 
+    /// The objects that outlast the period come back only with an older owner or container, so their status matters only where
+    /// the deletion of one began. Most are unrelated objects of the same namespace, and may have any number of status updates.
+    func statusBoundaries(ofSurvivorsAmong keys: [StorageKey]) -> [[UInt8]: [Int64]] {
+        var starts: [String: [Int64]] = [:]
+        for key in self.incident.deleted where key.isContainer || key.resource.hasDependents {
+            starts[key.namespace, default: []] += self.outcomes[key]?.absences.map(\.lowerBound) ?? []
+        }
+        let clusterWide = starts["", default: []].sorted()
+        let byNamespace = starts.mapValues { ($0 + clusterWide).sorted() }
+        let survivors = keys.filter { self.outcomes[$0]?.deletion == nil && !$0.holdsData }
+        return Dictionary(survivors.map { ($0.bytes, byNamespace[$0.namespace] ?? clusterWide) }) { $1 }
+    }
+
     /// - Parameter earlier: Receives the versions that come back, in place of those from before the period.
     mutating func selectDeletions(written: [StorageKey], _ versions: ObjectVersions, _ earlier: inout Versions) {
         let starts = DeletionStarts(self.outcomes, versions: versions, earlier: earlier.mapValues(\.summary), self.layout)
@@ -39,6 +52,14 @@ extension IncidentReader {
             let start = starts.start(of: key, deletedAt: own ?? self.incident.period.lastRevision + 1)
             let intact = starts.intactVersions(of: key, before: start.revision)
             guard own != nil || !start.causes.isEmpty, let last = intact.last else { continue }
+            if ["Secret", "ConfigMap"].contains(key.resource.kind), key.helmRecord == nil,
+                let newer = starts.intactVersions(of: key, before: own ?? .max).last,
+                !ObjectContent(newer.value).isSame(as: ObjectContent(last.value))
+            {
+                self.incident.remarks[key, default: []].append(
+                    "\(key.argument) was edited while its owner or namespace was being deleted, and comes back without that edit. "
+                        + "The newer version is at revision \(newer.modRevision).")
+            }
             if outcome.isNew {
                 new.append((key, self.returningVersion(of: key, among: intact), start))
             } else if start.causes.isEmpty, self.isReplacedByOwner(key, last, versions) {
@@ -63,14 +84,16 @@ extension IncidentReader {
 
     /// Operators create and delete objects all the time. So an object that the period created comes back only with what caused
     /// its deletion, if its label or release was asked for, or if it existed when the first older object was deleted.
+    /// What `objects changes` takes for routine counts on neither side of that comparison.
     private mutating func selectNew(
         _ new: [(key: StorageKey, stored: KeyValue, start: DeletionStarts.Start)], _ earlier: inout Versions
     ) {
         let older = self.incident.selected.filter { earlier[$0]?.summary.isGenerated == false && !$0.resource.hasTurnover }
-        let first = older.compactMap { self.outcomes[$0]?.deletion?.revision }.min()
+        let routine = RoutineDeletions(among: self.outcomes.map { (key: $0.key, outcome: $0.value) }).keys
+        let first = older.subtracting(routine).compactMap { self.outcomes[$0]?.deletion?.revision }.min()
         let releases = Set(older.compactMap { $0.helmRecord?.release ?? earlier[$0]?.content.release })
         for (key, stored, start) in new.sorted(by: { $0.start.causes.count < $1.start.causes.count }) {
-            let existed = first.map { stored.createRevision < $0 && $0 <= start.revision } == true
+            let existed = !routine.contains(key) && first.map { stored.createRevision < $0 && $0 <= start.revision } == true
             let isHelmRecord = key.helmRecord.map { releases.contains($0.release) } == true
             let isRequested =
                 (existed || isHelmRecord || self.incident.filter.needsContent) && !key.resource.hasTurnover

@@ -29,7 +29,7 @@ package struct Incident: Sendable {
     /// Sorted by key.
     package var edits: [Edit] = []
     var creations: [Creation] = []
-    /// By UID: the owners that older objects gained in the period, each with one such object.
+    /// By UID: the owners that older objects have gained since the period began, each with one such object.
     var adopters: [String: StorageKey] = [:]
     /// Those that were written or deleted in the period.
     var autoscalers = Autoscalers()
@@ -50,6 +50,24 @@ package struct Incident: Sendable {
     package func planner(among objects: [ObjectSummary], checks: ObjectChecks) -> UndeletePlanner {
         UndeletePlanner(
             undoing: self.selected, deleted: self.deleted, isExcluded: self.filter.isExcluded, among: objects, checks: checks)
+    }
+
+    /// Removing an object must not take along the older objects that it has adopted, even after the period or outside the
+    /// filter. Blocks.
+    mutating func findAdopters(in history: HistoryReader, _ layout: KeyLayout) throws(RecoveryError) {
+        let namespaces = Set(self.creations.map(\.object.key.namespace))
+        guard !namespaces.isEmpty else { return }
+        let since = HistoryPeriod(firstRevision: self.period.firstRevision, lastRevision: nil)
+        let changes = try PeriodChanges(history, during: since, layout)
+        let older = changes.outcomes.filter { key, outcome in
+            outcome.change == .changed && !key.resource.isMaintained && !namespaces.isDisjoint(with: ["", key.namespace])
+        }
+        guard let last = older.map(\.outcome.last.revision).max() else { return }
+        let wanted = Set(older.map(\.key.bytes))
+        let state = try history.state(at: .revision(last), of: .keys(wanted))
+        try state.read(Array(state.rows(where: wanted.contains).values)) { stored in
+            for owner in ObjectMetadata(stored.value)?.owners ?? [] { self.adopters[owner.uid] = layout.parse(stored.key) }
+        }
     }
 }
 
@@ -122,7 +140,7 @@ struct IncidentReader {
                 if filter.isInNamespace(key) || key.resource == .volumes { self.incident.deleted.insert(key) }
             } else if !filter.mayMatch(key) {
                 continue
-            } else if outcome.deletion != nil {
+            } else if outcome.deletion != nil, outcome.change != .recreated || self.request.isDeletedOnly {
                 // Its labels are not read, so it is listed in case it matches.
                 let isOfOtherRelease = self.request.release != nil && key.helmRecord.map { !filter.isNamed($0.release) } == true
                 guard !key.resource.hasTurnover, !isOfOtherRelease else { continue }
@@ -141,8 +159,10 @@ struct IncidentReader {
         let edited = changed.filter { self.selectsEdit(of: $0, earlier, results) }
         let written = self.writtenBeforeDeletion(earlier)
         let autoscalers = self.request.isDeletedOnly ? [] : self.outcomes.keys.filter { $0.resource.kind == Autoscalers.kind }
+        let boundaries = self.statusBoundaries(ofSurvivorsAmong: written)
         let versions = try ObjectVersions(
-            of: written, condensed: edited + autoscalers, during: self.request.period,
+            of: written.filter { boundaries[$0.bytes] == nil }, condensed: written + edited + autoscalers,
+            boundaries: boundaries, during: self.request.period,
             revisions: self.start...max(self.start, self.incident.period.lastRevision), from: self.history)
         for key in autoscalers {
             for value in versions[key].compactMap(\.value) { self.incident.autoscalers.add(key, value: value) }
@@ -154,7 +174,7 @@ struct IncidentReader {
         }
         self.selectDeletions(written: written, versions, &earlier)
         for key in created.sorted() { self.select(created: key, results) }
-        try self.findAdopters()
+        try self.incident.findAdopters(in: self.history, self.layout)
         if !filter.splitsReleases { try self.addHelmRecords(earlier) }
         self.incident.edits.sort { $0.key < $1.key }
         self.incident.leftAlone.sort { $0.object.sortKey < $1.object.sortKey }
@@ -209,17 +229,6 @@ struct IncidentReader {
             return false
         }
         return true
-    }
-
-    /// Removing an object must not take along the older objects that it has adopted, whatever the filter says about those.
-    private mutating func findAdopters() throws(RecoveryError) {
-        let namespaces = Set(self.incident.creations.map(\.object.key.namespace))
-        let older = self.outcomes.filter { key, outcome in
-            outcome.change == .changed && !key.resource.isMaintained && !namespaces.isDisjoint(with: ["", key.namespace])
-        }
-        for (key, version) in try self.versions(of: Array(older.keys), at: self.incident.period.lastRevision) {
-            for owner in version.summary.metadata?.owners ?? [] { self.incident.adopters[owner.uid] = key }
-        }
     }
 
     private mutating func select(created key: StorageKey, _ results: Versions) {

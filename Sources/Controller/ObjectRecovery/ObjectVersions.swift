@@ -15,16 +15,21 @@ struct ObjectVersions {
     /// For each condensed key: the content of its last version, and how many consecutive versions have had it.
     private var runs: [[UInt8]: (content: ObjectContent, length: Int)] = [:]
     private var bytes = 0
+    /// For a condensed key: ascending revisions just before which its version is kept, from the next one on.
+    private var boundaries: [[UInt8]: ArraySlice<Int64>]
 
     /// Blocks.
     /// - Parameters:
     ///   - condensed: Further keys. Of their consecutive status updates, only the last is kept.
+    ///   - boundaries: For condensed keys: ascending revisions just before which the exact version is needed.
     ///   - revisions: Those of the period, preceded by the one before it.
     init(
-        of keys: [StorageKey], condensed: [StorageKey] = [], during period: HistoryPeriod, revisions: ClosedRange<Int64>,
+        of keys: [StorageKey], condensed: [StorageKey] = [], boundaries: [[UInt8]: [Int64]] = [:], during period: HistoryPeriod,
+        revisions: ClosedRange<Int64>,
         from history: HistoryReader
     ) throws(RecoveryError) {
         self.condensed = Set(condensed.map(\.bytes)).subtracting(keys.map(\.bytes))
+        self.boundaries = boundaries.mapValues { $0[...] }
         let wanted = self.condensed.union(keys.map(\.bytes))
         guard !wanted.isEmpty else { return }
         let state = try history.state(at: .revision(revisions.lowerBound), of: .keys(wanted))
@@ -64,7 +69,10 @@ struct ObjectVersions {
             let content = ObjectContent(event.kv.value)
             let length = self.runs[key].map { $0.content.isSame(as: content) ? $0.length + 1 : 1 } ?? 1
             self.runs[key] = (content, length)
-            if length > 2, let dropped = self.events[key]?.popLast() { self.bytes -= dropped.kv.value.count }
+            let crossesBoundary = self.boundaries[key]?.first.map { $0 <= event.kv.modRevision } == true
+            let remaining = self.boundaries[key]?.drop { $0 <= event.kv.modRevision }
+            self.boundaries[key] = remaining
+            if length > 2, !crossesBoundary, let dropped = self.events[key]?.popLast() { self.bytes -= dropped.kv.value.count }
         }
         self.events[key, default: []].append(event)
         self.bytes += event.kv.value.count

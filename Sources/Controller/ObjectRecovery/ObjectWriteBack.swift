@@ -56,7 +56,7 @@ struct ObjectWriteBack: Sendable {
             try await reverts.plan(incident.edits.filter { !gone.contains($0.key) }, autoscalers: incident.autoscalers)
         }
         var removals = UndoRemovals(incident, self.request.layout, live: self.live, recorder: self.recorder)
-        try await removals.plan()
+        try await removals.plan(after: reverts)
         // A record of a Helm release is both restored if it is missing, and reverted if it is marked.
         let steps = planner.steps(given: current).filter { !reverts.plans($0.object.key) }
         // A plan promises which objects exist afterwards. That holds while a deletion proceeds, and after an interrupted run.
@@ -231,7 +231,7 @@ struct ObjectWriteBack: Sendable {
             // After the restored objects, which the earlier versions may refer to.
             if hasOtherWrites {
                 try await reverts.write()
-                try await removals.write()
+                try await removals.write(after: reverts)
                 hasOtherWrites = false
             }
             try await self.pause(after: quietSeconds)

@@ -36,6 +36,7 @@ extension RecoveryRecord {
             }
         }
         Self.leaveDependents(in: &incident)
+        try incident.findAdopters(in: history, layout)
         incident.selected = Set(removed.keys)
         incident.deleted = incident.selected
         let isParent = UndeletePlanner.isParent(ofAny: removed.values.compactMap { ObjectSummary($0, layout) })
@@ -63,8 +64,11 @@ extension RecoveryRecord {
     private static func leaveDependents(in incident: inout Incident) {
         let all = incident.creations
         let uids = Set(all.compactMap(\.object.metadata?.uid))
+        let services = Set(all.map(\.object.key).filter { $0.resource.kind == "Service" }.map { [$0.namespace, $0.name] })
         func isDependent(_ creation: Incident.Creation) -> Bool {
-            creation.object.isNamespaceDefault || creation.object.key.resource.kind == "Endpoints"
+            let key = creation.object.key
+            return creation.object.isNamespaceDefault
+                || key.resource.kind == "Endpoints" && services.contains([key.namespace, key.name])
                 || creation.object.metadata?.owners.contains { uids.contains($0.uid) } == true
         }
         incident.creations = all.filter { !isDependent($0) }

@@ -13,6 +13,8 @@ struct UndoRemovals: Sendable {
     private var protectedOwners: [String: StorageKey]
     /// The namespaces in which some owners of data could not be read.
     private var uncertainNamespaces: Set<String> = []
+    /// See ``UndoReverts/remainingReferences``.
+    private var references: [String: [StorageKey]] = [:]
     private var failures: [StorageKey: ObjectPlan.Item] = [:]
     /// One for each creation.
     private(set) var items: [ObjectPlan.Item] = []
@@ -39,8 +41,9 @@ struct UndoRemovals: Sendable {
         return ["Kubernetes deletes the dependents of removed objects, and an operator may delete what it created for them."]
     }
 
-    mutating func plan() async throws {
+    mutating func plan(after reverts: UndoReverts) async throws {
         guard !self.creations.isEmpty else { return }
+        self.references = reverts.remainingReferences
         try await self.findOwnersOfData()
         for batch in UndoReverts.batches(self.creations) {
             let now = try await self.values(of: batch)
@@ -49,8 +52,9 @@ struct UndoRemovals: Sendable {
         }
     }
 
-    mutating func write() async throws {
+    mutating func write(after reverts: UndoReverts) async throws {
         guard !self.due.isEmpty else { return }
+        self.references = reverts.remainingReferences
         try await self.findOwnersOfData()
         for creation in self.due {
             let failure = try await self.remove(creation)
@@ -113,6 +117,11 @@ struct UndoRemovals: Sendable {
         guard ObjectContent(existing.value).isSame(as: creation.content),
             object.metadata?.owners == creation.object.metadata?.owners
         else { return .init(key, .blocked, reason: "it has changed since, and removing it would lose that change") }
+        if let user = self.references[key.name]?.first(where: {
+            key.namespace.isEmpty || ["", key.namespace].contains($0.namespace)
+        }) {
+            return .init(key, .blocked, reason: "an edit of \(user.argument) names it, and cannot be undone")
+        }
         let obstacle = self.obstacle(object)
         var item = ObjectPlan.Item(key, obstacle == nil ? .remove : .blocked, reason: obstacle)
         item.command = KubectlCommand.delete(key)

@@ -52,6 +52,25 @@ struct UndoReverts: Sendable {
         }
     }
 
+    /// The objects whose edits stay, by the strings that those edits added, such as the name of a new ConfigMap.
+    var remainingReferences: [String: [StorageKey]] {
+        func strings(in node: Node) -> [String] {
+            node.string.map { [$0] } ?? (node.sequence ?? node.mapping?.entries.map(\.value) ?? []).flatMap(strings)
+        }
+        var references: [String: [StorageKey]] = [:]
+        for step in self.steps where step.item.action == .blocked || self.failures[step.edit.key] != nil {
+            var counts: [String: Int] = [:]
+            for (value, sign) in [(step.edit.before.value, -1), (step.edit.during.last ?? [], 1)] {
+                let members = (try? DecodedObject(value, revision: nil))?.node.mapping?.entries ?? []
+                for member in members where !["metadata", "status"].contains(member.key) {
+                    for string in strings(in: member.value) { counts[string, default: 0] += sign }
+                }
+            }
+            for (string, count) in counts where count > 0 { references[string, default: []].append(step.edit.key) }
+        }
+        return references
+    }
+
     func plans(_ key: StorageKey) -> Bool { self.planned.contains(key) }
 
     /// - Parameter autoscalers: Those of the period. The current ones are added.
@@ -142,8 +161,9 @@ struct UndoReverts: Sendable {
         try await self.recorder.writer.retrying { () async throws(EtcdError) in try await self.live.values(of: keys) }
     }
 
-    private func merge(_ edit: Incident.Edit, into value: [UInt8]?) -> ObjectMerge {
-        let mayBeAutoscaled = self.autoscalers.mayTarget(ObjectSummary(key: edit.key, value: edit.before.value))
+    private func merge(_ edit: Incident.Edit, into value: [UInt8]?, assumesAutoscaler: Bool = false) -> ObjectMerge {
+        let mayBeAutoscaled =
+            assumesAutoscaler || self.autoscalers.mayTarget(ObjectSummary(key: edit.key, value: edit.before.value))
         return ObjectMerge(
             before: edit.before.value, during: edit.during, current: value,
             definition: edit.key.definitionName.flatMap { self.definitions[$0] }, scope: edit.scope,
@@ -189,6 +209,13 @@ struct UndoReverts: Sendable {
         case .merged, .replaced:
             step.item.action = .revert
             step.warnings = merge.warnings
+            if merge.undone.contains(where: { $0.path == "spec.replicas" }),
+                self.merge(step.edit, into: existing?.value, assumesAutoscaler: true).leftAlone != merge.leftAlone
+            {
+                step.warnings.append(
+                    "The scaling of \(edit.key.argument) is undone too, because it has no HorizontalPodAutoscaler. If another "
+                        + "autoscaler scaled it, choose a period without that, or edit the output of -o patch.")
+            }
             step.size = edit.before.key.count + (merge.value?.count ?? 0)
             if self.request.showsPatches == true { self.addPatch(merge, to: &step) }
         }

@@ -67,6 +67,7 @@ struct UndoFlowTests {
             #expect(try await cluster.object(path)["data"]?["password"]?.string == (isDeletedOnly ? "rotated" : "leaked"))
             #expect(plan.names(.skip) == (isDeletedOnly ? ["lock"] : ["lock", "new"]))
             #expect(plan.objects.contains { $0.undone != nil } == !isDeletedOnly)
+            #expect(plan.warnings.contains { $0.contains("The newer version is at revision") })
         }
     }
 
@@ -125,6 +126,80 @@ struct UndoFlowTests {
             #expect(try await Set(before.keys).subtracting(cluster.contents().keys) == [others[0]])
             let commands = plan.objects.filter { $0.action == .blocked }.compactMap(\.command)
             #expect(commands.count == 7 && commands.contains("kubectl delete deployments.apps/top -n shop"))
+        }
+    }
+
+    @Test("An object that was created twice is removed, but not one that a remaining edit names")
+    func removalInUse() async throws {
+        try await ObjectCluster.run { cluster in
+            let path = "example.com/zones/shop/a"
+            try await cluster.put(path, "spec: {image: good, settings: old}")
+            let first = cluster.revision + 1
+            for name in ["new", "twice"] { try await cluster.put("configmaps/shop/\(name)") }
+            try await cluster.delete("configmaps/shop/twice")
+            try await cluster.put("configmaps/shop/twice", uid: "second")
+            try await cluster.put(path, "spec: {image: bad, settings: new}")
+            let request = self.undo(first, in: cluster) { $0.removesCreated = true }
+            try await cluster.put(path, "spec: {image: other, settings: new}")
+            let plan = try await cluster.recover(request).plan
+            #expect(plan.names(.remove) == ["twice"] && plan.names(.blocked) == ["a", "new"])
+        }
+    }
+
+    @Test("Undoing a record keeps a restored owner that has adopted its orphans since")
+    func adoptionAfterRecovery() async throws {
+        try await ObjectCluster.run { cluster in
+            cluster.archivesRecoveries = true
+            let (owner, orphan) = ("deployments/shop/web", "replicasets/shop/web-1")
+            for path in [owner, orphan] { try await cluster.put(path) }
+            try await cluster.delete(owner)
+            let record = try await cluster.recover(self.undo(cluster.revision, in: cluster)).result?.record
+            try await cluster.put(orphan, owners: [owner])
+            #expect(try await cluster.recover(self.undo(record: record)).plan.names(.blocked) == ["web"])
+        }
+    }
+
+    @Test("Routine deletions do not decide which of a period's new objects come back")
+    func newObjectsAmongTurnover() async throws {
+        try await ObjectCluster.run { cluster in
+            for path in ["secrets/shop/old", "configmaps/shop/run-0"] { try await cluster.put(path) }
+            let first = cluster.revision + 1
+            for round in 1...12 {
+                try await cluster.put("configmaps/shop/run-\(round)")
+                try await cluster.delete("configmaps/shop/run-\(round - 1)")
+                if round == 3 { try await cluster.put("secrets/shop/new") }
+                if round == 6 { try await cluster.delete("secrets/shop/old", "secrets/shop/new") }
+            }
+            let plan = try await cluster.recover(self.undo(first, in: cluster) { $0.isDeletedOnly = true }).plan
+            #expect(plan.names(.restore).sorted() == ["new", "old", "run-0"])
+        }
+    }
+
+    @Test("A dependent that is deleted after the period returns with its status from before its owner's deletion")
+    func lateDependent() async throws {
+        try await ObjectCluster.run { cluster in
+            let (owner, path) = ("deployments/shop/web", "replicasets/shop/web-1")
+            try await cluster.put(owner)
+            let first = cluster.revision + 2
+            for step in 0..<8 {
+                try await cluster.put(path, owners: [owner], "status: {replicas: \(step)}")
+                if step == 4 { try await cluster.delete(owner) }
+            }
+            let request = self.undo(first, in: cluster) { $0.isDeletedOnly = true }
+            try await cluster.delete(path)
+            try await cluster.recover(request)
+            #expect(try await cluster.object(path)["status"]?["replicas"] == .int(4))
+        }
+    }
+
+    @Test("Undoing a scaling without a known autoscaler warns")
+    func unknownAutoscaler() async throws {
+        try await ObjectCluster.run { cluster in
+            try await cluster.put("deployments/shop/web", "spec: {replicas: 1}")
+            try await cluster.put(
+                "deployments/shop/web", "metadata: {managedFields: [{manager: a, subresource: scale}]}, spec: {replicas: 3}")
+            let plan = try await cluster.recover(self.undo(cluster.revision, in: cluster)).plan
+            #expect(plan.warnings.contains { $0.contains("no HorizontalPodAutoscaler") })
         }
     }
 

@@ -42,6 +42,28 @@ struct UnreadableObjectTests {
         }
     }
 
+    @Test("A StatefulSet waits for its claim")
+    func statefulSet() async throws {
+        try await ObjectCluster.run { cluster in
+            let paths = ["persistentvolumeclaims/shop/data-my-db-0", "statefulsets/shop/my-db", "statefulsets/shop/other"]
+            for path in paths { try await cluster.putEncrypted(path) }
+            var request = ObjectUndoTests.undo(since: cluster.revision + 1) { $0.isApproved = false }
+            for path in paths { try await cluster.delete(path) }
+            #expect(try await cluster.recover(request).plan.names(.restore) == ["other"])
+            request.skippedChecks = ["unreadable"]
+            #expect(try await cluster.recover(request).plan.writeCount == 3)
+        }
+    }
+
+    @Test("A revert of an encrypted StatefulSet is held back, because it may scale down")
+    func hiddenScaleDown() async throws {
+        try await ObjectCluster.run { cluster in
+            for _ in 0..<2 { try await cluster.putEncrypted("statefulsets/shop/db") }
+            let request = ObjectRequest(.revert, "statefulsets/db") { $0.revision = cluster.revision - 1 }
+            #expect(try await cluster.recover(request).plan.objects.first?.reason?.hasSuffix("(check: scale-down)") == true)
+        }
+    }
+
     @Test("A damaged value among readable ones fails the format check")
     func damaged() async throws {
         try await ObjectCluster.run { cluster in

@@ -15,8 +15,13 @@ extension ObjectCheck {
 
     /// With the retention policy `whenScaled: Delete`, a StatefulSet deletes the claims of the replicas that it loses.
     static let scaleDown = ObjectCheck("scale-down") { write, _ in
-        guard write.object.key.resource.kind == "StatefulSet", let (merged, current) = write.versions,
-            merged[path: ["spec", "persistentVolumeClaimRetentionPolicy", "whenScaled"]]?.string == "Delete"
+        guard write.object.key.resource.kind == "StatefulSet", write.kind == .revert else { return nil }
+        guard let (merged, current) = write.versions else {
+            return
+                "its replicas cannot be read, and Kubernetes could delete the PersistentVolumeClaims of those that it loses. "
+                + "Unless that version has `whenScaled: Delete`, add --skip-check scale-down"
+        }
+        guard merged[path: ["spec", "persistentVolumeClaimRetentionPolicy", "whenScaled"]]?.string == "Delete"
         else { return nil }
         let replicas: [Int128] = [merged, current].map { $0[path: ["spec", "replicas"]]?.int ?? 1 }
         let starts: [Int128] = [merged, current].map { $0[path: ["spec", "ordinals", "start"]]?.int ?? 0 }

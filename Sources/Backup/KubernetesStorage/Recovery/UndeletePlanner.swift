@@ -189,6 +189,41 @@ package struct UndeletePlanner: Sendable {
 
     /// In the order of writing.
     package func steps(given current: CurrentObjects) -> [Step] {
+        let steps = self.steps(given: current, holdingBack: [:])
+        var reasons = Self.statefulSetsWithoutClaims(among: steps, current)
+        guard !reasons.isEmpty else { return steps }
+        // A claim can be a dependent of its StatefulSet, and must still report its own conflict.
+        for step in steps {
+            if case .blocked(let reason) = step.decision { reasons[step.object.key] = reason }
+        }
+        return self.steps(given: current, holdingBack: reasons)
+    }
+
+    /// Why StatefulSets must wait: each would create an empty claim under the name of one that can still come back. A claim is
+    /// recognized by its name, `TEMPLATE-STATEFULSET-ORDINAL`, because either value may be encrypted.
+    private static func statefulSetsWithoutClaims(among steps: [Step], _ current: CurrentObjects) -> [StorageKey: String] {
+        let blocked = steps.filter { if case .blocked = $0.decision { true } else { false } }.map(\.object)
+        let missing = Set(blocked.map(\.key).filter { current.objects[$0] == nil })
+        let sets = steps.filter { $0.expectedRevision == 0 && $0.object.key.resource.kind == "StatefulSet" }.map(\.object.key)
+        let byName = Dictionary(sets.map { ([$0.namespace, $0.name], $0) }) { $1 }
+        var reasons: [StorageKey: String] = [:]
+        for claim in blocked where claim.key.resource == .claims && missing.contains(claim.key) {
+            // There is nothing to wait for if the volume is gone, or is meant for another claim.
+            let hasLostVolume = ObjectCheck.volumeBinding.conflict(ProposedWrite(.create, claim), current) != nil
+            if hasLostVolume, claim.volumeKey.map(missing.contains) != true { continue }
+            var words = claim.key.name.split(separator: "-", omittingEmptySubsequences: false)
+            guard words.popLast().flatMap({ UInt($0) }) != nil else { continue }
+            for start in words.indices.dropFirst() {
+                guard let key = byName[[claim.key.namespace, words[start...].joined(separator: "-")]] else { continue }
+                reasons[key] =
+                    "it would create an empty volume in place of \(claim.key.argument), which is held back. Resolve that, or "
+                    + "leave the claim out with `objects undo --exclude`"
+            }
+        }
+        return reasons
+    }
+
+    private func steps(given current: CurrentObjects, holdingBack reasons: [StorageKey: String]) -> [Step] {
         var predicted = current
         var pending = Set(self.scope.map(\.key))
         var steps: [Int: Step] = [:]
@@ -202,7 +237,8 @@ package struct UndeletePlanner: Sendable {
                 }
                 var step = Step(object: object, decision: .exists, family: family)
                 step.retainsVolume = Self.mustRetain(object.key, in: current)
-                switch self.need(of: index, predicted, pending: pending) {
+                let heldBack = reasons[object.key].map { Need.nothing(.blocked(reason: $0)) }
+                switch heldBack ?? self.need(of: index, predicted, pending: pending) {
                 case .nothing(let decision): step.decision = decision
                 case .write(let write): self.decide(&step, write, &predicted)
                 }
