@@ -19,12 +19,12 @@ package final class ReplicaCheckpoint: Sendable {
 
     deinit { try? self.file.close() }
 
-    /// Nil if the replica no longer has the revision, or the file cannot be written.
+    /// Nil if the replica no longer has a state with that hash, or the file cannot be written.
     package static func make(
         at hash: MemberHash, of timeline: String, in directory: String, disk: any Disk
     ) async -> ReplicaCheckpoint? {
         await BlockingQueue(named: "checkpoint").run { () -> ReplicaCheckpoint? in
-            guard let path = try? ReplicaFiles(directory, disk: disk).writeSnapshot(of: timeline, at: hash.revision) else {
+            guard let path = try? ReplicaFiles(directory, disk: disk).writeSnapshot(of: timeline, at: hash) else {
                 return nil
             }
             defer { try? disk.remove(path) }

@@ -29,6 +29,10 @@ final class ReplicaFollower: @unchecked Sendable {
     private var newestSnapshot: String?
     /// Why each snapshot that it found damaged is not read again, by name.
     private var damagedSnapshots: [String: String] = [:]
+    /// A managed cluster's snapshots that could not be read. Its replica continues without them.
+    private var skippedSnapshots: Set<String> = []
+    /// The etcd version by which the open database decides transactions that versions disagree about.
+    private var etcdVersion: String?
     /// After a mismatch, the replica is rebuilt only from a snapshot that has the revision.
     private var rejected: (timeline: String, revision: Int64)?
     /// The entry at which the last error stopped it. A later snapshot gets it past that.
@@ -78,6 +82,7 @@ final class ReplicaFollower: @unchecked Sendable {
         self.expect(hash, newest)
         guard self.clock.uptime() >= self.retryAt, self.mayBuild(from: newest) else { return .seconds(1) }
         do {
+            if self.etcdVersion != source.backups.snapshots.last?.labels.etcdVersion { self.close() }
             if try self.needsPlan(source, newest) { try self.plan(source, onBuild) }
             self.database?.keepHistory(for: source.spec.history, at: self.clock.now())
             let isAtEnd = try self.readArchive()
@@ -144,8 +149,9 @@ final class ReplicaFollower: @unchecked Sendable {
             onBuild(self.progress)
             // A disk keeps the snapshot that it has decoded, so the tail must not share this one.
             let reading = try source.open().disk
-            try ReplicaDatabase.build(
-                ReplicaFiles(self.directory, disk: disk), from: source.backups, disk: reading, self.cancellation)
+            let replica = ReplicaFiles(self.directory, disk: disk)
+            try replica.requireSpace(for: plan.path.snapshot?.sizeBytes ?? 0, in: parentDirectory(of: self.directory))
+            try ReplicaDatabase.build(replica, from: source.backups, disk: reading, self.cancellation)
             try self.open(source)
             self.rejected = nil
             self.progress.status.sourceTime = plan.path.snapshotTime
@@ -163,7 +169,8 @@ final class ReplicaFollower: @unchecked Sendable {
     private func open(_ source: ReplicaSource) throws {
         self.database?.close()
         self.database = nil
-        let releases = [source.backups.snapshots.last?.labels.etcdVersion].compactMap(\.self)
+        self.etcdVersion = source.backups.snapshots.last?.labels.etcdVersion
+        let releases = [self.etcdVersion].compactMap(\.self)
         // Writes through this disk leave the volume's reserve free.
         let files = ReplicaFiles(self.directory, disk: try source.open().disk)
         self.database = try ReplicaDatabase.open(files, releases: releases, now: self.clock.now())
@@ -214,8 +221,23 @@ final class ReplicaFollower: @unchecked Sendable {
     private func takeUsers(from snapshots: [SnapshotManifest], _ source: ReplicaSource) throws {
         let known = snapshots.lastIndex { $0.name == self.database?.snapshot }
         for snapshot in snapshots.dropFirst(known.map { $0 + 1 } ?? 0) {
-            guard let database, database.needsUsers(of: snapshot) else { continue }
+            guard let database, database.needsUsers(of: snapshot), !self.skippedSnapshots.contains(snapshot.name) else {
+                continue
+            }
             let disk = try source.open().disk
+            do { try ReplicaDatabase.check(snapshot, disk: disk) } catch {
+                if error.isStoreAway { throw error }
+                if snapshot.labels.unit == .raftEntries {
+                    self.skippedSnapshots.insert(snapshot.name)
+                } else if error.code == .damaged {
+                    self.damagedSnapshots[snapshot.name] = error.description
+                } else {
+                    // Without an open database, the pauses between downloads grow longer.
+                    self.close()
+                    throw error
+                }
+                continue
+            }
             do {
                 try self.changingDatabase { try database.takeUsers(from: snapshot, disk: disk) }
             } catch let error as RecoveryError where error.code == .damaged {

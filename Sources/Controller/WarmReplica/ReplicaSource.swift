@@ -67,17 +67,19 @@ package struct ReplicaProgress: Sendable {
         return match.hash
     }
 
-    /// Whether the WAL after a snapshot has been replayed, and the result found equal to the cluster.
-    package func hasVerifiedWAL(after snapshot: SnapshotManifest) -> Bool {
-        self.match(after: snapshot) != nil && self.baseEntry <= snapshot.lastEntry
+    /// Whether the WAL after a snapshot was replayed, and the result found equal to the cluster in the last 15 minutes.
+    package func hasVerifiedWAL(after snapshot: SnapshotManifest, at now: Timestamp) -> Bool {
+        guard let match, now - match.time <= .seconds(900), self.baseEntry <= snapshot.lastEntry else { return false }
+        return self.match(after: snapshot) != nil
     }
 
     /// The state that may serve as a checkpoint: one that equals the cluster's, and covers at least three quarters of the
     /// revisions since the newest snapshot. An external cluster has none, because only its snapshots have its current users.
-    package func checkpoint(after newest: SnapshotManifest, clusterRevision: Int64) -> MemberHash? {
+    package func checkpoint(after newest: SnapshotManifest, clusterRevision: Int64) -> (hash: MemberHash, time: Timestamp)? {
         guard newest.labels.unit == .raftEntries, let hash = self.match(after: newest),
+            let time = self.match?.time, time > newest.labels.takenAt,
             clusterRevision - hash.revision <= (hash.revision - max(0, newest.contents.reached)) / 3
         else { return nil }
-        return hash
+        return (hash, time)
     }
 }

@@ -39,6 +39,31 @@ struct DeletionSearch {
                 + "deletion after that is compacted and not archived. Give a time or revision at which it existed")
     }
 
+    /// Searches a warm replica for a single key, and then the entries of the newest part that the replica lacks.
+    /// - Parameter copy: Where the replica is copied to if one of those entries may delete the key.
+    /// - Returns: Nil unless the last deletion is within the replica's history.
+    func find(in replica: ReplicaFiles, and part: HistoryPart, copy: String) throws -> Deletion? {
+        guard let backups = part.backups, backups.path.gap == nil, backups.missingIdentity == nil,
+            try part.checkPath(to: .latest) == nil,
+            let (stored, head, oldestRevision) = try replica.trace(of: self.keys.start, along: backups.path),
+            head == part.lastEntry || part.entries.map({ $0.lowerBound <= head + 1 && $0.upperBound == part.lastEntry }) == true
+        else { return nil }
+        var trace = stored
+        let log = LogSearch(part: part, keys: self.keys, isNeverLeased: self.isNeverLeased)
+        if let last = try log.lastCandidate(isLeased: trace.isLeased, after: head, before: .max) {
+            defer { try? part.disk.remove(copy) }
+            guard replica.base(along: backups.path, at: copy).provider(nil, .index(head)) != nil else { return nil }
+            _ = try Replay(database: copy, part: part).run(to: .index(last), watching: self.keys) { replayed in
+                for event in replayed.events { trace.add(HistoryReader.Change(event)) }
+            }
+        }
+        guard var found = trace.last, found.revision > oldestRevision,
+            found.revision >= max(self.earliest, trace.earliestDeletion)
+        else { return nil }
+        found.timeline = backups.path.clusterID
+        return found
+    }
+
     private mutating func trace(_ database: PastState?) throws(RecoveryError) -> DeletionTrace {
         guard let database else { return DeletionTrace() }
         let trace = try DeletionTrace(of: self.keys, in: database)

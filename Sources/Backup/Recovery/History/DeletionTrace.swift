@@ -36,13 +36,15 @@ struct DeletionTrace {
 
     /// Reads the versions that a database has.
     init(of keys: KeyRange, in database: PastState) throws(RecoveryError) {
-        try database.forEachVersion(in: keys) { event in
-            let change = HistoryReader.Change(event)
-            self.add(change, followsGap: self.trackers[change.key] == nil)
-            if change.kind == .terminating { self.earliestDeletion = max(self.earliestDeletion, event.kv.createRevision) }
-            if event.kv.lease == 0 { self.leased.remove(change.key) } else { self.leased.insert(change.key) }
-        }
+        try database.forEachVersion(in: keys) { self.addStored(HistoryReader.Change($0)) }
         self.last?.database = database
+    }
+
+    /// Adds a version from a database, in which the earlier ones may be compacted.
+    mutating func addStored(_ change: HistoryReader.Change) {
+        self.add(change, followsGap: self.trackers[change.key] == nil)
+        if change.kind == .terminating { self.earliestDeletion = max(self.earliestDeletion, change.event.kv.createRevision) }
+        if change.event.kv.lease == 0 { self.leased.remove(change.key) } else { self.leased.insert(change.key) }
     }
 
     /// Whether the last version of any key has a lease.

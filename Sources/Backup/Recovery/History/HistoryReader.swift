@@ -270,21 +270,40 @@ package final class HistoryReader {
         }
     }
 
+    private var replica: ReplicaFiles? {
+        guard let directory = self.input.replicaDirectory, !self.input.overridesRecordedRelease else { return nil }
+        let files = ReplicaFiles(directory, disk: self.disk)
+        return files.exists ? files : nil
+    }
+
+    private var replicaCopy: String { "\(RecoverySource.withoutTrailingSlash(self.scratch)).replica" }
+
+    /// Nil if the warm replica cannot answer. The search without it then reports any problem of the backups.
+    private func searchReplica(_ search: DeletionSearch) -> Deletion? {
+        guard let catalog, let replica, !self.input.allowsDamagedLog, search.keys == KeyRange(key: search.keys.start) else {
+            return nil
+        }
+        let target = RestoreTarget.beforeDelete("")
+        return try? catalog.read(to: target, askedFor: target, preferring: nil, snapshots: .skip, isListed: { _ in false }) {
+            backups, _ -> Deletion? in
+            // An error would make the catalog offer an older path, which may not have the last deletion.
+            try? search.find(in: replica, and: try self.open(backups), copy: self.replicaCopy)
+        }
+    }
+
     /// Nil if there is no warm replica, or it does not lead to the point.
     private func buildFromReplica(
         _ point: RestoreTarget, askedFor target: RestoreTarget, preferring timeline: String?
     ) throws(RecoveryError) -> BuiltState? {
         if case .beforeDelete = point { return nil }
-        guard let catalog, let files = self.input.replicaDirectory.map({ ReplicaFiles($0, disk: self.disk) }), files.exists,
-            !self.input.overridesRecordedRelease
-        else { return nil }
+        guard let catalog, let files = self.replica else { return nil }
         self.lastState = nil
         do throws(RecoveryError) {
             return try catalog.read(
                 to: point, askedFor: target, preferring: timeline, snapshots: .skip, isListed: { _ in false }
             ) {
                 backups, point throws(RecoveryError) in
-                let copy = "\(RecoverySource.withoutTrailingSlash(self.scratch)).replica"
+                let copy = self.replicaCopy
                 defer { try? self.disk.remove(copy) }
                 return try StateBuilder.build(
                     point, from: try self.open(backups),
@@ -387,6 +406,7 @@ package final class HistoryReader {
             search.earliest = trace.earliestDeletion
         }
         self.lastState = nil
+        if period == nil, let found = self.searchReplica(search) { return found }
         var found: Deletion?
         try self.forEachPart(in: period, newestFirst: true, isEnough: \.isComplete) { part throws(RecoveryError) in
             found = try search.run(in: part, lists: self.keyLists)

@@ -157,27 +157,40 @@ package final class ReplicaDatabase {
         return found.live > 0 || expected.compactRevision == 0 ? false : nil
     }
 
-    // MARK: External clusters
+    // MARK: Users and leases
 
     /// Whether ``takeUsers(from:disk:)`` is due for a snapshot.
     package func needsUsers(of snapshot: SnapshotManifest) -> Bool {
-        snapshot.labels.clusterID == self.timeline && snapshot.lastEntry <= self.lastEntry
-            && self.log.metadata.lacksUsers(of: snapshot)
+        let metadata = self.log.metadata
+        guard snapshot.labels.clusterID == self.timeline, snapshot.lastEntry <= self.lastEntry else { return false }
+        if metadata.hasRevisionRecords { return metadata.lacksUsers(of: snapshot) }
+        return !snapshot.labels.isCheckpoint && snapshot.lastEntry > metadata.snapshotEntry
+            && snapshot.lastEntry >= metadata.oldestEntry
+    }
+
+    /// Downloads and checks a snapshot for ``takeUsers(from:disk:)``. Its errors say nothing about a replica.
+    package static func check(_ snapshot: SnapshotManifest, disk: any Disk) throws(RecoveryError) {
+        try SnapshotTrial.checkHash(snapshot, try snapshot.path, disk, nil)
+        _ = try DatabaseSummary.open(try snapshot.path, disk: disk)
     }
 
     /// Takes from a snapshot what a watch does not report: users, roles, members, alarms and leases without keys. They count as
     /// changed by the snapshot's last entry, as in a restore. The replica must be opened again afterwards.
+    ///
+    /// Of a managed cluster it takes users, roles and leases. HashKV does not cover them, so a fault in their replay would
+    /// otherwise last as long as the replica, and be in all its checkpoints.
     package func takeUsers(from snapshot: SnapshotManifest, disk: any Disk) throws {
-        try SnapshotTrial.checkHash(snapshot, try snapshot.path, disk, nil)
         let source = try DatabaseSummary.open(try snapshot.path, disk: disk).file
-        let laterLeases = try self.log.keys(in: Bucket.lease.rawValue, changedAfter: snapshot.lastEntry)
+        let later = try self.log.keys(changedAfter: snapshot.lastEntry)
         let own = try DatabaseSummary.open(self.files.database, disk: self.files.disk).file
         // Without history since the snapshot, it is not known which leases have changed.
         let skipped: [Bucket] = self.log.metadata.oldestEntry <= snapshot.lastEntry ? [.key, .meta] : [.key, .meta, .lease]
-        for bucket in Bucket.allCases where !skipped.contains(bucket) {
+        let buckets: [Bucket] =
+            self.log.metadata.hasRevisionRecords ? Bucket.allCases : [.lease, .auth, .authUsers, .authRoles]
+        for bucket in buckets where !skipped.contains(bucket) {
             let (old, new) = (try own.rows(of: bucket, on: self.files.disk), try source.rows(of: bucket, on: disk))
             for key in Set(old.keys).union(new.keys) where old[key] != new[key] {
-                if bucket == .lease, laterLeases.contains(key) { continue }
+                if later[bucket.rawValue]?.contains(key) == true { continue }
                 self.log.add(UndoRecord(entry: snapshot.lastEntry, bucket: bucket.rawValue, key: key, value: old[key]))
                 try self.replay.overwrite(key, with: new[key], in: bucket)
             }

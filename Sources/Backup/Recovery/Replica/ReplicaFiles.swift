@@ -1,4 +1,4 @@
-internal import Backups
+package import Backups
 internal import Bolt
 internal import EtcdWire
 internal import Glibc
@@ -30,14 +30,22 @@ package struct ReplicaFiles: Sendable {
         try self.disk.deleteTree(self.directory)
     }
 
-    /// Writes the state at a revision as a snapshot file, which the caller removes.
-    /// - Returns: Its path; nil if the replica does not have that revision.
-    package func writeSnapshot(of timeline: String, at revision: Int64) throws -> String? {
-        let path = "\(self.scratch)/checkpoint"
+    /// Writes the state that the members hashed as a snapshot file, which the caller removes.
+    /// - Returns: Its path; nil if the replica does not have that state.
+    package func writeSnapshot(of timeline: String, at hash: MemberHash) throws -> String? {
+        let (path, revision) = ("\(self.scratch)/checkpoint", hash.revision)
         try self.disk.deleteTree(path)
         defer { try? self.disk.deleteTree("\(path).db") }
-        let copy = try self.copy(.revision(revision), within: 0...UInt64.max, to: "\(path).db") { $0.timeline == timeline }
-        guard let copy, try DatabaseSummary.open(copy.path, disk: self.disk).revision == revision else { return nil }
+        let copy = try self.copy(.revision(revision), within: 0...UInt64.max, to: "\(path).db") { history, _ in
+            history.metadata.timeline == timeline
+        }
+        guard let copy else { return nil }
+        // The comparison saw neither the rewind nor any later damage, and the file is about to get a valid checksum.
+        let summary = try DatabaseSummary.open(copy.path, disk: self.disk)
+        guard summary.revision == revision, summary.compactRevision <= hash.compactRevision else { return nil }
+        try DatabaseSurvey.run(summary.file, disk: self.disk, needsTotals: false).findings.requireNoDamage()
+        let found = try KeyHash.totals(copy.path, at: revision, compactedTo: hash.compactRevision, disk: self.disk)
+        guard found.hash == hash.hash else { return nil }
         _ = try SnapshotFileWriter(path: path, disk: self.disk).publish(copy.path, progress: nil)
         return path
     }
@@ -45,21 +53,63 @@ package struct ReplicaFiles: Sendable {
     /// Offers a restore a copy that ends within its planned files, so that the result is the one that they would give. After
     /// any error it offers nothing, and the restore starts from its snapshot.
     func base(along plan: RecoveryPath, at path: String, mayTake: Bool = false) -> RestoreBase {
-        let snapshots = plan.snapshot.map { [$0] } ?? []
         let entries = (plan.snapshot?.lastEntry ?? 0)...plan.lastEntry
         return RestoreBase { _, goal in
             guard !plan.isSnapshotAlone else { return nil }
-            return try? self.copy(goal, within: entries, to: path, mayTake: mayTake) { replica in
-                replica.timeline == plan.clusterID && replica.divergenceSeconds >= snapshots.lastDivergenceSeconds
-                    && !snapshots.contains(where: replica.lacksUsers)
-            }
+            return try? self.copy(goal, within: entries, to: path, mayTake: mayTake) { try $0.agrees(with: plan, head: $1) }
         }
     }
 
+    /// Follows the versions of one key, including those that were compacted within the replica's history. Nothing is copied.
+    /// - Returns: Also the replica's last entry and its oldest revision. Nil if the replica does not agree with the plan.
+    func trace(of key: [UInt8], along plan: RecoveryPath) throws -> (DeletionTrace, lastEntry: UInt64, oldestRevision: Int64)? {
+        try self.read { history, head in
+            guard try history.agrees(with: plan, head: head) else { return nil }
+            var versions: [Int64: HistoryReader.Change] = [:]
+            func add(_ event: WatchEvent) {
+                var change = HistoryReader.Change(event)
+                change.event.kv.value = []
+                if change.revision <= head.revision { versions[change.revision] = change }
+            }
+            func follow() -> DeletionTrace {
+                versions.sorted { $0.key < $1.key }.reduce(into: DeletionTrace()) { $0.addStored($1.value) }
+            }
+            try PastState(head, disk: self.disk).forEachVersion(in: KeyRange(key: key), add)
+            if follow().last?.revision ?? 0 <= head.compactRevision { try history.forEachCompactedVersion(of: key, add) }
+            var trace = follow()
+            // The follower may have passed the end of the plan.
+            while let last = trace.last, try history.entry(making: last.revision) ?? 0 > plan.lastEntry {
+                versions = versions.filter { $0.key < last.revision }
+                trace = follow()
+            }
+            return (trace, min(head.index, plan.lastEntry), history.metadata.oldestRevision)
+        }
+    }
+
+    /// Reads the replica while the follower cannot write. The summary's index is the replica's last entry.
+    private func read<Value>(_ body: (UndoReader, DatabaseSummary) throws -> Value?) throws -> Value? {
+        guard self.exists else { return nil }
+        return try self.withLock(timeout: .seconds(10)) {
+            let file = try self.disk.open(self.history, .read)
+            defer { try? file.close() }
+            let history = try UndoReader(try BoltFile(file))
+            var head = try DatabaseSummary.open(self.database, disk: self.disk)
+            if history.metadata.hasRevisionRecords { head.index = UInt64(clamping: head.revision) }
+            return try body(history, head)
+        }
+    }
+
+    /// Refuses to begin a file that would fill the volume up to its reserve, and then fail.
+    package func requireSpace(for bytes: Int64, in directory: String) throws(RecoveryError) {
+        guard let shortage = (self.disk as? DecodingDisk)?.reserve.shortage(writing: bytes, at: directory) else { return }
+        throw RecoveryError(.disk, directory, "the replica needs more space here: \(shortage)")
+    }
+
     func withLock<Value>(timeout: Duration, _ body: () throws -> Value) throws -> Value {
-        let lock = try self.disk.open("\(self.directory)/lock", .create)
-        defer { try? lock.close() }
         for _ in 0..<Int(timeout / .milliseconds(2)) {
+            // A rebuild replaces the file, and a lock on the old one would not stop the follower.
+            let lock = try self.disk.open("\(self.directory)/lock", .create)
+            defer { try? lock.close() }
             if try lock.tryFlock() { return try body() }
             usleep(2000)
         }
@@ -71,16 +121,11 @@ package struct ReplicaFiles: Sendable {
     /// - Returns: Nil if the replica is absent, is not suitable, or has no such state.
     private func copy(
         _ goal: ReplayGoal, within entries: ClosedRange<UInt64>, to path: String, mayTake: Bool = false,
-        if isSuitable: (ReplicaMetadata) -> Bool
+        if isSuitable: (UndoReader, DatabaseSummary) throws -> Bool
     ) throws -> BuiltDatabase? {
-        guard self.exists else { return nil }
-        return try self.withLock(timeout: .seconds(10)) {
-            let file = try self.disk.open(self.history, .read)
-            defer { try? file.close() }
-            let history = try UndoReader(try BoltFile(file))
-            guard isSuitable(history.metadata) else { return nil }
-            let head = try DatabaseSummary.open(self.database, disk: self.disk)
-            let last = history.metadata.hasRevisionRecords ? UInt64(clamping: head.revision) : head.index
+        try self.read { history, head in
+            guard try isSuitable(history, head) else { return nil }
+            let last = head.index
             var target = min(last, entries.upperBound)
             var copy = BuiltDatabase(path: path, timeline: history.metadata.timeline)
             if case .index(let index) = goal { target = min(target, index) }
@@ -114,6 +159,7 @@ package struct ReplicaFiles: Sendable {
         let size = try source.read(on: self.disk) { Int64(clamping: $0.meta.highWaterMark &* UInt64($0.meta.pageSize)) }
         try self.disk.makeDirectory(parentDirectory(of: path))
         try self.disk.deleteTree(path)
+        try self.requireSpace(for: size, in: parentDirectory(of: path))
         let file = try self.disk.open(path, .createNew)
         defer { try? file.close() }
         var offset: Int64 = 0
@@ -150,6 +196,31 @@ private struct UndoReader {
         }
         guard low < self.metadata.nextChunk else { return nil }
         return try self.chunk(low).records.first { $0.createdRevision == revision }?.entry
+    }
+
+    /// Whether the replica can stand in for the snapshot of a plan.
+    func agrees(with plan: RecoveryPath, head: DatabaseSummary) throws(BoltError) -> Bool {
+        guard self.metadata.timeline == plan.clusterID else { return false }
+        guard let snapshot = plan.snapshot else { return true }
+        guard self.metadata.divergenceSeconds >= [snapshot].lastDivergenceSeconds, !self.metadata.lacksUsers(of: snapshot),
+            head.index >= snapshot.lastEntry, head.revision >= plan.startRevision
+        else { return false }
+        // A replica that had another revision at the snapshot's entry has another history, even if no comparison has run yet.
+        let (last, next) = (try self.entry(making: plan.startRevision), try self.entry(making: plan.startRevision + 1))
+        return last ?? 0 <= snapshot.lastEntry && snapshot.lastEntry < next ?? .max
+    }
+
+    func forEachCompactedVersion(of key: [UInt8], _ body: (WatchEvent) -> Void) throws {
+        for number in stride(from: self.metadata.firstChunk, to: self.metadata.nextChunk, by: 1) {
+            for record in try self.chunk(number).records where record.bucket == "key" {
+                guard let value = record.value, case var stored = try KeyValue(decoding: value), stored.key == key else {
+                    continue
+                }
+                stored.modRevision = record.rowRevision
+                // A revision takes 17 bytes, and a tombstone has a marker after them.
+                body(WatchEvent(type: record.key.count > 17 ? .delete : .put, kv: stored))
+            }
+        }
     }
 
     /// Undoes every entry after `target` in a copy of the database.

@@ -78,14 +78,16 @@ final class UndoLog {
         self.pending = []
     }
 
-    /// The keys of a bucket that committed entries after this one have changed.
-    func keys(in bucket: String, changedAfter entry: UInt64) throws(BoltError) -> Set<[UInt8]> {
+    /// The rows that committed entries after this one have changed, by bucket, except those of the bucket `key`.
+    func keys(changedAfter entry: UInt64) throws(BoltError) -> [String: Set<[UInt8]>] {
         let transaction = try self.database.begin()
         defer { transaction.rollback() }
-        var keys: Set<[UInt8]> = []
+        var keys: [String: Set<[UInt8]>] = [:]
         var number = self.metadata.nextChunk
         while number > self.metadata.firstChunk, case let chunk = try self.chunk(number - 1, transaction), chunk.entry > entry {
-            keys.formUnion(chunk.records.filter { $0.entry > entry && $0.bucket == bucket }.map(\.key))
+            for record in chunk.records where record.entry > entry && record.bucket != "key" {
+                keys[record.bucket, default: []].insert(record.key)
+            }
             number -= 1
         }
         return keys

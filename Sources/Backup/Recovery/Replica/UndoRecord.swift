@@ -12,9 +12,9 @@ struct UndoRecord: WireMessage {
     var value: [UInt8]?
 
     /// The revision that the entry made, if this row is of it.
-    var createdRevision: Int64? {
-        self.value == nil && self.bucket == "key" ? self.key.prefix(8).reduce(Int64(0)) { $0 << 8 | Int64($1) } : nil
-    }
+    var createdRevision: Int64? { self.value == nil && self.bucket == "key" ? self.rowRevision : nil }
+    /// The revision of a row in the bucket `key`.
+    var rowRevision: Int64 { self.key.prefix(8).reduce(Int64(0)) { $0 << 8 | Int64($1) } }
 
     mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {

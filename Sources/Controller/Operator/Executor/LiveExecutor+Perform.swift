@@ -348,7 +348,7 @@ extension LiveExecutor {
         let checkpoint =
             mayUseReplica
             ? await self.replicaCheckpoint(after: listing.snapshots.last, revision: status.header.revision, places) : nil
-        let size = checkpoint?.sizeBytes ?? status.dbSize
+        let size = checkpoint?.file.sizeBytes ?? status.dbSize
         try await store.requireSpace(for: size)
         let batch = SnapshotBatch()
         var streaming = self.streaming(ofSnapshot: name, places)
@@ -361,7 +361,9 @@ extension LiveExecutor {
             labels.etcdVersion = status.version
             if let checkpoint {
                 labels.member = ReplicaCheckpoint.member
-                labels.memberHash = checkpoint.hash
+                labels.memberHash = checkpoint.file.hash
+                // It lacks the writes since then, which a recovery window must not claim.
+                labels.takenAt = min(labels.takenAt, checkpoint.time)
             } else {
                 labels.memberHash = await self.memberHash(at: status.header.revision, endpoint, places)
             }
@@ -373,7 +375,7 @@ extension LiveExecutor {
                     report(batch.progress(of: size))
                 }
                 if let checkpoint {
-                    try await checkpoint.stream(receive)
+                    try await checkpoint.file.stream(receive)
                 } else {
                     try await connection.snapshot { try await receive($0.blob) }
                 }

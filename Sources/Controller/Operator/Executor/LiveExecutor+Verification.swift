@@ -27,9 +27,8 @@ extension LiveExecutor {
         do { listing = .success(try await self.store(places.backups).list()) } catch { listing = .failure(error) }
         let snapshots = (try? listing.get().snapshots) ?? []
         // The segments are read even so: the replica read their pieces, and did that earlier.
-        let isReplayed =
-            copy == nil && self.replicas.progress(in: places.replicaDirectory)?.hasVerifiedWAL(after: manifest) == true
-        let walLevel = isReplayed ? .checksum : level
+        let replica = copy == nil ? self.replicas.progress(in: places.replicaDirectory) : nil
+        let walLevel = replica?.hasVerifiedWAL(after: manifest, at: clock.now()) == true ? .checksum : level
         let hash = walLevel == .restore ? await self.hash(after: manifest, among: snapshots, of: cluster) : nil
         return try await blocking {
             giveWay()

@@ -75,12 +75,16 @@ extension LiveExecutor {
     package func stopReplicas() { self.replicas.stop() }
 
     /// A checkpoint from the replica, so that no member has to send its database; nil if it has no suitable state.
-    func replicaCheckpoint(after newest: SnapshotManifest?, revision: Int64, _ paths: ClusterPaths) async -> ReplicaCheckpoint?
-    {
+    /// - Returns: Also the time at which the cluster had that state.
+    func replicaCheckpoint(
+        after newest: SnapshotManifest?, revision: Int64, _ paths: ClusterPaths
+    ) async -> (file: ReplicaCheckpoint, time: Timestamp)? {
         guard let newest, newest.labels.clusterID == paths.timelineID,
-            let hash = self.replicas.progress(in: paths.replicaDirectory)?.checkpoint(after: newest, clusterRevision: revision)
+            let (hash, time) = self.replicas.progress(in: paths.replicaDirectory)?.checkpoint(
+                after: newest, clusterRevision: revision)
         else { return nil }
-        return await ReplicaCheckpoint.make(
+        let file = await ReplicaCheckpoint.make(
             at: hash, of: newest.labels.clusterID, in: paths.replicaDirectory, disk: self.backupDisk(for: paths))
+        return file.map { ($0, time) }
     }
 }

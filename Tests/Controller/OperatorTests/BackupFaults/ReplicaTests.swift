@@ -1,16 +1,19 @@
 import Backups
 import Domain
+import EtcdWire
 import FakeBackupStore
 import Platform
 import Recovery
 import Resources
 import Runtimes
+import Store
 import Synchronization
 import TestSupport
 import Testing
 import WarmReplica
 
 @testable import ClusterState
+@testable import Operator
 
 @Suite("The warm replica")
 struct ReplicaTests {
@@ -117,20 +120,113 @@ struct ReplicaTests {
         #expect(world.status.backup.replica?.lastMatch?.revision == rebuilt)
     }
 
-    @Test("A checkpoint from the replica is a snapshot of the revision that was compared")
-    func checkpoint() async throws {
+    /// - Returns: The revision at which the replica equals the cluster.
+    private func match(_ world: BackupFaultWorld) async throws -> Int64 {
+        let revision = try #require(await world.controller?.compareReplica(of: world.stored.cluster, with: world.source))
+        try await world.run(for: .seconds(45))
+        try #require(world.status.backup.replica?.lastMatch?.revision == revision)
+        return revision
+    }
+
+    private func newestSnapshot(_ world: BackupFaultWorld) throws -> SnapshotManifest {
+        let (_, paths, disk) = try world.openStore()
+        return try #require(try BackupSource(store: paths.backups.path, disk: disk)?.snapshots.last)
+    }
+
+    @Test(
+        "Only a checkpoint comes from the replica, with the revision and time of the comparison",
+        arguments: [(true, false), (true, true), (false, false)])
+    func checkpoint(isCheckpoint: Bool, hasMismatch: Bool) async throws {
         let world = try await self.start(seed: 0)
         defer { world.killController() }
-        let hash = MemberHash(revision: world.source.revision, compactRevision: 0, hash: 0)
         try await world.changeLeasesAndUsers(1...2)
-        try await world.run(for: .seconds(15))
+        try await world.run(for: .seconds(120))
+        let time = world.clock.now()
+        let revision = try await self.match(world)
+        var (cluster, labels) = (world.stored.cluster, try self.newestSnapshot(world).labels)
+        if hasMismatch { cluster.status.backup.replica?.lastMismatch = .init(revision: 1, time: time) }
+        labels.isCheckpoint = isCheckpoint
+        labels.takenAt = world.clock.now()
+        _ = try await #require(world.controller).executor.perform(
+            .takeSnapshot(name: "later", labels: labels, endpoint: world.source.process.place.clientURL), on: cluster)
+
+        let (taken, isWarm) = (try self.newestSnapshot(world), isCheckpoint && !hasMismatch)
+        #expect(taken.labels.member == (isWarm ? ReplicaCheckpoint.member : labels.member))
+        #expect(taken.labels.takenAt == (isWarm ? time : labels.takenAt))
+        let path = try SnapshotLocation.parse(taken.uri).path
+        #expect(try world.restore(.latest, from: path) == (isWarm ? revision : world.source.revision))
+    }
+
+    @Test("A copy that lacks the members' hash does not become a checkpoint")
+    func wrongCheckpoint() async throws {
+        let world = try await self.start(seed: 0)
+        defer { world.killController() }
+        let hash = MemberHash(revision: try await self.match(world), compactRevision: 0, hash: 0)
         let made = await ReplicaCheckpoint.make(
             at: hash, of: world.status.currentTimeline ?? "", in: world.replicaDirectory, disk: world.host.local)
-        var bytes: [UInt8] = []
-        try await #require(made).stream { bytes += $0 }
-        let path = "\(ControllerHost.mountPoint)/checkpoint.db"
-        try world.host.volume.replace(path, with: bytes)
-        #expect(try world.restore(.latest, from: path) == hash.revision)
+        #expect(made == nil)
+        #expect(try world.host.local.list("\(world.replicaDirectory)/scratch").isEmpty)
+    }
+
+    @Test("Verification skips the replay only while the replica has a recent match")
+    func verification() async throws {
+        let world = try await self.start(seed: 0)
+        defer { world.killController() }
+        let (executor, snapshot) = (try #require(world.controller).executor, try self.newestSnapshot(world))
+        func replays() async throws -> Bool {
+            let found = try await executor.verify(snapshot, .restore, inCopy: nil, of: world.stored.cluster) { _ in }
+            #expect(found.result.isGood, "\(found)")
+            return found.replayedRevision != nil
+        }
+        #expect(try await replays())
+        _ = try await self.match(world)
+        #expect(try await !replays())
+        world.clock.advance(by: .seconds(900))
+        #expect(try await replays())
+    }
+
+    @Test("A user that the replay missed is taken from the next snapshot")
+    func missedUser() async throws {
+        let world = try await self.start(seed: 0)
+        defer { world.killController() }
+        world.source.plantReplayFault(makesRevision: false)
+        try world.source.commitWithoutRevision(.authUserAdd(AuthUserAddRequest(name: "missed", hashedPassword: "eA==")))
+        try await world.idle(for: .seconds(3600))
+        try await world.run(for: .seconds(60))
+        try await world.changeLeasesAndUsers(1...2)
+        try await world.run(for: .seconds(60))
+        let warm = try world.content(at: .latest, replica: world.host.local)
+        #expect(warm.isWarm && warm.content.rows[.authUsers]?.contains(Array("missed".utf8)) == true)
+        #expect(try warm.content == world.content(at: .latest, replica: nil).content)
+    }
+
+    @Test(
+        "A recent deletion is found without the snapshot, also if it is compacted or not replayed yet",
+        arguments: [2, 3] as [UInt64])
+    func recentDeletion(seed: UInt64) async throws {
+        let world = try await self.start(seed: seed)
+        defer { world.killController() }
+        world.customWriter = { try $0.write([1], [1]) }
+        try world.source.write(Array("gone".utf8), [1])
+        try await world.idle(for: .seconds(3600))
+        try await world.run(for: .seconds(75))
+        let (behind, revision) = (world.host.local.afterCrash(.everything), world.source.revision)
+        try world.source.write(Array("gone".utf8), nil)
+        try await world.changeLeasesAndUsers(1...2)
+        try await world.run(for: .seconds(45))
+        let cold = try world.content(at: .beforeDelete("gone"), replica: nil).content
+        #expect(cold.revision == revision)
+
+        let uri = try self.newestSnapshot(world).uri
+        let reads = Mutex(0)
+        world.bucket.fail { operation, name in
+            if operation == .read, uri.hasSuffix(name) { reads.withLock { $0 += 1 } }
+            return nil
+        }
+        for replica in [world.host.local, behind] {
+            #expect(try world.content(at: .beforeDelete("gone"), replica: replica).content == cold)
+            #expect(reads.withLock { $0 } == 0)
+        }
     }
 
     @Test("Points before its history take the cold path")

@@ -25,7 +25,7 @@ final class SteppedController {
     private(set) var lastInput: DecisionInput?
 
     private let clock: TestClock
-    private let executor: LiveExecutor
+    let executor: LiveExecutor
     private let archive: SteppedArchive
     private var memory = ClusterMemory()
 
