@@ -49,6 +49,15 @@ struct StagedRestoreTests {
         #expect(contents.keys == 1 && contents.reached == 2 + RevisionBump.marginWithoutMajority)
     }
 
+    @Test("The WAL of a deposed leader does not replace the staged database")
+    func deposedLeader() async throws {
+        let site = try LostSite()
+        let approved = try await site.resolve(approving: nil, stages: true)
+        try site.replaceSurvivorWithDeposedLeader()
+        try await site.restore(approved)
+        #expect(try SnapshotInspector.inspect(site.database, RealDisk()).keys == 1)
+    }
+
     @Test("A staged database that is gone is built again")
     func lostDatabase() async throws {
         let site = try LostSite()
@@ -89,11 +98,7 @@ private final class LostSite {
         self.log = try WriteAheadLog.create(
             "\(path)/survivor/data/member/wal", metadata: WALMetadata(nodeID: 7, clusterID: 9).encoded(), disk: disk,
             configuration: WALConfiguration(segmentBytes: 1 << 20, preallocates: true))
-        let member = #"{"id":7,"peerURLs":["http://127.0.0.1:2380"],"name":"m"}"#
-        let change = ConfChange(kind: .addNode, nodeID: 7, context: Array(member.utf8))
-        try self.log.append(
-            [RaftEntry(kind: .confChange, term: 1, index: 1, data: change.encoded()), Self.put(2)],
-            HardState(term: 2, vote: 7, commit: 2))
+        try self.log.append([Self.firstEntry, Self.put(2)], HardState(term: 2, vote: 7, commit: 2))
         // Only a WAL that has been quiet for a while is not read again.
         let wal = "\(path)/survivor/data/member/wal"
         let times = [timeval](repeating: timeval(tv_sec: 1_700_000_000, tv_usec: 1), count: 2)
@@ -105,6 +110,23 @@ private final class LostSite {
     private static func put(_ index: UInt8) -> RaftEntry {
         let request = InternalRaftRequest(operation: .put(PutRequest(key: [index], value: [index])))
         return RaftEntry(term: 2, index: UInt64(index), data: request.encoded())
+    }
+
+    private static var firstEntry: RaftEntry {
+        let member = #"{"id":7,"peerURLs":["http://127.0.0.1:2380"],"name":"m"}"#
+        let change = ConfChange(kind: .addNode, nodeID: 7, context: Array(member.utf8))
+        return RaftEntry(kind: .confChange, term: 1, index: 1, data: change.encoded())
+    }
+
+    /// Its WAL has an entry of an earlier term in place of the write.
+    func replaceSurvivorWithDeposedLeader() throws {
+        let wal = "\(self.survivor)/data/member/wal"
+        try RealDisk().removeTree(wal)
+        let log = try WriteAheadLog.create(
+            wal, metadata: WALMetadata(nodeID: 7, clusterID: 9).encoded(), disk: self.disk,
+            configuration: WALConfiguration(segmentBytes: 1 << 20, preallocates: true))
+        try log.append([Self.firstEntry, RaftEntry(term: 1, index: 2, data: [])], HardState(term: 1, vote: 7, commit: 1))
+        try log.close()
     }
 
     func putLater() throws { try self.log.append([Self.put(3)], HardState(term: 2, vote: 7, commit: 3)) }

@@ -27,6 +27,14 @@ package struct InPlaceRestore {
         return try self.disk.stat(self.database) != nil
     }
 
+    /// Whether the result of a later build has everything that this database has. A build that could not continue it starts
+    /// from its other sources, which may be the WAL of a deposed leader.
+    package func isSuperseded(by report: RestoreReport) throws(RecoveryError) -> Bool {
+        if report.usesBuiltDatabase { return true }
+        let own = try DatabaseSummary.open(self.path, disk: self.disk)
+        return (report.term, report.index) >= (own.term, own.index) && report.revision >= own.revision
+    }
+
     /// The revision of the database, and the one at which a new cluster must start. Store them before the database is changed.
     /// - Parameters:
     ///   - lastSeen: The highest revision that its sources or anything else imply.

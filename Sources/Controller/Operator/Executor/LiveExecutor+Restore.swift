@@ -143,8 +143,12 @@ extension LiveExecutor {
                     var request = RestoreRequest(from: survivors, to: staged.workDirectory)
                     request.base = RestoreBase(BuiltDatabase(path: path))
                     let (file, report) = try Restore.materialize(request, disk: builder.disk, progress: builder.progress)
-                    try staged.keep(file.path, as: name, survivors: nil)
-                    logs = SurvivorLogs(fingerprints: nil, hasMajority: report.hasMajority)
+                    if try database.isSuperseded(by: report) {
+                        try staged.keep(file.path, as: name, survivors: nil)
+                        logs = SurvivorLogs(fingerprints: nil, hasMajority: report.hasMajority)
+                    } else {
+                        try staged.removeWork()
+                    }
                     options.lastSeen = max(options.lastSeen, report.highestRevision)
                 }
             } catch {
