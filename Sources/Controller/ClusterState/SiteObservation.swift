@@ -37,6 +37,8 @@ package struct StoreHead: Sendable, Hashable {
     package var idleAllowance = Duration.zero
     /// The recipient IDs that the latest point needs an identity for, and the cluster has none.
     package var missingIdentities: [String] = []
+    /// A cluster that has archived WAL after the latest point, and has no snapshot yet, as after a promotion or a restore.
+    package var newTimelineID: String?
     /// Set only if the latest point is the one that it names.
     package var record: HibernationRecord?
 

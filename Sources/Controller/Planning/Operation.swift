@@ -104,6 +104,10 @@ package struct Restoration: Hashable {
     var allowsDamagedLog = false
     /// Whether it promotes a standby that has every write of its hibernated source.
     var isLossless = false
+    /// For a promotion that relies on its source being hibernated: see ``RestoreBasis/sourceEnd``.
+    var sourceEnd: String?
+    /// Since when the restored member waits for the source's store to be read again.
+    var sourceCheckSince: Timestamp?
     /// The database that was built before the restore began, and its size in bytes. Earlier versions built none.
     var staged: String?
     var sizeBytes: Int64 = 0
@@ -202,6 +206,8 @@ extension Restoration {
         self.undone = lines("undone")
         self.since = Int64(details["since"] ?? "") ?? 0
         self.from = details["from"]
+        self.sourceEnd = details["sourceEnd"]
+        self.sourceCheckSince = Int64(details["sourceCheckSince"] ?? "").map { Timestamp(nanoseconds: $0) }
         self.isLossless = details["lossless"] == "true"
         self.allowsDamagedLog = details["allowDamagedLog"] == "true"
         self.staged = details["staged"]
@@ -236,6 +242,8 @@ extension Restoration {
         if !self.undone.isEmpty { details["undone"] = self.undone.joined(separator: "\n") }
         if self.since > 0 { details["since"] = String(self.since) }
         details["from"] = self.from
+        details["sourceEnd"] = self.sourceEnd
+        details["sourceCheckSince"] = self.sourceCheckSince.map { String($0.nanoseconds) }
         if self.isLossless { details["lossless"] = "true" }
         if self.allowsDamagedLog { details["allowDamagedLog"] = "true" }
         details["staged"] = self.staged

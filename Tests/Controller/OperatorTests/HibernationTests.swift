@@ -158,6 +158,31 @@ struct ModelSites {
         #expect(play.step().restores.map(\.status.reason) == ["Outdated"])
     }
 
+    @Test(arguments: [false, true]) func theSourceIsCheckedAgainBeforeTheFirstMemberStarts(hasWoken: Bool) {
+        var play = self.play(isStandby: true)
+        play.hibernateSource(at: 7)
+        play.promote()
+        play.expect { $0.status.operation?.type == .restore }
+        if hasWoken { play.sites?.source.record = nil } else { play.sites?.source.failure = "timeout" }
+        play.step(for: .seconds(10))
+        #expect(play.model.nodes.allSatisfy { $0.pid == nil } && play.requests.restores.isEmpty == hasWoken)
+        play.sites?.source.failure = nil
+        if hasWoken {
+            play.hibernateSource(at: 9)
+            play.promote(named: "again")
+        }
+        play.expect { $0.isSettled }
+    }
+
+    @Test func aClusterDoesNotWakeOnceTheOtherSiteArchives() {
+        var play = self.hibernated()
+        play.nameOtherSite()
+        play.sites?.source.newTimelineID = "b"
+        play.cluster.spec.hibernated = false
+        play.step(for: .seconds(10))
+        #expect(play.actions.isEmpty && play.holds("Stalled"))
+    }
+
     @Test func theLastWriteIsWhatAMajorityHas() {
         func end(_ logs: [UInt64: UInt64]..., voters: Int = 3) -> UInt64? {
             let tails = logs.enumerated().map { ("m\($0.offset)", LogTail(ends: $0.element, commit: 5)) }
@@ -193,8 +218,8 @@ extension Play {
         self.sites?.source.record = record
     }
 
-    fileprivate mutating func promote(isApproved: Bool = true, isFenced: Bool = false) {
-        var restore = EtcdRestore(metadata: ObjectMeta(name: "promote"), spec: EtcdRestoreSpec(clusterRef: "orders"))
+    fileprivate mutating func promote(named name: String = "promote", isApproved: Bool = true, isFenced: Bool = false) {
+        var restore = EtcdRestore(metadata: ObjectMeta(name: name), spec: EtcdRestoreSpec(clusterRef: "orders"))
         restore.metadata.creationTimestamp = self.now
         restore.spec.approved = isApproved
         restore.spec.source.isFenced = isFenced

@@ -16,10 +16,12 @@ extension LiveExecutor {
         let isAwaited = status.blocked.contains { $0.action == StandbyStatus.sourceCheck }
         let isChanging = status.hibernation.map { $0.step != .hibernated } ?? false
         let interval: Duration = isAwaited ? .milliseconds(200) : .seconds(isChanging ? 1 : status.isDormant ? 5 : 60)
-        let input = [status.hibernation.hashValue, paths.standbySource.hashValue, interval.hashValue].map { String($0) }
+        // A paused cluster's round withdraws no record, so its result must not count for the hibernation after a resume.
+        let hibernation = cluster.spec.paused ? nil : status.hibernation
+        let input = [hibernation.hashValue, paths.standbySource.hashValue, interval.hashValue].map { String($0) }
         var site = await self.siteTasks.result(for: cluster.metadata.uid, input: input) { _ in
-            var site = SiteObservation(for: status.hibernation, startedAt: self.clock.now())
-            if !cluster.spec.paused, isChanging { await self.advanceHibernation(of: cluster, paths, observed, &site) }
+            var site = SiteObservation(for: hibernation, startedAt: self.clock.now())
+            if isChanging { await self.advanceHibernation(of: cluster, paths, observed, &site) }
             if let source = paths.standbySource {
                 site.source = await self.readHead(of: source, paths, identityIDs: observed.identityIDs ?? []).head
             }
@@ -103,12 +105,35 @@ extension LiveExecutor {
     ) async -> (head: StoreHead, latest: RecoveryPath?) {
         do {
             let listing = try await self.store(store).list()
-            return try await blocking { try self.head(of: store, listing, paths, identityIDs: identityIDs) }
+            return try await blocking { () -> (head: StoreHead, latest: RecoveryPath?) in
+                var (head, latest) = try self.head(of: store, listing, paths, identityIDs: identityIDs)
+                guard store == paths.standbySource else { return (head, latest) }
+                let end = head.time ?? head.snapshots.last?.labels.takenAt
+                head.newTimelineID = try self.newTimeline(in: store, listing, after: end, paths)
+                if head.newTimelineID != nil { head.record = nil }
+                return (head, latest)
+            }
         } catch {
             var head = StoreHead(path: store.path)
             head.failure = "\(error)"
             return (head, nil)
         }
+    }
+
+    /// See ``StoreHead/newTimelineID``. Blocks.
+    private func newTimeline(
+        in store: BackupLocation, _ listing: SnapshotListing, after end: Timestamp?, _ paths: ClusterPaths
+    ) throws -> String? {
+        let (root, disk) = ("\(store.path)/archive", self.backupDisk(for: paths))
+        let known = listing.snapshots.flatMap { [$0.labels.clusterID] + $0.labels.ancestorClusterIDs }
+        let archived = try ArchiveRoot(root, disk: disk).locationsWithBranches().map { String($0.clusterID, radix: 16) }
+        var source = BackupSource(snapshots: [], archiveRoots: [root])
+        source.clusterIDs = Set(archived).subtracting(known)
+        guard source.clusterIDs?.isEmpty == false else { return nil }
+        let reader = CatalogReader(source, disk: disk)
+        if let error = reader.unreadableRoots.first { throw error }
+        guard let end else { return reader.contents.segments.last?.clusterID }
+        return reader.contents.segments.last { $0.times?.upperBound ?? end > end }?.clusterID
     }
 
     /// Blocks.
@@ -140,9 +165,13 @@ extension LiveExecutor {
         }
         head.missingIdentities = Array(RequiredIdentities(along: [path]).missing(from: identityIDs))
         guard head.refusal == nil else { return (head, nil) }
-        // A record that cannot be read proves nothing.
-        let record = try? HibernationRecord.read(of: newest.labels.cluster, in: self.files(of: store))
-        if record?.matches(path) == true { head.record = record }
+        do {
+            let record = try HibernationRecord.read(of: newest.labels.cluster, in: self.files(of: store))
+            if record?.matches(path) == true { head.record = record }
+        } catch {
+            // A damaged record counts as none, but an outage must not pass for a source that woke.
+            if isStoreAway(error) { throw error }
+        }
         return (head, path)
     }
 }

@@ -152,6 +152,12 @@ extension MembershipRules {
                     until: "that store can be written, or the spec no longer names it")
                 return self.wait(why, for: .seconds(1))
             }
+            if checksSource, let id = progress.source?.newTimelineID {
+                self.block(
+                    "Wake", "the standby was promoted: its store has the WAL of a new cluster, \(id)",
+                    until: "its first snapshot makes this site the standby; or, if that site is lost, spec.standby is removed")
+                return self.wait(why, for: .seconds(1))
+            }
             if checksSource, let failure = progress.source?.failure {
                 self.block(
                     "Wake", "the standby may have been promoted, and its store cannot be read: \(failure)",

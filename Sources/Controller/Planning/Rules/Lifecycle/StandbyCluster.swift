@@ -94,6 +94,30 @@ extension RestoreRules {
         return true
     }
 
+    /// Creating the first member can take minutes, during which the source cannot know of the promotion, and may wake.
+    /// - Returns: Nil if that member may start.
+    mutating func recheckSource(beforeStarting restoration: Restoration) -> RuleResult? {
+        guard let end = restoration.sourceEnd, self.spec.standby != nil else { return nil }
+        let due = min(restoration.sourceCheckSince ?? self.now, self.now)
+        self.state.running?.restoration.sourceCheckSince = due
+        let why = "The restored member starts if the source is still hibernated."
+        guard let site = self.input.observed.site, let source = site.source, site.startedAt >= due else {
+            _ = self.awaitSource()
+            return self.wait(why, for: .milliseconds(25))
+        }
+        if let failure = source.failure {
+            self.block(
+                StandbyStatus.sourceCheck, "the source may have woken, and its store cannot be read: \(failure)",
+                until: "it can be read; or, if no client can reach the source, spec.standby is removed")
+            return self.wait(why, for: .seconds(1))
+        }
+        guard self.sourceEnd == end else {
+            return self.fail(restoration, because: "the source has left its hibernation since the promotion was approved")
+        }
+        self.state.running?.restoration.sourceCheckSince = nil
+        return nil
+    }
+
     private mutating func awaitSource() -> Bool {
         self.block(
             StandbyStatus.sourceCheck, "a promotion needs the source's current state", until: "its store has been read",

@@ -252,7 +252,7 @@ extension RestoreRules {
     }
 
     /// Ends a restore that cannot go on. The operation stays, or an empty cluster would take the place of the old one.
-    private mutating func fail(_ restoration: Restoration, because failure: String) -> RuleResult {
+    mutating func fail(_ restoration: Restoration, because failure: String) -> RuleResult {
         var failed = restoration
         failed.failure = failure
         self.state.running?.restoration = failed
@@ -340,6 +340,7 @@ extension RestoreRules {
         if !member.isRunning {
             if let turn = self.issueCertificates() { return turn }
             guard self.mayStart(name) else { return self.wait("Waiting to start \(name) again.") }
+            if let result = self.recheckSource(beforeStarting: restoration) { return result }
             let only = [InitialMember(name: name, peerURL: process.place.peerURL)]
             let options = self.startOptions(.existing, cluster: only, security: self.wantedSecurity(of: name))
             return self.act(
@@ -389,6 +390,7 @@ extension RuleContext {
         // If the staged database is lost, the archive must not be replayed further than the first time.
         if question.replaysArchive { restoration.target = .revision(max(1, resolved.revision)) }
         restoration.from = question.from
+        if restore?.spec.source.isFenced == false { restoration.sourceEnd = self.sourceEnd }
         restoration.isLossless = self.isLossless(choice, for: restore)
         restoration.allowsDamagedLog = question.allowsDamagedLog
         restoration.staged = resolved.staged
