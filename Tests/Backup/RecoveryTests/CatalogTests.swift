@@ -243,7 +243,7 @@ struct CatalogTests {
         source.snapshots.removeAll { !$0.hasManifest }
         var reader = CatalogReader(source, disk: copy.disk)
         for timeline in reader.catalog.timelines {
-            for path in timeline.pathsFromEachBase { _ = try reader.verify(path, checksHash: true) }
+            for path in timeline.pathsFromEachBase { _ = try reader.verify(path, snapshots: .hash) }
         }
         var contents = reader.contents
         guard let oldest = reader.catalog.usableSnapshots.first, let place = contents.snapshots.firstIndex(of: oldest) else {

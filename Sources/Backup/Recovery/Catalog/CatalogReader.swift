@@ -136,7 +136,7 @@ public struct CatalogReader {
 
     /// Reads the files of a path that were not verified yet.
     /// - Returns: Whether there were any. The catalog may then offer another path.
-    private mutating func verify(_ path: RecoveryPath, snapshots: SnapshotReading) throws(RecoveryError) -> Bool {
+    mutating func verify(_ path: RecoveryPath, snapshots: SnapshotReading) throws(RecoveryError) -> Bool {
         if let snapshot = path.snapshot, try !self.verify(snapshot, snapshots) { return true }
         // A listing knows the end of an open segment only from its time marks. If they are lost, it may reach further.
         let own = self.contents.segments.filter { $0.clusterID == path.clusterID && $0.after <= path.lastEntry }
