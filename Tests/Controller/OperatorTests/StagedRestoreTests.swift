@@ -58,6 +58,19 @@ struct StagedRestoreTests {
         #expect(try SnapshotInspector.inspect(site.database, RealDisk()).keys == 1)
     }
 
+    @Test("After a crash while a survivor's late writes are applied, the database is built again with them")
+    func crashDuringLateWrites() async throws {
+        let site = try LostSite()
+        let approved = try await site.resolve(approving: nil, stages: true)
+        try site.putLater()
+        let work = "\(site.data)/.restore/work-1.part/member/snap"
+        try RealDisk().makeDirectory(work)
+        try RealDisk().rename("\(site.data)/.restore/\(approved.staged ?? "")", to: "\(work)/db")
+        try await site.restore(approved)
+        #expect(try SnapshotInspector.inspect(site.database, RealDisk()).keys == 2)
+        #expect(try RealDisk().stat("\(site.data)/.restore") == nil)
+    }
+
     @Test("A staged database that is gone is built again")
     func lostDatabase() async throws {
         let site = try LostSite()

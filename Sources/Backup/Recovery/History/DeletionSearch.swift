@@ -51,7 +51,8 @@ struct DeletionSearch {
         var trace = stored
         let log = LogSearch(part: part, keys: self.keys, isNeverLeased: self.isNeverLeased)
         if let last = try log.lastCandidate(isLeased: trace.isLeased, after: head, before: .max) {
-            defer { try? part.disk.remove(copy) }
+            try part.writer.begin()
+            defer { try? part.writer.abandon() }
             guard replica.base(along: backups.path, at: copy).provider(nil, .index(head)) != nil else { return nil }
             _ = try Replay(database: copy, part: part).run(to: .index(last), watching: self.keys) { replayed in
                 for event in replayed.events { trace.add(HistoryReader.Change(event)) }

@@ -276,7 +276,8 @@ package final class HistoryReader {
         return files.exists ? files : nil
     }
 
-    private var replicaCopy: String { "\(RecoverySource.withoutTrailingSlash(self.scratch)).replica" }
+    /// In the temporary directory of ``DataDirectoryWriter``, so that it is removed with the rest of an interrupted restore.
+    private var replicaCopy: String { "\(RecoverySource.withoutTrailingSlash(self.scratch)).part/replica" }
 
     /// Nil if the warm replica cannot answer. The search without it then reports any problem of the backups.
     private func searchReplica(_ search: DeletionSearch) -> Deletion? {
@@ -303,11 +304,11 @@ package final class HistoryReader {
                 to: point, askedFor: target, preferring: timeline, snapshots: .skip, isListed: { _ in false }
             ) {
                 backups, point throws(RecoveryError) in
-                let copy = self.replicaCopy
+                let (copy, part) = (self.replicaCopy, try self.open(backups))
+                try part.writer.begin()
                 defer { try? self.disk.remove(copy) }
                 return try StateBuilder.build(
-                    point, from: try self.open(backups),
-                    base: files.base(along: backups.path, at: copy, mayTake: self.input.mayTakeReplica))
+                    point, from: part, base: files.base(along: backups.path, at: copy, mayTake: self.input.mayTakeReplica))
             }
         } catch {
             guard !error.isStoreAway else { throw error }

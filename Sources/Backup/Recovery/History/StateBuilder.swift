@@ -194,7 +194,9 @@ struct StateBuilder {
         let database = base.database.map { self.evidence.databases[$0] }
         let isPlaced = self.isSnapshotPlaced && database?.source == 0
         self.isSnapshotPlaced = false
-        if !isPlaced { try self.part.writer.begin() }
+        let isReplicaCopy =
+            base.database == self.evidence.built && database?.file.path.hasPrefix("\(self.part.writer.temporary)/") == true
+        if !isPlaced, !isReplicaCopy { try self.part.writer.begin() }
         guard let database else { return }
         if base.database == self.evidence.built {
             if try self.part.writer.move(database.file, progress: self.part.progress) { self.movedFrom = database.file.path }

@@ -56,7 +56,18 @@ package struct ReplicaFiles: Sendable {
         let entries = (plan.snapshot?.lastEntry ?? 0)...plan.lastEntry
         return RestoreBase { _, goal in
             guard !plan.isSnapshotAlone else { return nil }
-            return try? self.copy(goal, within: entries, to: path, mayTake: mayTake) { try $0.agrees(with: plan, head: $1) }
+            do {
+                let copy = try self.copy(goal, within: entries, to: path, mayTake: mayTake) {
+                    try $0.agrees(with: plan, head: $1)
+                }
+                guard let copy else { return nil }
+                // The file may have been damaged since it was last compared with the cluster.
+                let file = try DatabaseSummary.open(copy.path, disk: self.disk).file
+                try DatabaseSurvey.run(file, disk: self.disk, needsTotals: false).findings.requireNoDamage()
+                return copy
+            } catch {
+                return nil
+            }
         }
     }
 
