@@ -1,4 +1,5 @@
 import Backups
+import Domain
 import Platform
 import Resources
 import Runtimes
@@ -68,6 +69,15 @@ struct ModelSites {
         #expect(play.status.clusterID == id && play.status.hibernation == nil && !play.actionNames.contains("Retire"))
     }
 
+    @Test func aStoreThatLosesTheLastWriteIsReported() {
+        var play = self.hibernated()
+        play.sites?.obstacle = "it no longer has entry 42"
+        play.expect { $0.status.blocked.contains { $0.action == "Hibernate" } }
+        #expect(!play.holds("Hibernated") && play.status.hibernation?.step == .archiving)
+        play.sites?.obstacle = nil
+        play.expect { $0.holds("Hibernated") }
+    }
+
     @Test func anIncompleteArchiveIsReportedAndDoesNotPreventWaking() {
         var play = self.play()
         play.sites?.obstacle = "the store is down"
@@ -113,6 +123,25 @@ struct ModelSites {
         play.slowJobs = []
         play.finishJob(.restore)
         play.expect { $0.isSettled && $0.status.standby == nil }
+    }
+
+    @Test func aPromotionIsLosslessOnlyIfItsOwnStoreWasRead() {
+        var play = self.play(isStandby: true)
+        play.hibernateSource(at: 7)
+        play.promote()
+        var resolved = ResolvedTarget(revision: 5, snapshot: nil, meaning: "")
+        resolved.clusterID = "b"
+        resolved.lastEntry = 7
+        let choice = RestoreChoice(
+            question: TargetQuery(asker: "", target: .latest, snapshots: [], clusterID: ""), resolved: resolved)
+        var (unlisted, stale, damaged) = (play.input, play.input, play.input)
+        unlisted.observed.snapshots = nil
+        stale.observed.storeTrouble = BackupStoreProblem(BackupError(.unavailable, "timeout"))
+        damaged.observed.snapshots?.damaged = ["a.manifest.json": "truncated"]
+        let results = [play.input, unlisted, stale, damaged].map {
+            DecisionBuilder($0).isLossless(choice, for: play.requests.restores.first)
+        }
+        #expect(results == [true, false, false, false])
     }
 
     @Test func noEditPromotesAStandby() {

@@ -46,6 +46,19 @@ import WriteAheadLog
         #expect(site.hibernation == (isPaused ? nil : cluster.status.hibernation))
     }
 
+    @Test func aHibernatedClustersStoreIsComparedAgain() async throws {
+        let directory = try TemporaryDirectory()
+        defer { withExtendedLifetime(directory) {} }
+        var cluster = self.cluster(in: directory.path)
+        cluster.spec.backup?.archive = ArchiveSpec()
+        cluster.status.clusterID = "b"
+        cluster.status.hibernation?.step = .hibernated
+        cluster.status.hibernation?.raftIndex = 42
+        let store = ClusterPaths(cluster).backups.path
+        try RealDisk().makeDirectory(store)
+        #expect(try await self.observe(cluster).obstacles == ["\(store): it no longer has entry 42"])
+    }
+
     @Test func aPromotionShowsBeforeItsFirstSnapshot() async throws {
         let directory = try TemporaryDirectory()
         defer { withExtendedLifetime(directory) {} }

@@ -83,12 +83,15 @@ struct BackupCheck {
                 !isArchived && report.snapshots.last?.revision ?? 0 >= max(status.revision, 1)
                 && status.conditions.contains { $0.type == "Quorate" && $0.status == .true }
             let limit = self.maxAge ?? (isArchived ? Self.archiveAge : Self.snapshotAge)
-            self.add(
-                name, "the newest restorable point", at: isIdle || status.hibernation?.isArchived == true ? self.now : latest,
-                limit: limit)
+            // The controller keeps comparing the stores with the last write, unless the cluster is paused.
+            let isComplete = status.hibernation?.isArchived == true && !cluster.spec.paused
+            self.add(name, "the newest restorable point", at: isIdle || isComplete ? self.now : latest, limit: limit)
         } else {
             let place = status.backup.copies.isEmpty ? "" : " from the first store"
             self.add(name, "nothing can be restored\(place)", isGood: false)
+        }
+        if status.hibernation?.step == .archiving, let block = status.blocked.first(where: { $0.action == "Hibernate" }) {
+            self.add(name, "the backups are not known to have the last write: \(block.reason)", isGood: false)
         }
         let findings = status.reportedBackupFindings
         for finding in findings {

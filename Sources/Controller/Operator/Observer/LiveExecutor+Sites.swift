@@ -15,13 +15,25 @@ extension LiveExecutor {
         guard status.hibernation != nil || paths.standbySource != nil else { return nil }
         let isAwaited = status.blocked.contains { $0.action == StandbyStatus.sourceCheck }
         let isChanging = status.hibernation.map { $0.step != .hibernated } ?? false
-        let interval: Duration = isAwaited ? .milliseconds(200) : .seconds(isChanging ? 1 : status.isDormant ? 5 : 60)
+        let steadySeconds = !status.isDormant ? 60 : paths.standbySource == nil ? 30 : 5
+        let interval: Duration = isAwaited ? .milliseconds(200) : .seconds(isChanging ? 1 : steadySeconds)
         // A paused cluster's round withdraws no record, so its result must not count for the hibernation after a resume.
         let hibernation = cluster.spec.paused ? nil : status.hibernation
         let input = [hibernation.hashValue, paths.standbySource.hashValue, interval.hashValue].map { String($0) }
         var site = await self.siteTasks.result(for: cluster.metadata.uid, input: input) { _ in
             var site = SiteObservation(for: hibernation, startedAt: self.clock.now())
             if isChanging { await self.advanceHibernation(of: cluster, paths, observed, &site) }
+            if let hibernation, hibernation.isArchived, status.standby == nil, cluster.spec.backup?.archive != nil,
+                let index = hibernation.raftIndex, let clusterID = status.clusterID
+            {
+                let record = HibernationRecord(clusterID: clusterID, raftIndex: index, since: hibernation.since)
+                for store in [paths.backups] + paths.copies.map(\.store) {
+                    let (head, latest) = await self.readHead(of: store, paths, identityIDs: [])
+                    // An outage has a finding of its own, and does not show that anything is lost.
+                    guard head.failure == nil, latest.map(record.matches) != true else { continue }
+                    site.obstacles.append("\(store.path): it no longer has entry \(index)")
+                }
+            }
             if let source = paths.standbySource {
                 site.source = await self.readHead(of: source, paths, identityIDs: observed.identityIDs ?? []).head
             }

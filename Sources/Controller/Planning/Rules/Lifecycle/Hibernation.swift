@@ -91,7 +91,10 @@ extension MembershipRules {
             return self.wait("\(why).", for: .seconds(1))
         }
         let archives = self.spec.backup?.archive != nil && self.status.clusterID != nil && self.status.standby == nil
-        if archives, !hibernation.isArchived || !self.input.paths.storePaths.allSatisfy(hibernation.stores.contains) {
+        let hasLostWrites = self.progress(of: hibernation)?.obstacles.isEmpty == false
+        if archives,
+            hasLostWrites || !hibernation.isArchived || !self.input.paths.storePaths.allSatisfy(hibernation.stores.contains)
+        {
             hibernation.step = .archiving
             if let result = self.completeArchive(&hibernation) { return result }
         } else if hibernation.step != .hibernated {

@@ -153,10 +153,18 @@ extension RuleContext {
 
     /// Whether a restore has lost nothing, so that revisions can continue without a bump.
     func isLossless(_ choice: RestoreChoice, for restore: EtcdRestore?) -> Bool {
-        guard self.isSwitchover(restore), !self.isSourceOutdated, let record = self.sourceHead?.record else { return false }
+        guard self.isSwitchover(restore), self.isOwnStoreRead, !self.isSourceOutdated, let record = self.sourceHead?.record
+        else { return false }
         let resolved = choice.resolved
         return resolved.clusterID == record.clusterID && resolved.lastEntry == record.raftIndex
             && resolved.revision >= self.status.revision
+    }
+
+    /// Whether the cluster's own store, if it has one, was read in full. Otherwise it may have newer data than the source.
+    private var isOwnStoreRead: Bool {
+        guard self.spec.backup != nil else { return true }
+        guard let own = self.input.observed.snapshots, self.input.observed.storeTrouble == nil else { return false }
+        return own.conflict != .missing && !own.damaged.keys.contains { $0.hasSuffix(SnapshotDirectory.manifestSuffix) }
     }
 
     /// Whether the cluster's own store continues the source's data, as when a promoted site is lost and created again.
@@ -178,6 +186,8 @@ extension RuleContext {
         var missing: [String] = []
         if self.isSourceOutdated {
             missing.append("The writes since this site's earlier promotion, which are in \(self.storePath).")
+        } else if !self.isOwnStoreRead {
+            missing.append("Any newer writes in \(self.storePath), which has not been read in full.")
         }
         if let ids = self.sourceHead?.missingIdentities, !ids.isEmpty {
             missing.append("An identity for \(ids.joined(separator: ", ")) in spec.backup.encryption.")
