@@ -1619,6 +1619,15 @@ spec:
                           description: "How far it may lag behind the first store's WAL archive before a condition reports it."
                           default: 30s
                     description: Further stores that the backups are copied to.
+                  replica:
+                    type: object
+                    properties:
+                      history:
+                        type: string
+                        pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
+                        description: How far back the replica can be rewound. Older points are restored from a snapshot.
+                        default: 1h
+                    description: "Keeps a warm replica in plaintext on the controller's disk, for fast restores and continuous verification."
                   heartbeat:
                     type: object
                     properties:
@@ -1954,6 +1963,104 @@ spec:
                 type: boolean
                 description: While true, the controller observes the cluster and changes nothing.
                 default: false
+              hibernated:
+                type: boolean
+                description: While true, the members are stopped. Their data is kept, and the WAL archive gets their last writes.
+                default: false
+              standby:
+                type: object
+                required:
+                - store
+                properties:
+                  store:
+                    type: object
+                    properties:
+                      directory:
+                        type: object
+                        required:
+                        - path
+                        properties:
+                          path:
+                            type: string
+                            minLength: 1
+                            description: "The directory. A relative path is resolved against the controller's working directory."
+                        description: "A directory on the controller's host. The default is ./backups/NAME."
+                      s3:
+                        type: object
+                        required:
+                        - bucket
+                        properties:
+                          endpoint:
+                            type: string
+                            pattern: "^https?://[^/?#@]+$"
+                            description: "The store's URL, without the bucket. The default is AWS."
+                          bucket:
+                            type: string
+                            pattern: "^[a-z0-9][-.a-z0-9]{1,61}[a-z0-9]$"
+                            description: "The bucket's name. It must exist."
+                          prefix:
+                            type: string
+                            pattern: "^([-_.A-Za-z0-9]+(/[-_.A-Za-z0-9]+)*)?$"
+                            maxLength: 512
+                            description: "The prefix of the cluster's objects. The default is the cluster's NAMESPACE/NAME."
+                          region:
+                            type: string
+                            pattern: "^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?$"
+                            maxLength: 63
+                            description: "The bucket's region. If omitted, it is discovered."
+                          credentialsFile:
+                            type: string
+                            minLength: 1
+                            description: "A credentials file in the format of ~/.aws/credentials. The default is the controller's environment."
+                          credentialsSecret:
+                            type: object
+                            required:
+                            - name
+                            properties:
+                              name:
+                                type: string
+                                pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
+                                maxLength: 253
+                                description: "The name of a Secret in the cluster's namespace."
+                            description: "On Kubernetes, a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, instead of the operator's credentials."
+                          addressing:
+                            type: string
+                            enum:
+                            - Path
+                            - Host
+                            description: Whether the bucket is named in the Path or the Host of requests. The default is Host for AWS, and Path for other stores.
+                          caFile:
+                            type: string
+                            minLength: 1
+                            description: "The CA certificates to trust, in PEM. The default is the system's CAs."
+                          caSecret:
+                            type: object
+                            required:
+                            - name
+                            properties:
+                              name:
+                                type: string
+                                pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
+                                maxLength: 253
+                                description: "The name of a Secret in the cluster's namespace."
+                            description: "On Kubernetes, instead of caFile: a Secret with ca.crt."
+                          serverSideEncryption:
+                            type: string
+                            enum:
+                            - AES256
+                            - aws:kms
+                            description: Has the store encrypt objects at rest, with AES256 or aws:kms.
+                          kmsKeyId:
+                            type: string
+                            description: The ID or ARN of the key for aws:kms.
+                        description: An S3-compatible bucket, instead of a directory.
+                    description: "The other site's backup store, or a copy of it. It is only read."
+                  maxLag:
+                    type: string
+                    pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
+                    description: How far the standby may lag behind its source before a condition reports it.
+                    default: 5m
+                description: "The other site's backups. A new cluster follows them without members, until a restore promotes it."
               deletionPolicy:
                 type: string
                 enum:
@@ -1972,7 +2079,7 @@ spec:
                 description: The generation of the spec that this status describes.
               phase:
                 type: string
-                description: Pending, Creating, Running, Scaling, Degraded, NOSPACE, QuorumLost, Recovering, Paused or Deleting.
+                description: "Pending, Creating, Running, Scaling, Degraded, NOSPACE, QuorumLost, Recovering, Paused, Hibernating, Hibernated, Standby or Deleting."
               clusterID:
                 type: string
                 description: The etcd cluster ID, in hexadecimal.
@@ -2020,7 +2127,7 @@ spec:
                       description: Leader, Follower or Learner. Empty if unknown.
                     state:
                       type: string
-                      description: Starting, Ready, Learner, Unhealthy, Removing or Unknown.
+                      description: Starting, Ready, Learner, Unhealthy, Removing, Stopped or Unknown.
                     endpoint:
                       type: string
                       description: "The member's client URL."
@@ -2490,6 +2597,69 @@ spec:
                           type: boolean
                           description: Whether the backups that the status names cannot be found in the first store now.
                     description: The problems of the backups, the most severe first.
+                  replica:
+                    type: object
+                    properties:
+                      phase:
+                        type: string
+                        description: "The state of the replica: Building, Following or Failed."
+                      message:
+                        type: string
+                        description: Why the replica does not advance.
+                      timelineID:
+                        type: string
+                        description: The timeline that the replica follows.
+                      revision:
+                        type: integer
+                        format: int64
+                        description: The last revision that was replayed from the store.
+                      sourceTime:
+                        type: string
+                        format: date-time
+                        description: The last timestamp of the WAL archive that was replayed.
+                      lagSeconds:
+                        type: integer
+                        format: int64
+                        description: The age of sourceTime, in seconds.
+                      oldestRevision:
+                        type: integer
+                        format: int64
+                        description: The oldest revision that the replica can be rewound to.
+                      sizeBytes:
+                        type: integer
+                        format: int64
+                        description: "The size of the replica and its history on the controller's disk."
+                      lastMatch:
+                        type: object
+                        required:
+                        - revision
+                        - time
+                        properties:
+                          revision:
+                            type: integer
+                            format: int64
+                            description: The revision that was compared.
+                          time:
+                            type: string
+                            format: date-time
+                            description: When it was compared.
+                        description: "The last comparison in which the replica had the members' HashKV."
+                      lastMismatch:
+                        type: object
+                        required:
+                        - revision
+                        - time
+                        properties:
+                          revision:
+                            type: integer
+                            format: int64
+                            description: The revision that was compared.
+                          time:
+                            type: string
+                            format: date-time
+                            description: When it was compared.
+                        description: The last comparison in which it differed. Kept for a day.
+                    description: The state of the warm replica.
                   copies:
                     type: array
                     items:
@@ -3107,6 +3277,58 @@ spec:
                     format: date-time
                     description: When the new members left the cluster, if the adoption was withdrawn.
                 description: The progress of an adoption, if any.
+              hibernation:
+                type: object
+                required:
+                - since
+                properties:
+                  step:
+                    type: string
+                    description: Stopping, Archiving, Hibernated or Waking.
+                  since:
+                    type: string
+                    format: date-time
+                    description: When the hibernation began.
+                  raftIndex:
+                    type: integer
+                    format: int64
+                    minimum: 0
+                    description: The index of the last committed Raft entry.
+                  member:
+                    type: string
+                    description: The member from whose WAL the last entries are archived.
+                  stores:
+                    type: array
+                    items:
+                      type: string
+                    description: The backup stores in which the hibernation is recorded.
+                description: The progress of a hibernation, if any.
+              standby:
+                type: object
+                properties:
+                  source:
+                    type: string
+                    description: The path or URI of the store that the standby reads.
+                  timelineID:
+                    type: string
+                    description: The newest timeline in that store.
+                  sourceTime:
+                    type: string
+                    format: date-time
+                    description: "The latest point in that store, by the source's clock."
+                  lagSeconds:
+                    type: integer
+                    format: int64
+                    description: The age of sourceTime, or 0 if the source is hibernated.
+                  sourceHibernated:
+                    type: boolean
+                    description: Whether the source is hibernated, and the store has its last write.
+                  missing:
+                    type: array
+                    items:
+                      type: string
+                    description: What a promotion would lack now.
+                description: The source and the lag of a standby cluster.
               blocked:
                 type: array
                 items:

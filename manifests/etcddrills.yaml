@@ -75,6 +75,7 @@ spec:
                   - slow-disk
                   - upgrade
                   - defragment
+                  - promotion
                 description: The scenarios, in order. quorate drill --list explains them.
               schedule:
                 type: string
@@ -184,6 +185,7 @@ spec:
                       - slow-disk
                       - upgrade
                       - defragment
+                      - promotion
                       description: The step of the drill, as in spec.steps.
                     passed:
                       type: boolean

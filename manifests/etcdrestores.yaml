@@ -96,6 +96,10 @@ spec:
                 type: boolean
                 description: Restore the data that the last restore moved aside. Cannot be combined with from or target.
                 default: false
+              fenced:
+                type: boolean
+                description: "Confirms that no client can write to a standby's source. Required unless the source is hibernated."
+                default: false
               approved:
                 type: boolean
                 description: Nothing is restored until this is true.
@@ -146,6 +150,9 @@ spec:
                     items:
                       type: string
                     description: The members whose data was available, if the cluster had no quorum.
+                  sourceEnd:
+                    type: string
+                    description: "The cluster ID and last entry of a standby's hibernated source."
                   specHash:
                     type: string
                     description: Identifies the source and target that the plan was computed from.
