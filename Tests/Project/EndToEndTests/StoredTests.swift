@@ -9,7 +9,7 @@ extension EndToEnd {
     struct StoredTests {
         @Test("A controller goes on with all that was stored", .timeLimit(.minutes(5)), arguments: StoredStage.samples)
         func opens(_ sample: String) async throws {
-            let stage = try await StoredStage(sample)
+            let stage = try await StoredStage("\(sample).tar.gz")
             defer { stage.end() }
             do {
                 let plain = try await stage.awaitsSettled("plain", 3)
@@ -29,6 +29,41 @@ extension EndToEnd {
             } catch {
                 throw TestSupportError("\(error)\nthe controller's log ended with:\n\(stage.log())")
             }
+        }
+
+        @Test("A hibernated cluster stays stopped, and wakes with its data and its replica", .timeLimit(.minutes(5)))
+        func wakes() async throws {
+            let stage = try await StoredStage("4fd5498.hibernated.tgz")
+            defer { stage.end() }
+            func status() async throws -> EtcdClusterStatus {
+                try EtcdCluster(json: Array(try await stage.quorate("get", "ec", "orders", "-o", "json").text.utf8)).status
+            }
+            let stored = try await status()
+            #expect(stored.hibernation?.raftIndex == 8 && stored.members.allSatisfy { $0.pid == nil })
+
+            // Only a standby depends on the contents of the record.
+            let standby = """
+                {"apiVersion": "quorate.dev/v1alpha1", "kind": "EtcdCluster", "metadata": {"name": "second"}, "spec": {
+                "standby": {"store": {"directory": {"path": "backups"}}}, "backup": {"store": {"directory": {"path": "own"}}}}}
+                """
+            _ = try await stage.output(["sh", "-c", #"printf %s "$0" >second.json"#, standby])
+            try #require(try await stage.quorate("apply", "-f", "second.json").exitCode == 0)
+            try await poll(every: .milliseconds(200), "a standby reads the hibernation record") {
+                let text = try await stage.quorate("get", "ec", "second", "-o", "json").text
+                return try EtcdCluster(json: Array(text.utf8)).status.standby?.isSourceHibernated == true ? () : nil
+            }
+
+            _ = try await stage.output("sed", "-i", "s/hibernated: true/hibernated: false/", "specs.yaml")
+            let cluster = try await stage.awaitsSettled("orders", 1)
+            #expect(cluster.status.clusterID == "3609cbb261bd15fd")
+            #expect(try await stage.output("find", "backups", "-name", ".hibernation.*") == "")
+            let etcdctl = [stage.tools.etcdctl, "--endpoints=\(cluster.endpoints.joined(separator: ","))"]
+            #expect(try await stage.output(etcdctl + ["get", "--prefix", "h/"]) == "h/1\nlast\n")
+
+            // A rebuilt replica would have lost its history.
+            let plan = try await stage.quorate("restore", "orders", "--before-delete", "h/2")
+            #expect(plan.exitCode == 3 && plan.text.contains(".replica: revisions up to 3"), "\(plan.text)")
+            #expect(try await status().backup.replica?.lastMismatch == nil)
         }
 
         private static func expectKeys(_ stage: StoredStage, _ cluster: EtcdCluster) async throws {
@@ -139,7 +174,7 @@ private final class StoredStage: Sendable {
     private let controller: ChildProcess
     private let outside: TemporaryDirectory
 
-    init(_ sample: String) async throws {
+    init(_ archive: String) async throws {
         self.tools = try EtcdBinary.find(.v35)
         self.outside = try TemporaryDirectory()
         self.machines = try Machines(["s"])
@@ -153,7 +188,7 @@ private final class StoredStage: Sendable {
         let shell = ["unshare", "--mount", "--propagation", "private", "sh", "-c", script]
         self.controller = try ChildProcess(
             "/usr/sbin/ip",
-            self.machines.command(on: "s") + shell + ["\(Self.directory)/\(sample).tar.gz", QuorateBinary.path],
+            self.machines.command(on: "s") + shell + ["\(Self.directory)/\(archive)", QuorateBinary.path],
             output: "\(self.outside.path)/log")
         do {
             try await poll(every: .milliseconds(200), "the controller answers") {
