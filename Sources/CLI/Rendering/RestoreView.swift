@@ -84,7 +84,10 @@ package enum RestoreView {
     }
 
     private static func lost(_ report: RestoreResult) -> String {
-        guard let lost = report.possiblyLost else { return "any later writes" }
+        guard let lost = report.possiblyLost else {
+            // Only a switchover from a hibernated source continues without a revision bump.
+            return report.revision > 0 && report.startRevision == report.revision ? "nothing" : "any later writes"
+        }
         let seen = lost.count == 1 ? "revision \(lost.lowerBound)" : "revisions \(lost.lowerBound) to \(lost.upperBound)"
         return "\(seen), and any later writes"
     }

@@ -330,6 +330,16 @@ struct RenderingTests {
             ])
     }
 
+    @Test("Only a restore without a revision bump reports no loss", arguments: [0, 1000] as [Int64])
+    func switchoverReport(bump: Int64) {
+        var restore = Samples.restore()
+        restore.status.report?.possiblyLost = nil
+        restore.status.report?.revision = 48
+        restore.status.report?.startRevision = 48 + bump
+        let lost = bump == 0 ? "nothing" : "any later writes"
+        #expect(RestoreView.report(restore, now: Samples.now).contains("Lost           \(lost)"))
+    }
+
     @Test("Scripts find the columns where they were")
     func columns() {
         func header<Object: NamedObject>(_ type: Object.Type, wide: Bool = false) -> String {

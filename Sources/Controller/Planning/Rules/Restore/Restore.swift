@@ -153,9 +153,11 @@ extension RestoreRules {
 
     private mutating func begin(_ restore: EtcdRestore, with choice: RestoreChoice) -> RuleResult? {
         let name = restore.metadata.name
+        // A plan for the latest point stores no description of its target.
+        let point = choice.resolved.meaning.isEmpty ? "revision \(choice.resolved.revision)" : choice.resolved.meaning
         self.event(
             "RecoveryApproved",
-            "Restore \(name) starts from \(choice.origin), up to \(choice.resolved.meaning)." + self.copiesNote(on: choice),
+            "Restore \(name) starts from \(choice.origin), up to \(point)." + self.copiesNote(on: choice),
             .warning)
         if let replaced = self.openRestores.first(where: { $0.metadata.name == self.restoration?.request }) {
             self.refuse(replaced, .outdated, "It was replaced by the restore \(name) before it had finished.")
