@@ -115,9 +115,9 @@ struct ReplicaTests {
 
         world.stored.cluster.spec.backup?.suspend = false
         try await world.run(for: .seconds(90))
-        #expect(world.snapshotCount == snapshots + 1 && findings() == [.warning])
+        #expect(world.snapshotCount == snapshots + 1 && findings() == [.warning], "\(world.trace)")
         let rebuilt = try await compare()
-        #expect(world.status.backup.replica?.lastMatch?.revision == rebuilt)
+        #expect(world.status.backup.replica?.lastMatch?.revision == rebuilt, "\(world.status.backup.replica as Any)")
     }
 
     /// - Returns: The revision at which the replica equals the cluster.

@@ -29,8 +29,8 @@ final class SourceCluster: EtcdConnector, @unchecked Sendable {
     private var index: UInt64 = 0
     /// One for each revision.
     private var events: [WatchEvent] = []
-    /// What the WAL gets in place of the next request.
-    private var plantedEntry: [UInt8]?
+    /// What a replay does in place of the next write.
+    private var plantedBranch: [RequestOp]?
 
     init() throws {
         var play = Play(replicas: 1)
@@ -64,7 +64,15 @@ final class SourceCluster: EtcdConnector, @unchecked Sendable {
         let operation: InternalRaftRequest.Operation =
             value.map { .put(PutRequest(key: key, value: $0)) } ?? .deleteRange(DeleteRangeRequest(key: key))
         let header = RequestHeader(id: self.initialStatus.header.memberID << 48 | 1)
-        try self.commit(.normal, InternalRaftRequest(operation: operation, header: header).encoded())
+        let planted = self.plantedBranch.take().map { branch in
+            var transaction = TxnRequest()
+            transaction.success = branch
+            transaction.failure = [
+                value.map { .put(PutRequest(key: key, value: $0)) } ?? .deleteRange(DeleteRangeRequest(key: key))
+            ]
+            return InternalRaftRequest(operation: .txn(transaction), header: header).encoded()
+        }
+        try self.commit(.normal, InternalRaftRequest(operation: operation, header: header).encoded(), logging: planted)
         let stored = try self.store.range(RangeRequest(key: key)).kvs.first
         self.events.append(
             WatchEvent(type: stored == nil ? .delete : .put, kv: stored ?? KeyValue(key: key, modRevision: self.revision)))
@@ -78,11 +86,9 @@ final class SourceCluster: EtcdConnector, @unchecked Sendable {
         try #require(self.revision == revision)
     }
 
-    /// Makes the replay of the next write differ from what the member did, while all checksums are right.
+    /// Logs the next write as a transaction whose replay takes another branch than the member did. No file is damaged.
     func plantReplayFault(makesRevision: Bool) {
-        let header = RequestHeader(id: self.initialStatus.header.memberID << 48 | 1)
-        let request = InternalRaftRequest(operation: .put(PutRequest(key: [1], value: [1])), header: header)
-        self.plantedEntry = makesRevision ? request.encoded() : []
+        self.plantedBranch = makesRevision ? [.put(PutRequest(key: [1], value: [1]))] : []
     }
 
     /// Records a Raft snapshot in the WAL, as etcd does after each `--snapshot-count` entries.
@@ -90,10 +96,10 @@ final class SourceCluster: EtcdConnector, @unchecked Sendable {
         try self.log.append(WALSnapshot(index: self.index, term: self.initialStatus.raftTerm))
     }
 
-    private func commit(_ kind: RaftEntry.Kind, _ data: [UInt8]) throws {
+    private func commit(_ kind: RaftEntry.Kind, _ data: [UInt8], logging planted: [UInt8]? = nil) throws {
         self.index += 1
         let entry = RaftEntry(kind: kind, term: self.initialStatus.raftTerm, index: self.index, data: data)
-        let logged = RaftEntry(kind: kind, term: entry.term, index: entry.index, data: self.plantedEntry.take() ?? data)
+        let logged = RaftEntry(kind: kind, term: entry.term, index: entry.index, data: planted ?? data)
         try self.log.append([logged], HardState(term: entry.term, vote: self.initialStatus.header.memberID, commit: self.index))
         _ = self.store.apply(entry, uptime: .zero)
     }
