@@ -11,7 +11,7 @@ struct InPlaceRestoreTests {
     func crash() throws {
         for operations in 0..<1000 {
             let made = try Fabricated(seed: 1, steps: 10, applied: 0)
-            let (file, _) = try Restore.materialize(RestoreRequest(from: [made.path], to: "/work"), disk: made.disk)
+            let (file, _) = try Restore.materialize(RestoreRequest(from: [made.path], to: "/staging"), disk: made.disk)
             try BuiltDatabase(path: file.path).keep(at: "/kept.db", disk: made.disk)
             let ordinary = try Restore.run(RestoreRequest(from: ["/kept.db"], to: "/out"), disk: made.disk)
             let expected = try Verify.run("/out", disk: made.disk).hashKV

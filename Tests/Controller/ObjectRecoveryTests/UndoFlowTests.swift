@@ -4,6 +4,7 @@ import EtcdWire
 import KubernetesStorage
 import Platform
 import Recovery
+import TestSupport
 import Testing
 import YAML
 
@@ -227,6 +228,16 @@ struct UndoFlowTests {
             #expect(try await ObjectCluster.fields(of: cluster.contents()) == ObjectCluster.fields(of: expected))
             #expect(try await cluster.recover(self.undo(record: listed.id)).plan.writeCount == 0)
         }
+    }
+
+    @Test("The record that commit 3a60e93 stored is read whole")
+    func storedSample() throws {
+        let disk = SimulatedDisk(seed: 1)
+        try disk.makeDirectory("/cluster/.object-records")
+        try disk.open("/cluster/.object-records/1.jsonl", .createNew)
+            .write(try Repository.read("Tests/Project/EndToEndTests/Stored/3a60e93.record.jsonl"), at: 0)
+        let record = try RecoveryRecords(in: "/cluster", disk).read("1")
+        #expect(record.header.startRevision == 370 && record.objects.count == 9 && record.footer != nil)
     }
 
     @Test("A stored record is read despite a torn line, and the oldest records are removed")

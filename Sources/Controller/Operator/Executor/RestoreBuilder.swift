@@ -44,7 +44,9 @@ struct RestoreBuilder {
         preview.isSnapshotRead = false
         let isCurrent =
             question.target != .latest
-            || kept.lastSeen == question.lastSeen && kept.survivors.matches(self.fingerprints(of: question.survivors))
+            || kept.lastSeen.revision == question.lastSeen.revision
+                && kept.lastSeen.archivedIndex == question.lastSeen.archivedIndex
+                && kept.survivors.matches(self.fingerprints(of: question.survivors))
         if isCurrent { return Built(database: path, resolved: preview, survivors: kept.survivors, isAsPreviewed: true) }
         guard question.isOpenEnded else { return nil }
         // A replay that fails leaves the file with later entries, so it must lose the name that the plan refers to.
