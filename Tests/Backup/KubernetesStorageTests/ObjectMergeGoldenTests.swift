@@ -44,7 +44,20 @@ struct ObjectMergeGoldenTests {
     func resultEqualsTheAPIServers(name: String) throws {
         var vector = try MergeVector(name)
         vector.current = try #require(vector.merge().value)
-        #expect(try DecodedObject(vector.current, revision: nil).node.yaml() == vector.expected?.yaml())
+        var (result, expected) = (try DecodedObject(vector.current, revision: nil).node, try #require(vector.expected))
+        // The server gives the undone fields to the writer, whereas the merge returns those that `git` had applied.
+        func fields(of object: Node) -> [String: Set<[String]>] {
+            ManagedFields(object).entries.filter { !$0.fields.isEmpty }.reduce(into: [:]) {
+                $0[$1.manager == ObjectMerge.fieldManager ? "git" : $1.manager, default: []].formUnion($1.reach)
+            }
+        }
+        #expect(fields(of: result) == fields(of: expected))
+        let applier = ManagedFields(try StoredObject(vector.before).node).entries.first { $0.operation == "Apply" }
+        let writer = try #require(ManagedFields(result).entries.last)
+        #expect(writer.manager == ObjectMerge.fieldManager && writer.fields.isDisjoint(with: applier?.fields ?? []))
+        result[path: ["metadata", "managedFields"]] = nil
+        expected[path: ["metadata", "managedFields"]] = nil
+        #expect(result.yaml() == expected.yaml())
         #expect(try vector.merge().outcome == .unchanged)
     }
 

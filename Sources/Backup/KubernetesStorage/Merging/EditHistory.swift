@@ -5,6 +5,7 @@ struct EditHistory {
     let schema: MergeSchema
     /// The content before the period.
     let original: Node
+    let originalOwners: ManagedFields
     private let scope: ObjectMerge.Scope
     private let isAutoscaled: Bool?
     /// Whether the kind is a custom resource whose versions differ only in name.
@@ -25,6 +26,7 @@ struct EditHistory {
         let object = try StoredObject(before)
         (self.last, self.original, self.unedited, self.encoder) = (object, object.content, object.content, object.encoder)
         (self.scope, self.isAutoscaled) = (scope, isAutoscaled)
+        self.originalOwners = ManagedFields(object.node)
         self.schema = MergeSchema(of: object, definition: definition)
         self.hasTrivialConversion = definition != nil && definition?.spec["conversion"]?["strategy"]?.string != "Webhook"
         self.layouts = [object.message ?? object.apiVersion]

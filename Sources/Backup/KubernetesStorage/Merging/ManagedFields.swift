@@ -13,6 +13,13 @@ struct ManagedFields {
 
         var manager: String { self.node["manager"]?.string ?? "" }
         var subresource: String? { self.node["subresource"]?.string }
+        var operation: String? { self.node["operation"]?.string }
+
+        /// An updater has an entry for each API version, and an applier only one.
+        func isSameManager(as other: Entry) -> Bool {
+            self.manager == other.manager && self.operation == other.operation && self.subresource == other.subresource
+                && (self.operation == "Apply" || self.node["apiVersion"] == other.node["apiVersion"])
+        }
 
         fileprivate mutating func read(_ tree: Node, at steps: [String]) {
             self.reach.insert(steps)
@@ -41,38 +48,52 @@ struct ManagedFields {
 
     func managers(of path: FieldPath) -> [String] { Set(self.owners(of: path).map(\.manager)).sorted() }
 
-    /// The list after an update by ``ObjectMerge/fieldManager``, as the API server would record it. An object without entries
-    /// gets none, so that the first server-side apply still attributes its existing fields.
-    func recording(from old: Node, to new: Node, _ schema: MergeSchema, at time: Timestamp) -> Node? {
+    /// The list after an update by ``ObjectMerge/fieldManager``. An object without entries gets none, so that the first
+    /// server-side apply still attributes its existing fields.
+    ///
+    /// Unlike the API server, it returns a field to the managers that had applied it. Otherwise the next `helm upgrade` would
+    /// fail with a conflict, and a field that is removed in Git would stay.
+    /// - Parameter original: The entries before the edit.
+    func recording(from old: Node, to new: Node, original: ManagedFields, _ schema: MergeSchema, at time: Timestamp) -> Node? {
         guard !self.entries.isEmpty else { return nil }
         var update = Update()
         update.compare(StoredObject.content(of: old), StoredObject.content(of: new), schema, at: [])
-        var result: [Node] = []
-        for entry in self.entries {
+        var result = self.entries.map { entry in
             let kept = entry.fields.filter { steps in !steps.indices.contains { update.replaced.contains(Array(steps[...$0])) }
             }
-            let isOwn =
-                entry.manager == ObjectMerge.fieldManager && entry.node["operation"]?.string == "Update"
-                && entry.subresource == nil && entry.node["apiVersion"] == new["apiVersion"]
-            if isOwn, !update.written.isEmpty {
-                update.written.formUnion(kept)
-            } else if kept == entry.fields {
-                result.append(entry.node)
-            } else if !kept.isEmpty {
-                var node = entry.node
-                node[path: ["fieldsV1"]] = Self.tree(kept.map { $0[...] })
-                result.append(node)
+            return (entry: entry, fields: kept)
+        }
+        var own = update.written
+        for applier in original.entries where applier.operation == "Apply" && applier.subresource == nil {
+            // An applier lists the leaves of a map, but not the map itself.
+            own.subtract(applier.reach)
+            let returned = update.written.intersection(applier.fields)
+            if let index = result.firstIndex(where: { $0.entry.isSameManager(as: applier) }) {
+                result[index].fields.formUnion(returned)
+            } else if !returned.isEmpty {
+                result.insert((applier, returned), at: 0)
             }
         }
-        if !update.written.isEmpty {
-            result.append(
-                .mapping([
-                    "apiVersion": new["apiVersion"] ?? "", "fieldsType": "FieldsV1",
-                    "fieldsV1": Self.tree(update.written.map { $0[...] }), "manager": .string(ObjectMerge.fieldManager),
-                    "operation": "Update", "time": .string(time.description),
-                ]))
+        var writer = Entry(
+            node: .mapping([
+                "apiVersion": new["apiVersion"] ?? "", "fieldsType": "FieldsV1", "manager": .string(ObjectMerge.fieldManager),
+                "operation": "Update", "time": .string(time.description),
+            ]))
+        var nodes: [Node] = []
+        for (entry, fields) in result {
+            if entry.isSameManager(as: writer) {
+                own.formUnion(fields)
+            } else if fields == entry.fields {
+                nodes.append(entry.node)
+            } else if !fields.isEmpty {
+                var node = entry.node
+                node[path: ["fieldsV1"]] = Self.tree(fields.map { $0[...] })
+                nodes.append(node)
+            }
         }
-        return result.isEmpty ? nil : .sequence(result)
+        // Even without fields, the entry shows who wrote this version. The API server drops it with the next write.
+        writer.node[path: ["fieldsV1"]] = Self.tree(own.map { $0[...] })
+        return .sequence(nodes + [writer.node])
     }
 
     private static func tree(_ paths: [ArraySlice<String>]) -> Node {

@@ -176,7 +176,8 @@ package struct ObjectMerge: Sendable {
         // Patches and managed fields refer to the served form, which differs from the stored one for CRDs.
         let served = try DecodedObject(current.value, revision: nil).node
         let updated = try DecodedObject(result.encoded(), revision: nil).node
-        result.node[path: ["metadata", "managedFields"]] = owners.recording(from: served, to: updated, history.schema, at: time)
+        result.node[path: ["metadata", "managedFields"]] = owners.recording(
+            from: served, to: updated, original: history.originalOwners, history.schema, at: time)
         result.advanceGeneration(from: current)
         (self.value, self.outcome) = (try result.encoded(), .merged)
         let subject = pathComponent("\(current.kind) \(current.node["metadata"]?["name"]?.string ?? "")")

@@ -138,11 +138,11 @@ struct ObjectRecoveryStory {
         try await self.cluster.kubectl(apply, input: Self.deployment())
         try await self.expect("deploy/web", ".metadata.generation", is: generation)
         let managers = try await self.cluster.get("deploy/web", ".metadata.managedFields[*].manager")
-        #expect(managers.contains("quorate-undo") && !managers.contains("before-first-apply"), "\(managers)")
+        #expect(!managers.contains("before-first-apply"), "\(managers)")
 
-        try await self.cluster.kubectl(
-            "\(apply) --force-conflicts", input: Self.deployment(image: "next", variables: ["DATABASE"]))
-        try await self.expect("deploy/web", "\(Self.container).image} {\(Self.container).env[*].name", is: "next DATABASE")
+        // The next commit changes one undone field and removes the other.
+        try await self.cluster.kubectl(apply, input: Self.deployment(image: "next", variables: ["MODE"]))
+        try await self.expect("deploy/web", "\(Self.container).image} {\(Self.container).env[*].name", is: "next MODE")
     }
 
     func removeCreatedAndUndoTheUndo() async throws {
