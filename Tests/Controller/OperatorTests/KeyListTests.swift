@@ -50,10 +50,10 @@ struct KeyListTests {
         #expect(replayed.isEmpty, "seed \(seed): \(replayed)")
     }
 
-    @Test("A search across a gap in the archive says which revisions it lacks")
+    @Test("A search across a gap in the archive compares the keys on both sides, and says so")
     func gap() async throws {
         let notes = try await ArchivedHistory(seed: 5).notesOnAllChanges()
-        #expect(notes.count { $0.contains("or compacted before they were archived") } == 1, "\(notes)")
+        #expect(notes.count { $0.contains("or compacted before they were archived, so only the result") } == 1, "\(notes)")
         #expect(try await ArchivedHistory(seed: 1).notesOnAllChanges().isEmpty)
     }
 

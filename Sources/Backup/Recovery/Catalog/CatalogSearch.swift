@@ -225,6 +225,14 @@ final class CatalogSearch {
         return limits + notes + (self.visited.isEmpty ? ["no backup covers this period"] : [])
     }
 
+    /// Whether no WAL leads on from the end of a path. In an external cluster's archive, a gap also begins a new timeline.
+    func endsAtGap(_ path: RecoveryPath) -> Bool {
+        guard path.gap == nil else { return true }
+        let catalog = self.reader.catalog
+        guard path.unit.continuesInNextTimeline, catalog.timelines.last?.clusterID != path.clusterID else { return false }
+        return catalog[path.clusterID]?.snapshots.last?.lastEntry == path.snapshot?.lastEntry
+    }
+
     /// Why the last walk may have missed a deletion that exists.
     func explain(noDeletion error: RecoveryError, _ target: RestoreTarget) -> RecoveryError {
         if let cause = self.storeFailure(target) ?? self.visited[0].error { return cause }

@@ -59,13 +59,15 @@ struct ChangeScan {
                 if !row.revision.isTombstone, row.createRevision <= last { vanished.remove(Array(row.key)) }
             }
             // Only the earliest revision that can have deleted them is known.
-            for key in vanished { add(WatchEvent(type: .delete, kv: KeyValue(key: key, modRevision: last + 1))) }
+            for key in vanished.sorted(by: { $0.lexicographicallyPrecedes($1) }) {
+                add(WatchEvent(type: .delete, kv: KeyValue(key: key, modRevision: last + 1)))
+            }
         }
         try database.forEachVersion(in: self.keys, after: last, add)
         self.advance(to: database.revision)
     }
 
-    mutating func read(_ part: HistoryPart, _ visit: (Change) -> Void) throws(RecoveryError) {
+    mutating func read(_ part: HistoryPart, endsAtGap: Bool, _ visit: (Change) -> Void) throws(RecoveryError) {
         try part.checkDamage()
         let (base, path) = (try part.bases(for: .latest)[0], part.backups?.path)
         _ = try part.checkPath(to: .latest)
@@ -89,7 +91,7 @@ struct ChangeScan {
         }
         self.advance(to: reached.revision)
         self.isFinished = self.isFinished || last != nil
-        if path?.gap != nil { try self.rememberKeys(of: reached) }
+        if endsAtGap { try self.rememberKeys(of: reached) }
     }
 
     mutating func read(_ listed: ListedPath, from reader: KeyListReader, _ visit: (Change) -> Void) throws(RecoveryError) {

@@ -428,7 +428,9 @@ package final class HistoryReader {
         in keys: KeyRange, during period: HistoryPeriod, substitute: PastState? = nil, _ visit: (Change) -> Void
     ) throws(RecoveryError) -> Bool {
         var scan = ChangeScan(keys: keys, period: period)
-        try self.forEachPart(in: period, newestFirst: false, isEnough: { $0.covers(period) }) { part throws(RecoveryError) in
+        func endsAtGap(_ path: RecoveryPath?) -> Bool { path.flatMap { self.catalog?.endsAtGap($0) } ?? false }
+        func isEnough(_ listed: ListedPath) -> Bool { listed.covers(period, endsAtGap: endsAtGap(listed.path)) }
+        try self.forEachPart(in: period, newestFirst: false, isEnough: isEnough) { part throws(RecoveryError) in
             switch part {
             case .listed(let listed): if let lists = self.keyLists { try scan.read(listed, from: lists, visit) }
             case .files(var files):
@@ -439,7 +441,7 @@ package final class HistoryReader {
                 // A database of its own leaves the last state valid.
                 files.writer = try DataDirectoryWriter("\(self.scratch).changes", disk: files.disk)
                 defer { try? files.writer.abandon() }
-                try scan.read(files, visit)
+                try scan.read(files, endsAtGap: endsAtGap(part.path), visit)
             }
             return !scan.isFinished
         }

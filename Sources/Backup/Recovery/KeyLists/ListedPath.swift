@@ -28,8 +28,9 @@ struct ListedPath {
     }
 
     /// Whether they have all that the path has of a period.
-    func covers(_ period: HistoryPeriod) -> Bool {
-        self.isComplete || period.lastRevision.map { $0 <= self.lastRevision } == true
+    /// - Parameter endsAtGap: Only a replay gives the keys before a gap, which are compared with those after it.
+    func covers(_ period: HistoryPeriod, endsAtGap: Bool) -> Bool {
+        self.isComplete && !endsAtGap || period.lastRevision.map { $0 <= self.lastRevision } == true
             || period.end.flatMap(self.times.lastEntry) != nil
     }
 
