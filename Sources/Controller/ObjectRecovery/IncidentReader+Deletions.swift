@@ -155,11 +155,3 @@ extension IncidentReader {
         return last
     }
 }
-
-extension StorageKey {
-    /// Whether deleting the object deletes other objects or the data of a volume.
-    var holdsData: Bool {
-        self.isContainer || self.resource == .volumes || self.resource.kind == "PersistentVolumeClaim"
-            || self.resource.group == "snapshot.storage.k8s.io"
-    }
-}

@@ -29,9 +29,7 @@ package struct Incident: Sendable {
     /// Sorted by key.
     package var edits: [Edit] = []
     var creations: [Creation] = []
-    /// By UID: the owners that older objects have gained since the period began, each with one such object.
-    var adopters: [String: StorageKey] = [:]
-    /// Those that were written or deleted in the period.
+    /// Those that existed before the period, and were written or deleted in it.
     var autoscalers = Autoscalers()
     /// The deleted objects that come back without the period's edits.
     var editedDeletions: [StorageKey: ObjectPlan.Item] = [:]
@@ -50,24 +48,6 @@ package struct Incident: Sendable {
     package func planner(among objects: [ObjectSummary], checks: ObjectChecks) -> UndeletePlanner {
         UndeletePlanner(
             undoing: self.selected, deleted: self.deleted, isExcluded: self.filter.isExcluded, among: objects, checks: checks)
-    }
-
-    /// Removing an object must not take along the older objects that it has adopted, even after the period or outside the
-    /// filter. Blocks.
-    mutating func findAdopters(in history: HistoryReader, _ layout: KeyLayout) throws(RecoveryError) {
-        let namespaces = Set(self.creations.map(\.object.key.namespace))
-        guard !namespaces.isEmpty else { return }
-        let since = HistoryPeriod(firstRevision: self.period.firstRevision, lastRevision: nil)
-        let changes = try PeriodChanges(history, during: since, layout)
-        let older = changes.outcomes.filter { key, outcome in
-            outcome.change == .changed && !key.resource.isMaintained && !namespaces.isDisjoint(with: ["", key.namespace])
-        }
-        guard let last = older.map(\.outcome.last.revision).max() else { return }
-        let wanted = Set(older.map(\.key.bytes))
-        let state = try history.state(at: .revision(last), of: .keys(wanted))
-        try state.read(Array(state.rows(where: wanted.contains).values)) { stored in
-            for owner in ObjectMetadata(stored.value)?.owners ?? [] { self.adopters[owner.uid] = layout.parse(stored.key) }
-        }
     }
 }
 
@@ -164,7 +144,7 @@ struct IncidentReader {
             of: written.filter { boundaries[$0.bytes] == nil }, condensed: written + edited + autoscalers,
             boundaries: boundaries, during: self.request.period,
             revisions: self.start...max(self.start, self.incident.period.lastRevision), from: self.history)
-        for key in autoscalers {
+        for key in autoscalers where self.outcomes[key]?.isNew == false {
             for value in versions[key].compactMap(\.value) { self.incident.autoscalers.add(key, value: value) }
         }
         for key in edited {
@@ -174,7 +154,6 @@ struct IncidentReader {
         }
         self.selectDeletions(written: written, versions, &earlier)
         for key in created.sorted() { self.select(created: key, results) }
-        try self.incident.findAdopters(in: self.history, self.layout)
         if !filter.splitsReleases { try self.addHelmRecords(earlier) }
         self.incident.edits.sort { $0.key < $1.key }
         self.incident.leftAlone.sort { $0.object.sortKey < $1.object.sortKey }

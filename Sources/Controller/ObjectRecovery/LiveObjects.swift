@@ -99,6 +99,16 @@ package struct LiveObjects: Sendable {
         }
     }
 
+    /// The matching keys of all resources.
+    func keys(where isIncluded: (StorageKey) -> Bool) async throws(EtcdError) -> [StorageKey] {
+        var keys: [StorageKey] = []
+        try await self.list(Array(self.layout.root.utf8), keysOnly: true) { stored in
+            if let key = self.layout.parse(stored.key), isIncluded(key) { keys.append(key) }
+            return true
+        }
+        return keys
+    }
+
     private func keys(in listing: ObjectListing) async throws(EtcdError) -> [StorageKey] {
         var keys: [StorageKey] = []
         try await self.list(listing.prefix, keysOnly: true) { stored in

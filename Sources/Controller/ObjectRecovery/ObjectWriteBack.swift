@@ -53,7 +53,9 @@ struct ObjectWriteBack: Sendable {
         let gone = Set(planner.scope.map(\.key).filter { current.objects[$0]?.isTerminating != false })
         var reverts = UndoReverts(self.request, live: self.live, recorder: self.recorder)
         if let incident {
-            try await reverts.plan(incident.edits.filter { !gone.contains($0.key) }, autoscalers: incident.autoscalers)
+            try await reverts.plan(
+                incident.edits.filter { !gone.contains($0.key) }, autoscalers: incident.autoscalers,
+                removing: incident.creations)
         }
         var removals = UndoRemovals(incident, self.request.layout, live: self.live, recorder: self.recorder)
         try await removals.plan(after: reverts)
@@ -96,6 +98,12 @@ struct ObjectWriteBack: Sendable {
         var item = ObjectPlan.Item(step)
         let key = step.object.key
         if item.action == .restore { plan.warnings += self.past.incident?.remarks[key] ?? [] }
+        if self.past.incident != nil, step.decision == .nameTaken {
+            plan.warnings.append(
+                "To replace the new \(key.argument) with the deleted one, run `\(KubectlCommand.delete(key))`, and then `quorate "
+                    + "objects undelete \(key.argument) --to-revision \(max(plan.revision, step.object.modRevision))`."
+                    + (key.holdsData ? " That deletes the data in the new one." : ""))
+        }
         if let edited = self.past.incident?.editedDeletions[key] {
             if item.action == .restore { item = edited }
             if item.action == .cancelDeletion {
@@ -231,7 +239,7 @@ struct ObjectWriteBack: Sendable {
             // After the restored objects, which the earlier versions may refer to.
             if hasOtherWrites {
                 try await reverts.write()
-                try await removals.write(after: reverts)
+                try await removals.write()
                 hasOtherWrites = false
             }
             try await self.pause(after: quietSeconds)

@@ -36,7 +36,6 @@ extension RecoveryRecord {
             }
         }
         Self.leaveDependents(in: &incident)
-        try incident.findAdopters(in: history, layout)
         incident.selected = Set(removed.keys)
         incident.deleted = incident.selected
         let isParent = UndeletePlanner.isParent(ofAny: removed.values.compactMap { ObjectSummary($0, layout) })

@@ -104,7 +104,8 @@ struct RecoveryRecords: Sendable {
 
     func read(_ id: String) throws -> RecoveryRecord {
         guard try self.ids().contains(id) else {
-            throw RecoveryError(.notFound, "", "this controller has no such record; `quorate objects records` lists them")
+            throw RecoveryError(
+                .notFound, "", "this controller has no such record for this cluster; `quorate objects records` lists them")
         }
         let file = try self.disk.open(self.path(id), .read)
         defer { try? file.close() }

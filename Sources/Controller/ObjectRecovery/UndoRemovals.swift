@@ -9,19 +9,13 @@ struct UndoRemovals: Sendable {
     private let layout: KeyLayout
     private let live: LiveObjects
     private let recorder: RecoveryRecorder
-    /// By UID: the objects whose removal would make the garbage collector delete something that must stay, with that dependent.
-    private var protectedOwners: [String: StorageKey]
-    /// The namespaces in which some owners of data could not be read.
-    private var uncertainNamespaces: Set<String> = []
-    /// See ``UndoReverts/remainingReferences``.
-    private var references: [String: [StorageKey]] = [:]
+    private var dependents = ObjectDependents(of: [])
     private var failures: [StorageKey: ObjectPlan.Item] = [:]
     /// One for each creation.
     private(set) var items: [ObjectPlan.Item] = []
 
     init(_ incident: Incident?, _ layout: KeyLayout, live: LiveObjects, recorder: RecoveryRecorder) {
         self.creations = incident?.creations ?? []
-        self.protectedOwners = incident?.adopters ?? [:]
         self.layout = layout
         self.live = live
         self.recorder = recorder
@@ -37,27 +31,30 @@ struct UndoRemovals: Sendable {
     }
 
     var warnings: [String] {
-        guard self.due.contains(where: \.object.key.resource.hasDependents) else { return [] }
-        return ["Kubernetes deletes the dependents of removed objects, and an operator may delete what it created for them."]
+        let keys = self.due.map(\.object.key)
+        var warnings: [String] = []
+        if keys.contains(where: \.resource.hasDependents) {
+            warnings.append("Kubernetes deletes the pods of removed workloads, and an operator may delete what it created.")
+        }
+        if let hidden = keys.compactMap({ self.dependents.unreadableObjects(beside: $0).first }).first {
+            warnings.append(
+                "Encrypted or malformed objects, such as \(hidden.argument), were not checked. Kubernetes deletes any that a "
+                    + "removed object owns.")
+        }
+        return warnings
     }
 
     mutating func plan(after reverts: UndoReverts) async throws {
-        guard !self.creations.isEmpty else { return }
-        self.references = reverts.remainingReferences
-        try await self.findOwnersOfData()
-        for batch in UndoReverts.batches(self.creations) {
-            let now = try await self.values(of: batch)
-            let decided = batch.map { self.decide($0, now[$0.object.key]) }
-            self.items += decided
-        }
+        self.items = try await self.decide(self.creations, pendingReverts: reverts)
     }
 
-    mutating func write(after reverts: UndoReverts) async throws {
-        guard !self.due.isEmpty else { return }
-        self.references = reverts.remainingReferences
-        try await self.findOwnersOfData()
-        for creation in self.due {
-            let failure = try await self.remove(creation)
+    /// Call it after the other writes, because it checks what the cluster's objects refer to now.
+    mutating func write() async throws {
+        let due = self.due
+        let items = try await self.decide(due, pendingReverts: nil)
+        for (creation, item) in zip(due, items) {
+            var failure: ObjectPlan.Item? = item.action == .blocked ? item : nil
+            if item.action == .remove { failure = try await self.remove(creation) }
             self.failures[creation.object.key] = failure
         }
     }
@@ -117,11 +114,6 @@ struct UndoRemovals: Sendable {
         guard ObjectContent(existing.value).isSame(as: creation.content),
             object.metadata?.owners == creation.object.metadata?.owners
         else { return .init(key, .blocked, reason: "it has changed since, and removing it would lose that change") }
-        if let user = self.references[key.name]?.first(where: {
-            key.namespace.isEmpty || ["", key.namespace].contains($0.namespace)
-        }) {
-            return .init(key, .blocked, reason: "an edit of \(user.argument) names it, and cannot be undone")
-        }
         let obstacle = self.obstacle(object)
         var item = ObjectPlan.Item(key, obstacle == nil ? .remove : .blocked, reason: obstacle)
         item.command = KubectlCommand.delete(key)
@@ -133,37 +125,55 @@ struct UndoRemovals: Sendable {
         let key = object.key
         if key.holdsData { return "removing it would delete the objects or data in it" }
         guard let metadata = object.metadata else { return "it is encrypted or malformed, so its finalizers cannot be read" }
-        if let dependent = self.protectedOwners[metadata.uid] { return "removing it would also delete \(dependent.argument)" }
         if !metadata.finalizers.isEmpty { return "its finalizers must run" }
         if key.resource.kind == "Pod" { return "its containers must be stopped gracefully" }
         if ["Service", "Node", "ServiceCIDR", "ResourceClaim"].contains(key.resource.kind) || key.resource.isMaintained {
             return "Kubernetes must release what is allocated to it"
         }
-        let isUncertain = self.uncertainNamespaces.contains { key.namespace.isEmpty || $0 == key.namespace }
-        return isUncertain && key.resource.hasDependents ? "it may own data whose owners cannot be read" : nil
+        return nil
     }
 
-    /// Follows the owner references of everything that holds data upwards.
-    private mutating func findOwnersOfData() async throws {
-        var pending: [(key: StorageKey, metadata: ObjectMetadata?, data: StorageKey)] = []
-        for kind in ["PersistentVolumeClaim", "PersistentVolume", "Namespace", "CustomResourceDefinition"] {
-            try await self.live.forEachObject(ofKind: kind) { pending.append(($0, ObjectMetadata($1.value), $0)) }
+    /// Decides on each object, and then leaves those to kubectl on which another object depends.
+    private mutating func decide(
+        _ creations: [Incident.Creation], pendingReverts: UndoReverts?
+    ) async throws -> [ObjectPlan.Item] {
+        var items: [ObjectPlan.Item] = []
+        for batch in UndoReverts.batches(creations) {
+            let now = try await self.values(of: batch)
+            items += batch.map { self.decide($0, now[$0.object.key]) }
         }
-        let definitions = try await self.live.definitions()
-        var visited: Set<String> = []
-        while let (key, metadata, data) = pending.popLast() {
-            if metadata == nil { self.uncertainNamespaces.insert(key.namespace) }
-            for owner in metadata?.owners ?? [] where visited.insert(owner.uid).inserted {
-                self.protectedOwners[owner.uid] = data
-                let custom = definitions.filter { $0.matches(owner.kind) }.map(\.resource)
-                for resource in custom + [APIResource.builtIn(named: owner.kind)].compactMap(\.self) {
-                    let parent = self.layout.key(
-                        resource, namespace: resource.isNamespaced == false ? "" : key.namespace, name: owner.name)
-                    if let stored = try await self.live.value(of: parent) {
-                        pending.append((parent, ObjectMetadata(stored.value), data))
-                    }
-                }
+        let candidates = zip(creations, items).filter { $1.action == .remove }.map(\.0.object)
+        guard !candidates.isEmpty else { return items }
+        self.dependents = try await self.findDependents(of: candidates, pendingReverts: pendingReverts)
+        var removed = Set(candidates.map(\.key))
+        var previousCount = 0
+        // An object that stays keeps those that it refers to.
+        while removed.count != previousCount {
+            previousCount = removed.count
+            for (index, creation) in creations.enumerated() where removed.contains(creation.object.key) {
+                guard let reason = self.dependents.reasonToKeep(creation.object, removing: removed) else { continue }
+                items[index].action = .blocked
+                items[index].reason = reason
+                removed.remove(creation.object.key)
             }
         }
+        return items
+    }
+
+    private func findDependents(of candidates: [ObjectSummary], pendingReverts: UndoReverts?) async throws -> ObjectDependents {
+        var dependents = ObjectDependents(of: candidates)
+        let (writer, isNeeded) = (self.recorder.writer, dependents.needs)
+        let edits = pendingReverts?.dueEdits ?? [:]
+        let keys = try await writer.retrying { () async throws(EtcdError) in try await self.live.keys(where: isNeeded) }
+        for batch in UndoReverts.batches(keys) {
+            try Task.checkCancellation()
+            let now = try await writer.retrying { () async throws(EtcdError) in try await self.live.values(of: batch) }
+            for key in batch {
+                guard let stored = now[key], let object = ObjectSummary(stored, self.layout) else { continue }
+                let reverted = edits[key].flatMap { pendingReverts?.merge($0, into: stored.value).value }
+                dependents.add(object, value: reverted ?? stored.value)
+            }
+        }
+        return dependents
     }
 }

@@ -52,33 +52,26 @@ struct UndoReverts: Sendable {
         }
     }
 
-    /// The objects whose edits stay, by the strings that those edits added, such as the name of a new ConfigMap.
-    var remainingReferences: [String: [StorageKey]] {
-        func strings(in node: Node) -> [String] {
-            node.string.map { [$0] } ?? (node.sequence ?? node.mapping?.entries.map(\.value) ?? []).flatMap(strings)
-        }
-        var references: [String: [StorageKey]] = [:]
-        for step in self.steps where step.item.action == .blocked || self.failures[step.edit.key] != nil {
-            var counts: [String: Int] = [:]
-            for (value, sign) in [(step.edit.before.value, -1), (step.edit.during.last ?? [], 1)] {
-                let members = (try? DecodedObject(value, revision: nil))?.node.mapping?.entries ?? []
-                for member in members where !["metadata", "status"].contains(member.key) {
-                    for string in strings(in: member.value) { counts[string, default: 0] += sign }
-                }
-            }
-            for (string, count) in counts where count > 0 { references[string, default: []].append(step.edit.key) }
-        }
-        return references
+    /// The edits that ``write()`` undoes.
+    var dueEdits: [StorageKey: Incident.Edit] {
+        Dictionary(self.steps.filter { $0.item.action == .revert }.map { ($0.edit.key, $0.edit) }) { $1 }
     }
 
     func plans(_ key: StorageKey) -> Bool { self.planned.contains(key) }
 
-    /// - Parameter autoscalers: Those of the period. The current ones are added.
-    mutating func plan(_ edits: [Incident.Edit], autoscalers: Autoscalers = Autoscalers()) async throws {
+    /// - Parameters:
+    ///   - autoscalers: Those of the period. The current ones are added.
+    ///   - creations: The objects to remove. The scaling by an autoscaler among them is undone with it.
+    mutating func plan(
+        _ edits: [Incident.Edit], autoscalers: Autoscalers = Autoscalers(), removing creations: [Incident.Creation] = []
+    ) async throws {
         guard !edits.isEmpty else { return }
         let layout = self.request.layout
         var all = autoscalers
-        try await self.live.forEachObject(ofKind: Autoscalers.kind) { all.add($0, value: $1.value) }
+        try await self.live.forEachObject(ofKind: Autoscalers.kind) { key, stored in
+            let isRemoved = creations.contains { $0.object.key == key && ObjectContent(stored.value).isSame(as: $0.content) }
+            if !isRemoved { all.add(key, value: stored.value) }
+        }
         self.autoscalers = all
         for name in Set(edits.compactMap(\.key.definitionName)) {
             let stored = try await self.live.value(of: layout.key(.definitions, name: name))
@@ -161,7 +154,7 @@ struct UndoReverts: Sendable {
         try await self.recorder.writer.retrying { () async throws(EtcdError) in try await self.live.values(of: keys) }
     }
 
-    private func merge(_ edit: Incident.Edit, into value: [UInt8]?, assumesAutoscaler: Bool = false) -> ObjectMerge {
+    func merge(_ edit: Incident.Edit, into value: [UInt8]?, assumesAutoscaler: Bool = false) -> ObjectMerge {
         let mayBeAutoscaled =
             assumesAutoscaler || self.autoscalers.mayTarget(ObjectSummary(key: edit.key, value: edit.before.value))
         return ObjectMerge(
@@ -213,8 +206,8 @@ struct UndoReverts: Sendable {
                 self.merge(step.edit, into: existing?.value, assumesAutoscaler: true).leftAlone != merge.leftAlone
             {
                 step.warnings.append(
-                    "The scaling of \(edit.key.argument) is undone too, because it has no HorizontalPodAutoscaler. If another "
-                        + "autoscaler scaled it, choose a period without that, or edit the output of -o patch.")
+                    "The scaling of \(edit.key.argument) is undone too, because no HorizontalPodAutoscaler remains for it. "
+                        + "If another autoscaler scaled it, choose a period without that, or edit the output of -o patch.")
             }
             step.size = edit.before.key.count + (merge.value?.count ?? 0)
             if self.request.showsPatches == true { self.addPatch(merge, to: &step) }

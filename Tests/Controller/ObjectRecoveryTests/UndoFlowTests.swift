@@ -147,6 +147,56 @@ struct UndoFlowTests {
         }
     }
 
+    @Test("A created object stays if a later object depends on it, and so does what it refers to")
+    func laterDependents() async throws {
+        try await ObjectCluster.run { cluster in
+            try await cluster.put("deployments/shop/old", "spec: {secretName: none}")
+            let first = cluster.revision + 1
+            for name in ["chained", "free", "reverted", "used"] { try await cluster.put("secrets/shop/\(name)") }
+            try await cluster.put("deployments/shop/old", "spec: {secretName: reverted}")
+            try await cluster.put("deployments/shop/web", "spec: {secretName: free}")
+            try await cluster.put("example.com/zones/shop/owner", "spec: {password: chained}")
+            let request = self.undo(first, in: cluster) { $0.removesCreated = true }
+            try await cluster.put("replicasets/shop/web-1", owners: ["deployments/shop/web"], "spec: {secretName: free}")
+            try await cluster.put("secrets/shop/child", owners: ["example.com/zones/shop/owner"])
+            try await cluster.put("deployments/shop/later", "spec: {containers: [{name: web, secretRef: {name: used}}]}")
+            let (plan, result) = try await cluster.recover(request)
+            #expect(plan.names(.remove).sorted() == ["free", "reverted", "web"] && result?.removed == 3)
+            #expect(plan.names(.blocked).sorted() == ["chained", "owner", "used"])
+            #expect(result?.lost.compactMap(\.command).count == 3)
+        }
+    }
+
+    @Test("The scaling by a created autoscaler is undone with it", arguments: [true, false])
+    func createdAutoscaler(isRemoved: Bool) async throws {
+        try await ObjectCluster.run { cluster in
+            let path = "deployments/shop/web"
+            try await cluster.put(path, "spec: {replicas: 5}")
+            try await cluster.put("horizontalpodautoscalers/shop/a", "spec: {scaleTargetRef: {kind: Deployment, name: web}}")
+            try await cluster.put(path, "metadata: {managedFields: [{manager: a, subresource: scale}]}, spec: {replicas: 1}")
+            try await cluster.recover(self.undo(cluster.revision - 1, in: cluster) { $0.removesCreated = isRemoved })
+            #expect(try await cluster.object(path)["spec"]?["replicas"] == .int(isRemoved ? 5 : 1))
+        }
+    }
+
+    @Test("A plan explains a replaced object, a restored node port and an immutable object")
+    func explanations() async throws {
+        try await ObjectCluster.run { cluster in
+            let (replaced, frozen, service) = ("configmaps/shop/a", "configmaps/shop/b", "services/specs/shop/c")
+            for path in [replaced, frozen] { try await cluster.put(path, "data: {a: good}") }
+            try await cluster.put(service, "spec: {type: NodePort, ports: [{port: 80, nodePort: 31234}]}")
+            let first = cluster.revision + 1
+            try await cluster.delete(replaced)
+            try await cluster.put(replaced, uid: "second", "data: {a: bad}")
+            try await cluster.put(frozen, "data: {a: bad}, immutable: true")
+            try await cluster.put(service, "spec: {type: ClusterIP, ports: [{port: 80}]}")
+            let plan = try await cluster.recover(self.undo(first, in: cluster)).plan
+            #expect(plan.warnings.contains { $0.contains("kubectl delete configmaps/a -n shop") })
+            #expect(plan.warnings.contains { $0.contains("node port") })
+            #expect(plan.objects.contains { $0.reason?.contains("immutable now") == true })
+        }
+    }
+
     @Test("Undoing a record keeps a restored owner that has adopted its orphans since")
     func adoptionAfterRecovery() async throws {
         try await ObjectCluster.run { cluster in

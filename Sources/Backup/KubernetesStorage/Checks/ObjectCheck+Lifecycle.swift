@@ -16,7 +16,9 @@ extension ObjectCheck {
         guard let owners = write.owners, let first = write.object.owners.first,
             !owners.contains(where: { cluster.contains($0) && cluster.objects[$0.key]?.isTerminating == false })
         else { return nil }
-        let cause = owners.isEmpty ? "was deleted before it: undelete that instead" : "is gone, terminating or re-created"
+        let cause =
+            owners.isEmpty
+            ? "was deleted before it: undelete that instead, even if it exists again" : "is gone, terminating or re-created"
         return "its owner \(first.kind.lowercased())/\(first.name) \(cause)"
     }
 }

@@ -8,7 +8,12 @@ extension ObjectCheck {
         guard let (earlier, current) = write.versions else { return nil }
         let fields = ProtectedField.all(of: write.object.key.resource.kind, current: current)
         return fields.first { $0.conflicts(earlier[path: $0.path], current[path: $0.path]) }.map {
-            "its field \($0.path.joined(separator: ".")) has changed since, and cannot safely be changed back. "
+            let field = $0.path.joined(separator: ".")
+            if current["immutable"]?.bool == true {
+                return "it is immutable now, so its field \(field) cannot be changed back. "
+                    + "Re-create it from the output of `objects get --for-apply` with `kubectl replace --force`"
+            }
+            return "its field \(field) cannot safely be changed back. "
                 + "To revert other fields, edit and apply the output of `objects get --for-apply`"
         }
     }

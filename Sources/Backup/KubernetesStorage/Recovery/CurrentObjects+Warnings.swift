@@ -28,9 +28,6 @@ extension CurrentObjects {
         }
         let jobs = objects.filter(\.isUnfinishedJob).map(\.key.name)
         if !jobs.isEmpty { warnings.append("These Jobs had not finished, and run again: \(jobs.joined(separator: ", ")).") }
-        if objects.contains(where: { $0.key.resource == .services }) {
-            warnings.append("A new Service can take a restored one's address or node port until kube-apiserver's next repair.")
-        }
         return warnings
     }
 
@@ -66,6 +63,11 @@ extension CurrentObjects {
         }
         for backend in object.backends where backend.isForCustomResources && !self.mayRespond(backend.service) {
             risks.append("\(key.argument) rejects writes of its custom resources until \(backend.service.argument) is ready.")
+        }
+        if key.resource == .services,
+            !object.isReadable || self.objects[key].map({ Set($0.allocations).isSuperset(of: object.allocations) }) != true
+        {
+            risks.append("A new Service can take a restored one's address or node port until kube-apiserver's next repair.")
         }
         if object.details == .webhookWithURL {
             risks.append("Check that the URLs of \(key.argument) respond, or the requests that it matches are rejected.")

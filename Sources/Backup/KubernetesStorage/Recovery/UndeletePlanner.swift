@@ -13,6 +13,10 @@ package struct UndeletePlanner: Sendable {
         case skip(reason: String)
         /// It cannot come back.
         case blocked(reason: String)
+
+        /// Another object has its name.
+        package static let nameTaken = Decision.blocked(reason: Decision.nameTakenReason)
+        fileprivate static let nameTakenReason = "its name was re-created, and the new object is left as it is"
     }
 
     /// An object of the scope.
@@ -343,8 +347,7 @@ package struct UndeletePlanner: Sendable {
             if object.key.isContainer, !existing.isTerminating {
                 return .skip(reason: "it was re-created. The new one stays as it is, and gets the earlier contents")
             }
-            let reason = "its name was re-created, and the new object is left as it is"
-            return self.claims[index] == nil ? .blocked(reason: reason) : .skip(reason: reason)
+            return self.claims[index] == nil ? .nameTaken : .skip(reason: Decision.nameTakenReason)
         }
         if object.isUnreadablyChanged(in: existing) {
             return .blocked(
