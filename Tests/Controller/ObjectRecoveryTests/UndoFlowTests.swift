@@ -285,7 +285,10 @@ struct UndoFlowTests {
         let disk = SimulatedDisk(seed: 1)
         try disk.makeDirectory("/cluster/.object-records")
         try disk.open("/cluster/.object-records/1.jsonl", .createNew)
-            .write(try Repository.read("Tests/Project/EndToEndTests/Stored/3a60e93.record.jsonl"), at: 0)
+            .write(
+                Array(
+                    TemporaryDirectory.readText(Repository.path("Tests/Project/EndToEndTests/Stored/3a60e93.record.jsonl")).utf8
+                ), at: 0)
         let record = try RecoveryRecords(in: "/cluster", disk).read("1")
         #expect(record.header.startRevision == 370 && record.objects.count == 9 && record.footer != nil)
     }
