@@ -36,7 +36,7 @@ package struct BuiltDatabase: Sendable, Hashable {
         try RecoveryError.onDisk { () throws(DiskError) in
             try disk.syncFile(at: self.path)
             try disk.rename(self.path, to: path)
-            try disk.syncDirectory(parentDirectory(of: path))
+            for name in [path, self.path] { try disk.syncDirectory(parentDirectory(of: name)) }
         }
         var kept = self
         kept.path = path
