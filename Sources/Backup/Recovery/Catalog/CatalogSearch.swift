@@ -225,12 +225,15 @@ final class CatalogSearch {
         return limits + notes + (self.visited.isEmpty ? ["no backup covers this period"] : [])
     }
 
-    /// Whether no WAL leads on from the end of a path. In an external cluster's archive, a gap also begins a new timeline.
-    func endsAtGap(_ path: RecoveryPath) -> Bool {
-        guard path.gap == nil else { return true }
+    /// Returns a test of whether no WAL leads on from the end of a path. In an external cluster's archive, a gap also begins a
+    /// new timeline. The test has its own copy of the catalog, because it runs while a walk changes the reader.
+    func makeGapTest() -> (RecoveryPath) -> Bool {
         let catalog = self.reader.catalog
-        guard path.unit.continuesInNextTimeline, catalog.timelines.last?.clusterID != path.clusterID else { return false }
-        return catalog[path.clusterID]?.snapshots.last?.lastEntry == path.snapshot?.lastEntry
+        return { path in
+            guard path.gap == nil else { return true }
+            guard path.unit.continuesInNextTimeline, catalog.timelines.last?.clusterID != path.clusterID else { return false }
+            return catalog[path.clusterID]?.snapshots.last?.lastEntry == path.snapshot?.lastEntry
+        }
     }
 
     /// Why the last walk may have missed a deletion that exists.

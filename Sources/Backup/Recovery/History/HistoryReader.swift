@@ -428,7 +428,7 @@ package final class HistoryReader {
         in keys: KeyRange, during period: HistoryPeriod, substitute: PastState? = nil, _ visit: (Change) -> Void
     ) throws(RecoveryError) -> Bool {
         var scan = ChangeScan(keys: keys, period: period)
-        func endsAtGap(_ path: RecoveryPath?) -> Bool { path.flatMap { self.catalog?.endsAtGap($0) } ?? false }
+        let endsAtGap = self.catalog?.makeGapTest() ?? { _ in false }
         func isEnough(_ listed: ListedPath) -> Bool { listed.covers(period, endsAtGap: endsAtGap(listed.path)) }
         try self.forEachPart(in: period, newestFirst: false, isEnough: isEnough) { part throws(RecoveryError) in
             switch part {
@@ -441,7 +441,7 @@ package final class HistoryReader {
                 // A database of its own leaves the last state valid.
                 files.writer = try DataDirectoryWriter("\(self.scratch).changes", disk: files.disk)
                 defer { try? files.writer.abandon() }
-                try scan.read(files, endsAtGap: endsAtGap(part.path), visit)
+                try scan.read(files, endsAtGap: part.path.map(endsAtGap) ?? false, visit)
             }
             return !scan.isFinished
         }
