@@ -1,8 +1,8 @@
-# A standby of the cluster "orders" at another site. See docs/guides/standby.md.
+# A standby of the cluster "invoices" at another site. See docs/guides/standby.md.
 apiVersion: quorate.dev/v1alpha1
 kind: EtcdCluster
 metadata:
-  name: orders
+  name: invoices
 spec:
   standby:
     store:                           # the other site's store, or a copy of it; only read

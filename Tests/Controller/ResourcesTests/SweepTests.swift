@@ -60,7 +60,7 @@ import YAML
             for other in ["certFile", "keyFile"] where other != end { text += margin + "\(other): a.pem\n" }
         }
         if field.hasSuffix("options.heartbeatInterval") { text += margin + "electionTimeout: 50s\n" }
-        if field.hasPrefix("spec.backup.store.s3."), !field.hasSuffix(".bucket") { text += "        bucket: backups\n" }
+        if field.contains(".store.s3."), !field.hasSuffix(".bucket") { text += "        bucket: backups\n" }
         if field.hasSuffix("clientService.nodePort") { text += margin + "type: NodePort\n" }
         if field.hasSuffix("s3.kmsKeyId") { text += margin + "serverSideEncryption: aws:kms\n" }
         if field.hasSuffix("heartbeat.interval") { text += margin + "urlFile: url\n" }
@@ -79,6 +79,8 @@ import YAML
         }
         if field.hasPrefix("spec.auth.jwt."), !field.hasSuffix(".secretName") { text += margin + "secretName: jwt\n" }
         if field.hasPrefix("spec.auth.jwt") { text += "    rootPasswordSecret: {name: root}\n  runtime: {kubernetes: {}}\n" }
+        if field == "spec.standby.maxLag" { text += "    store: {directory: {path: /source}}\n" }
+        if field.hasPrefix("spec.standby") { text += "  backup: {}\n" }
         if field.hasPrefix("spec.runtime.hosts") { text += "  tls: {}\n" }
         return text
     }
@@ -120,6 +122,8 @@ import YAML
                 "spec.backup.store.s3.caSecret", "spec.external", "spec.external.endpoints", "spec.external.clientSecret",
                 "spec.external.passwordSecret", "spec.backup.heartbeat", "spec.backup.heartbeat.urlSecret",
                 "spec.backup.encryption", "spec.backup.encryption.recipients", "spec.backup.encryption.identitySecret",
+                "spec.standby", "spec.standby.store", "spec.standby.store.s3", "spec.standby.store.s3.credentialsSecret",
+                "spec.standby.store.s3.caSecret",
                 // An authority is its own.
                 "spec.bootstrap.adopt.authority.caFile",
                 "spec.runtime.kubernetes.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution",
