@@ -224,6 +224,15 @@ struct BackupAccountTests {
         marked.observed.archives.segments = [segment]
         #expect(BackupAccount.report(marked).stored?.latest.seconds == now.seconds - 40)
 
+        // A snapshot that overtakes the backlog does not make the time before it restorable.
+        var (overtaken, later) = (input, snapshot)
+        later.name = "later"
+        later.uri += "-later"
+        later.labels.takenAt = now - .seconds(5)
+        later.contents.raftIndex = first + 10
+        overtaken.observed.snapshots?.snapshots.append(later)
+        #expect(BackupAccount.report(overtaken).stored?.latest.seconds == now.seconds - 40)
+
         archive.position.index = first + 12
         (archive.completeUntil, archive.lacksSince) = (now, nil)
         input.observed.archive = archive

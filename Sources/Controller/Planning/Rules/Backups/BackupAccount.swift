@@ -213,9 +213,12 @@ package enum BackupAccount {
         guard builder.spec.backup?.archive != nil || ClusterPaths(builder.cluster).backups.isInBucket else { return }
         // While the store cannot be listed, what the status said of it last still holds.
         let recorded = builder.status.backup.recoveryWindow.map { Timestamp(seconds: $0.latest.seconds) }
-        guard let stored = (self.parts(of: builder.storedPoints).all.map(\.latest) + [recorded].compactMap(\.self)).max() else {
-            return
-        }
+        let own = self.parts(of: builder.storedPoints)
+        guard let end = (own.periods.map(\.latest) + [recorded, own.all.first?.latest].compactMap(\.self)).max() else { return }
+        // After an outage, a snapshot can reach the store while the WAL before it is still only in the spool.
+        let stored = own.all.map(\.latest).filter { time in
+            !parts.periods.contains { max($0.earliest, end) < min($0.latest, time) }
+        }.reduce(end, max)
         report.stored = RecoveryWindow(earliest: min(window.earliest, stored), latest: min(window.latest, stored))
         report.unsent = builder.unsentLog
     }
