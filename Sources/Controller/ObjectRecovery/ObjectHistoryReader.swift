@@ -220,6 +220,30 @@ package struct ObjectHistoryReader {
         return notes + [.list(report: ListReport(revision: state.revision, objects: items, totalObjects: found.count))]
     }
 
+    /// Kubernetes creates the ServiceAccount `default` of a new namespace while kubectl does, and kubectl may lose that race.
+    /// So it is exported with its namespace only if it was edited, or must precede a token Secret.
+    private func defaultAccounts(
+        among objects: [(summary: ObjectSummary, row: PastState.Row)], in state: PastState
+    ) throws(RecoveryError) -> (unneeded: Set<StorageKey>, isAnyKept: Bool) {
+        let namespaces = Set<String?>(objects.map(\.summary.key).filter { $0.resource == .namespaces }.map(\.name))
+        let inside = objects.filter { namespaces.contains($0.summary.key.namespace) }
+        let accounts = inside.filter { $0.summary.isNamespaceDefault && $0.summary.key.resource.kind == "ServiceAccount" }
+        var needed: Set<String?> = []
+        try state.read((accounts + inside.filter { $0.summary.key.resource.kind == "Secret" }).map(\.row)) { stored in
+            guard let key = self.request.layout.parse(stored.key) else { return }
+            let node = try? DecodedObject(stored.value, revision: nil).cleanedForApply().node
+            let (labels, annotations) = (node?["metadata"]?["labels"], node?["metadata"]?["annotations"])
+            if key.resource.kind == "Secret" {
+                if annotations?["kubernetes.io/service-account.name"]?.string == "default" { needed.insert(key.namespace) }
+            } else if labels != nil || annotations != nil || node?.mapping?.keys.sorted() != ["apiVersion", "kind", "metadata"]
+            {
+                needed.insert(key.namespace)
+            }
+        }
+        let unneeded = accounts.map(\.summary.key).filter { !needed.contains($0.namespace) }
+        return (Set(unneeded), unneeded.count < accounts.count)
+    }
+
     /// Namespaces and CRDs come first.
     private func export(
         _ found: [(summary: ObjectSummary, row: PastState.Row)], from state: PastState
@@ -231,6 +255,12 @@ package struct ObjectHistoryReader {
             let byKey = Dictionary(found.map { ($0.summary.key, $0) }) { $1 }
             objects = selection.objects.compactMap { byKey[$0.key] }
             remarks = selection.notes
+            let (unneeded, isAnyKept) = try self.defaultAccounts(among: objects, in: state)
+            objects.removeAll { unneeded.contains($0.summary.key) }
+            if isAnyKept {
+                remarks.append(
+                    "Kubernetes creates the ServiceAccount default too; if kubectl reports AlreadyExists, apply again")
+            }
         }
         guard !objects.isEmpty else {
             let reasons = ["no object matches at revision \(state.revision)"] + remarks

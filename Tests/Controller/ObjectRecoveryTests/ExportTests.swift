@@ -4,6 +4,20 @@ import YAML
 
 @Suite("Exporting objects for kubectl apply")
 struct ExportTests {
+    @Test("A new namespace's default ServiceAccount is exported only if needed", arguments: ["plain", "edited", "token"])
+    func defaultAccount(kind: String) async throws {
+        try await ObjectCluster.run { cluster in
+            try await cluster.put("namespaces/shop")
+            try await cluster.put("serviceaccounts/shop/default", kind == "edited" ? "imagePullSecrets: [{name: a}]" : "")
+            let annotation = "metadata: {annotations: {kubernetes.io/service-account.name: default}}"
+            try await cluster.put("secrets/shop/a", kind == "token" ? annotation : "")
+            var request = ObjectRequest(.export)
+            request.isForApply = true
+            let count = try cluster.read(request).count { if case .object = $0 { true } else { false } }
+            #expect(count == (kind == "plain" ? 2 : 3))
+        }
+    }
+
     @Test("Nothing runs again, what no controller brings back is kept, and each object follows what it needs")
     func selectionAndOrder() async throws {
         try await ObjectCluster.run { cluster in
