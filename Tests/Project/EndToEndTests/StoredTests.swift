@@ -41,6 +41,13 @@ extension EndToEnd {
             let stored = try await status()
             #expect(stored.hibernation?.raftIndex == 8 && stored.members.allSatisfy { $0.pid == nil })
 
+            // The lag shows that this controller reports it. A rebuild would have replaced the lock file.
+            try await poll(every: .milliseconds(200), "the replica is open") {
+                let replica = try await status().backup.replica
+                return replica?.phase == .following && replica?.revision == 5 && replica?.lagSeconds ?? 0 > 3600 ? () : nil
+            }
+            #expect(try await stage.output("find", ".", "-path", "*/.replica/lock", "-mmin", "+60") != "")
+
             // Only a standby depends on the contents of the record.
             let standby = """
                 {"apiVersion": "quorate.dev/v1alpha1", "kind": "EtcdCluster", "metadata": {"name": "second"}, "spec": {
@@ -60,9 +67,8 @@ extension EndToEnd {
             let etcdctl = [stage.tools.etcdctl, "--endpoints=\(cluster.endpoints.joined(separator: ","))"]
             #expect(try await stage.output(etcdctl + ["get", "--prefix", "h/"]) == "h/1\nlast\n")
 
-            // A rebuilt replica would have lost its history.
             let plan = try await stage.quorate("restore", "orders", "--before-delete", "h/2")
-            #expect(plan.exitCode == 3 && plan.text.contains(".replica: revisions up to 3"), "\(plan.text)")
+            #expect(plan.exitCode == 3 && plan.text.contains("revision 3: h/2 was last deleted by revision 4"), "\(plan.text)")
             #expect(try await status().backup.replica?.lastMismatch == nil)
         }
 
