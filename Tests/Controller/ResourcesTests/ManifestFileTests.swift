@@ -63,7 +63,7 @@ import YAML
     }
 
     @Test(arguments: [
-        ("smallest", ["scratch"]), ("orders", ["orders"]), ("fullest", ["fullest"]), ("standby", ["orders"]),
+        ("smallest", ["scratch"]), ("orders", ["orders"]), ("fullest", ["fullest"]), ("standby", ["invoices"]),
         ("restore-into-new", ["orders-copy"]), ("s3", ["payments"]), ("kubernetes", ["orders"]),
         ("two-clusters", ["sessions", "inventory"]), ("adopt", ["adopted"]), ("adopt-on-kubernetes", ["carts"]),
         ("external", ["control-plane"]), ("external-on-kubernetes", ["control-plane"]),
