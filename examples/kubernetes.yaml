@@ -57,6 +57,14 @@ spec:
         labelSelector: {matchLabels: {quorate.dev/cluster: orders}}
       labels: {team: storage}
       annotations: {example.com/owner: storage}
+      additionalMetadata:            # for pods, PVCs, Services, Secrets and the PodDisruptionBudget
+        labels: {cost-center: shop}
+        annotations: {example.com/contact: storage@example.com}
+      podTemplate:                   # sidecars.yaml also adds containers and volumes
+        spec:
+          containers:
+          - name: member
+            env: [{name: TZ, value: UTC}]
       clientService:
         type: LoadBalancer           # for clients outside Kubernetes; default: ClusterIP
         annotations: {example.com/internal: "true"}

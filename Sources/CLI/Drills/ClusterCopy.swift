@@ -48,6 +48,12 @@ extension EtcdCluster {
         if self.spec.runtime.kubernetes?.labels.isEmpty == false {
             notes.append("The copy's pods lack the labels of spec.runtime.kubernetes, so that no Service selects them.")
         }
+        if self.spec.runtime.kubernetes?.additionalMetadata != nil {
+            notes.append("The copy lacks additionalMetadata, so that no Service or DNS record leads to it.")
+        }
+        if self.spec.runtime.kubernetes?.podTemplate != nil {
+            notes.append("The copy lacks podTemplate, whose containers may write to what the original uses.")
+        }
         copy.spec.deletionPolicy = .delete
         return (copy, notes)
     }
@@ -113,7 +119,7 @@ extension KubernetesRuntimeSpec {
     /// Keeps a copy's pods out of every Service of the original. Placement rules that select the original's pods select the
     /// copy's instead: otherwise an anti-affinity would keep the copy off all nodes that the original runs on.
     fileprivate mutating func isolate(as copy: String, from original: String) {
-        let values = Set([original] + self.labels.values)
+        let values = Set([original] + self.labels.values).union((self.additionalMetadata?.labels ?? [:]).values)
         let selector = Node.mapping(["matchLabels": .mapping(["quorate.dev/cluster": .string(copy)])])
         func selectsOriginal(_ node: Node) -> Bool {
             if let text = node.string { return values.contains(text) }
@@ -130,6 +136,8 @@ extension KubernetesRuntimeSpec {
         if let node = self.affinity?.node { self.affinity?.node = rewritten(node) }
         if let node = self.topologySpreadConstraints?.node { self.topologySpreadConstraints?.node = rewritten(node) }
         self.labels = [:]
+        self.additionalMetadata = nil
+        self.podTemplate = nil
         self.clientService = ClientServiceSpec()
     }
 }

@@ -250,6 +250,9 @@ extension PodConfiguration {
         self.serviceAccountName = spec.serviceAccountName
         self.labels = spec.labels
         self.annotations = spec.annotations
+        self.podTemplate = spec.podTemplate?.json
+        self.additionalLabels = spec.additionalMetadata?.labels
+        self.additionalAnnotations = spec.additionalMetadata?.annotations
         self.clientServiceType = spec.clientService.type.rawValue
         self.clientServiceAnnotations = spec.clientService.annotations
         self.clientServiceNodePort = spec.clientService.nodePort

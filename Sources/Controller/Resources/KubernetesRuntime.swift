@@ -23,8 +23,28 @@ public struct KubernetesRuntimeSpec: Sendable, Hashable {
     public var labels: [String: String] = [:]
     public var annotations: [String: String] = [:]
     public var clientService = ClientServiceSpec()
+    /// Containers, environment variables and volumes that are added to the members' pods.
+    package var podTemplate: PodPart?
+    package var additionalMetadata: AdditionalMetadataSpec?
 
     public init() {}
+}
+
+/// Labels and annotations for a cluster's pods, PVCs, Services, Secrets and PodDisruptionBudget.
+package struct AdditionalMetadataSpec: Sendable, Hashable {
+    package var labels: [String: String] = [:]
+    package var annotations: [String: String] = [:]
+
+    package init() {}
+
+    /// Whether the operator sets this key, or Kubernetes binds volumes, routes Services or confines containers by it.
+    package static func isReserved(_ key: String) -> Bool {
+        let prefixes = [
+            "quorate.dev/", "pv.kubernetes.io/", "volume.kubernetes.io/", "volume.beta.kubernetes.io/",
+            "service.kubernetes.io/", "container.apparmor.security.beta.kubernetes.io/",
+        ]
+        return key == "app.kubernetes.io/managed-by" || prefixes.contains { key.hasPrefix($0) }
+    }
 }
 
 /// When a node pulls the image of a member's pod, in Kubernetes' words.

@@ -67,8 +67,15 @@ public final class KubernetesClient: Sendable {
     /// Has the server validate and admit an object, and store nothing.
     /// - Throws: `alreadyExists` only after the object was admitted.
     public func dryRunCreate(_ kind: KubernetesKind, _ object: Node) async throws(KubernetesError) {
+        try await self.dryRunCreate(kind, object, isStrict: false)
+    }
+
+    /// - Parameter isStrict: Whether unknown fields are refused instead of dropped.
+    package func dryRunCreate(_ kind: KubernetesKind, _ object: Node, isStrict: Bool) async throws(KubernetesError) {
+        var query = ["dryRun": "All"]
+        if isStrict { query["fieldValidation"] = "Strict" }
         let path = kind.path(namespace: object["metadata"]?["namespace"]?.string)
-        _ = try await self.write(kind, "POST", path, kind.named(object), query: ["dryRun": "All"])
+        _ = try await self.write(kind, "POST", path, kind.named(object), query: query)
     }
 
     /// Puts an object in the place of the one whose `resourceVersion` it has.

@@ -33,8 +33,10 @@ package struct KeysSecret: KeysBackup {
         let (namespace, name) = (cluster.metadata.namespace, Self.name(cluster))
         let secret = Node.ownSecret(
             name, namespace, [Self.field: record.storedBytes()], labels: [Self.clusterLabel: cluster.metadata.name])
+        let metadata = cluster.spec.runtime.kubernetes?.additionalMetadata
+        let new = AdditionalMetadata(labels: metadata?.labels, annotations: metadata?.annotations).added(to: secret)
         do throws(KubernetesError) {
-            _ = try await isThere ? self.client.merge(.secret, namespace, name, secret) : self.client.create(.secret, secret)
+            _ = try await isThere ? self.client.merge(.secret, namespace, name, secret) : self.client.create(.secret, new)
         } catch { throw Self.failure(cluster, error.message) }
     }
 

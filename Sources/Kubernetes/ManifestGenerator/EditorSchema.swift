@@ -31,6 +31,7 @@ package enum EditorSchema {
             fields["x-kubernetes-int-or-string"] = nil
             fields["type"] = ["integer", "string"]
         }
+        fields["x-kubernetes-preserve-unknown-fields"] = nil
         for key in ["items", "additionalProperties"] { fields[key] = fields[key].map(self.converted) }
         if let properties = fields["properties"]?.mapping {
             fields["properties"] = .mapping(Mapping(properties.entries.map { ($0.key, self.converted($0.value)) }))

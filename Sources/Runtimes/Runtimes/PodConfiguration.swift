@@ -37,6 +37,11 @@ public struct PodConfiguration: Sendable, Hashable, Codable {
     package var clientServiceNodePort: Int?
     /// The client Service's `loadBalancerSourceRanges`; nil for all sources.
     package var clientServiceSourceRanges: [String]?
+    /// JSON of the spec's `podTemplate`.
+    package var podTemplate: String?
+    /// The spec's `additionalMetadata`.
+    package var additionalLabels: [String: String]?
+    package var additionalAnnotations: [String: String]?
 
     public init(image: String, storageSize: Int64) {
         self.image = image

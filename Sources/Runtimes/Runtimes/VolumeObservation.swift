@@ -4,6 +4,10 @@ public struct VolumeObservation: Sendable, Hashable {
     public var waiting: [WaitingClaim] = []
     /// Why Kubernetes did not accept the last change to the client Service.
     package var clientServiceFailure: String?
+    /// Why Kubernetes did not accept `additionalMetadata` on an existing object.
+    package var metadataFailure: String?
+    /// At most one for each member.
+    package var pendingContainers: [PendingContainer] = []
     /// The members that the client Service does not use yet: their pod is not ready, or not labelled as a voter.
     package var membersOutOfService: [String] = []
     /// The storage classes of the claims, by name; nil while they are not known.
@@ -74,5 +78,32 @@ public struct VolumeClass: Sendable, Hashable {
         self.name = name
         self.deletesVolumes = deletesVolumes
         self.ignoresZones = ignoresZones
+    }
+}
+
+/// A sidecar or init container of a member's pod for which a rolling restart must wait.
+package struct PendingContainer: Sendable, Hashable {
+    /// In order of severity.
+    package enum State: Sendable, Hashable, Comparable {
+        /// Ready, but too briefly to rule out a crash at startup.
+        case justStarted
+        /// Ready again, shortly after it exited.
+        case restarted
+        case notReady
+        /// The kubelet has tried to run it, and is backing off.
+        case failing
+    }
+
+    package var member: String
+    package var name: String
+    package var state: State
+    /// For example, `the sidecar proxy of orders-1 is not ready`.
+    package var reason: String
+
+    package init(member: String, name: String, state: State, reason: String) {
+        self.member = member
+        self.name = name
+        self.state = state
+        self.reason = reason
     }
 }

@@ -31,6 +31,36 @@ import YAML
         #expect(cluster.document["spec"]?["runtime"]?["process"] == nil)
     }
 
+    @Test(arguments: [
+        ("nodeName: a", "unknown field"), ("hostNetwork: true", "unknown field"),
+        ("automountServiceAccountToken: true", "unknown field"),
+        ("volumes: [{name: a, hostPath: {path: /srv}}]", "hostPath is not allowed"),
+        ("volumes: [{name: a, projected: {sources: [{serviceAccountToken: {}}]}}]", "serviceAccountToken is not allowed"),
+        ("volumes: [{name: a, persistentVolumeClaim: {claimName: data-orders-1}}]", "like a member's"),
+        ("volumes: [{name: data, emptyDir: {}}]", "the operator uses"),
+        ("initContainers: [{name: install-agent, image: a}]", "the operator uses"),
+        ("initContainers: [{name: a, image: a}], containers: [{name: a, image: a}]", "used twice"),
+        ("containers: [{image: a}]", "name is required"), ("containers: [{name: etcd, env: []}]", "use the name member"),
+        ("containers: [{name: member, command: [a]}]", "command is not allowed"),
+        ("containers: [{name: member, envFrom: []}]", "envFrom is not allowed"),
+        ("containers: [{name: member, env: {A: b}}]", "must be a list"),
+        ("containers: [{name: member, env: [{name: ETCD_DATA_DIR}]}]", "spec.options"),
+        ("containers: [{name: member, env: [{name: TMPDIR}]}]", "depends on it"),
+        ("volumes: [{name: a}], containers: [{name: member, volumeMounts: [{name: a, mountPath: //data/a}]}]", "overlaps"),
+        ("volumes: [{name: a}], containers: [{name: member, volumeMounts: [{name: a, mountPath: /var}]}]", "overlaps"),
+        ("containers: [{name: a, image: a, volumeMounts: [{name: data, mountPath: /a}]}]", "readOnly: true"),
+        ("containers: [{name: a, image: a, volumeMounts: [{name: identity, readOnly: true}]}]", "a volume of the template"),
+        ("containers: [{name: a, image: a, ports: [{containerPort: 2379}]}]", "the member's port client"),
+        ("containers: [{name: a, image: a, ports: [{containerPort: 80, hostPort: 80}]}]", "hostPort is not allowed"),
+        ("containers: [{name: a, image: a, livenessProbe: {tcpSocket: {host: a.invalid}}}]", "must not set host"),
+        ("containers: [{name: a, image: a, securityContext: {privileged: true}}]", "must be false"),
+        ("containers: [{name: a, image: a, securityContext: {capabilities: {add: [CHOWN]}}}]", "only NET_BIND_SERVICE"),
+    ])
+    func templatesAreRestricted(spec: String, message: String) {
+        let errors = Self.read("podTemplate: {spec: {\(spec)}}").errors
+        #expect(errors.count == 1 && errors[0].contains(message), "\(errors)")
+    }
+
     @Test func partsAreAsInPods() {
         #expect(Self.whole.resources?.json == #"{"limits":{"memory":"2Gi"},"requests":{"cpu":"500m","memory":"1Gi"}}"#)
         #expect(Self.whole.imagePullSecrets?.json == #"[{"name":"registry"}]"#)
@@ -48,6 +78,8 @@ import YAML
         ("tolerations: [{efect: NoSchedule}]", "did you mean effect?"),
         ("topologySpreadConstraints: [{maxSkew: 1, whenUnsatisfiable: DoNotSchedule}]", "[0].topologyKey: required"),
         ("storage: {size: 10}", "must be 64Mi or more"),
+        ("additionalMetadata: {labels: {quorate.dev/role: voter}}", "is reserved"),
+        ("additionalMetadata: {annotations: {volume.kubernetes.io/selected-node: a}}", "is reserved"),
         ("imagePullSecrets: [registry]", "must be a mapping"),
         ("clientService: {type: loadbalancer}", "did you mean LoadBalancer?"),
         ("clientService: {nodePort: 32379}", "requires type: NodePort or LoadBalancer"),

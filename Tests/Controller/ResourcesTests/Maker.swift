@@ -186,6 +186,8 @@ struct Maker {
         pods.tolerations = self.maybe { _ in whole.tolerations } ?? nil
         pods.imagePullSecrets = self.maybe { _ in whole.imagePullSecrets } ?? nil
         pods.securityContext = self.maybe { _ in whole.securityContext } ?? nil
+        pods.podTemplate = self.maybe { _ in whole.podTemplate } ?? nil
+        pods.additionalMetadata = self.maybe { _ in whole.additionalMetadata } ?? nil
         pods.priorityClassName = self.maybe { $0.label() }
         pods.serviceAccountName = self.maybe { $0.label() }
         for _ in 0..<2 { pods.nodeSelector[self.pick(["a", "example.com/x_y"])] = self.pick(["", "true"]) }

@@ -66,6 +66,7 @@ import YAML
         ("smallest", ["scratch"]), ("orders", ["orders"]), ("fullest", ["fullest"]), ("standby", ["invoices"]),
         ("restore-into-new", ["orders-copy"]), ("s3", ["payments"]), ("kubernetes", ["orders"]),
         ("two-clusters", ["sessions", "inventory"]), ("adopt", ["adopted"]), ("adopt-on-kubernetes", ["carts"]),
+        ("sidecars", ["catalog"]),
         ("external", ["control-plane"]), ("external-on-kubernetes", ["control-plane"]),
     ])
     func examplesAreRead(name: String, clusters: [String]) throws {
@@ -98,7 +99,7 @@ import YAML
         let targets = all.filter { $0.hasPrefix("spec.bootstrap.restore.target.") }
         #expect(targets.count == 5 && targets.intersection(shown).count == 1)
         // What stands there as in a pod is Kubernetes' own: one use of it is enough.
-        let parts = ["affinity", "topologySpreadConstraints", "tolerations", "securityContext"].map {
+        let parts = ["affinity", "topologySpreadConstraints", "tolerations", "securityContext", "podTemplate"].map {
             "spec.runtime.kubernetes.\($0)"
         }
         #expect(parts.allSatisfy { part in shown.contains { $0.hasPrefix(part) } })

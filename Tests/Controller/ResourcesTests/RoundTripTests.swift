@@ -55,6 +55,7 @@ import YAML
         // What stands as in a pod is kept as it is, whatever is in it.
         let asInPods = [
             "affinity", "tolerations", "topologySpreadConstraints", "resources", "imagePullSecrets", "securityContext",
+            "podTemplate",
         ]
         let others = missing.filter { path in
             !asInPods.contains { path.hasPrefix("etcdclusters.yaml spec.runtime.kubernetes.\($0)") }

@@ -156,6 +156,12 @@ extension Conditions {
             return members.isEmpty ? nil : self.make("AllMembersUpdated", .false, reason, "\(names): \(message)")
         }
         let storageClass = self.builder.spec.runtime.kubernetes?.storage.storageClass ?? ""
+        if let container = self.builder.input.observed.volumes?.pendingContainers.first {
+            return self.make("AllMembersUpdated", .false, Self.notUpdated, "Waiting for a pod: \(container.reason).")
+        }
+        if let failure = self.builder.input.observed.volumes?.metadataFailure {
+            return self.make("AllMembersUpdated", .false, "MetadataRefused", "additionalMetadata is not applied: \(failure)")
+        }
         let asFound = self.view.listed.filter { self.builder.differsFromSpecEngine($0) }
         return condition(self.view.listed.filter(\.isAdopted), Self.notUpdated, "still a member of the adopted cluster.")
             ?? condition(

@@ -24,6 +24,12 @@ extension MembershipRules {
         if let failure = self.input.observed.volumes?.clientServiceFailure {
             self.block("Update the client Service", failure, until: "Kubernetes accepts spec.runtime.kubernetes.clientService")
         }
+        if let failure = self.input.observed.volumes?.metadataFailure {
+            self.block(
+                "Update labels and annotations", failure, until: "Kubernetes accepts spec.runtime.kubernetes.additionalMetadata"
+            )
+        }
+        self.reportPendingContainers()
         for request in WaitingClaim.Request.allCases {
             guard let refusal = self.refusal(of: request) else { continue }
             if !self.cluster.status.blocked.contains(where: { $0.action == request.rawValue && !$0.goesOnByItself }) {

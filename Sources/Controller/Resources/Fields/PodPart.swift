@@ -55,6 +55,9 @@ enum PodSchema {
     /// An amount as Kubernetes writes it: `500m`, `2`, `10Gi`.
     static let amount: Node = .mapping(["x-kubernetes-int-or-string": true, "pattern": .string(ResourceAmount.pattern)])
 
+    /// An object whose fields the schema does not list, such as a container.
+    static let anyObject: Node = .mapping(["type": "object", "x-kubernetes-preserve-unknown-fields": true])
+
     /// Holds a value to its schema.
     /// - Returns: The value, its keys sorted: Kubernetes gives them back in that order.
     static func read(_ node: Node, _ schema: Node, _ reading: inout Reading) -> Node {
@@ -90,6 +93,7 @@ enum PodSchema {
 
     private static func readObject(_ node: Node, _ schema: Node, _ reading: inout Reading) -> Node {
         guard let mapping = node.mapping else { return self.refuse(node, "must be a mapping", &reading) }
+        if schema["x-kubernetes-preserve-unknown-fields"] != nil { return self.normalized(node) }
         let properties = schema["properties"]?.mapping
         for name in schema["required"]?.sequence?.compactMap(\.string) ?? [] where mapping[name] == nil {
             reading.descend(name) { $0.fail(node.mark, "required") }
@@ -107,6 +111,18 @@ enum PodSchema {
             }
         }
         return .mapping(Mapping(entries.sorted { $0.0 < $1.0 }))
+    }
+
+    /// Sorts keys and drops null fields. Fractions become strings, since a pod has them only as quantities.
+    private static func normalized(_ node: Node) -> Node {
+        switch node.value {
+        case .mapping(let mapping):
+            let entries = mapping.entries.filter { !$0.value.isNull }.sorted { $0.key < $1.key }
+            return .mapping(Mapping(entries.map { ($0.key, self.normalized($0.value)) }))
+        case .sequence(let items): return .sequence(items.map { self.normalized($0) })
+        case .float: return .string(node.source ?? String(decoding: node.json(), as: UTF8.self))
+        default: return node
+        }
     }
 
     /// Numbers become texts, as Kubernetes writes them: `cpu: 0.5` and `cpu: "0.5"` are the same.

@@ -39,6 +39,12 @@ extension KubernetesRuntimeSpec: Fielded {
             "Additional annotations for the members' pods.", isOmitted: self.annotations.isEmpty)
         list.field(
             "clientService", &self.clientService, .object, "The Service NAME-client, through which clients reach the members.")
+        list.field("podTemplate", &self.podTemplate, .part(PodSchema.template), Self.note(PodSchema.template))
+        list.field(
+            "additionalMetadata", &self.additionalMetadata, .object,
+            "Labels and annotations for the cluster's pods, PVCs, Services, Secrets and PodDisruptionBudget. A change restarts "
+                + "no pod.")
+        list.rule("podTemplate", message: self.podTemplate.flatMap { PodTemplateRules($0.node).violations.first })
         list.rule("resources", message: self.excess)
         list.warning("resources", message: self.tinyMemory)
     }
@@ -68,6 +74,23 @@ extension KubernetesRuntimeSpec: Fielded {
             return "\(kind) has \(text) of memory, too little for a member to start\(meant)"
         }
         return nil
+    }
+}
+
+extension AdditionalMetadataSpec: Fielded {
+    package static var blank: AdditionalMetadataSpec { AdditionalMetadataSpec() }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field(
+            "labels", &self.labels, .map(of: .labelValue, key: Self.keyComplaint), "Labels for each of the cluster's objects.",
+            isOmitted: self.labels.isEmpty)
+        list.field(
+            "annotations", &self.annotations, .map(of: .text, key: Self.keyComplaint),
+            "Annotations for each of the cluster's objects.", isOmitted: self.annotations.isEmpty)
+    }
+
+    private static func keyComplaint(_ key: String) -> String? {
+        self.isReserved(key) ? "is reserved for the operator or Kubernetes: choose another key" : labelKeyComplaint(key)
     }
 }
 

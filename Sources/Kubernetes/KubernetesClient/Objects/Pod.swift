@@ -14,6 +14,8 @@ package struct Pod: Sendable {
         fileprivate let node: Node
         package var name: String? { self.node["name"]?.string }
         package var args: [String] { (self.node["args"]?.sequence ?? []).compactMap(\.string) }
+        /// Whether an init container is a sidecar.
+        package var restartsAlways: Bool { self.node["restartPolicy"]?.string == "Always" }
         /// `requests` and `limits`.
         package var resources: Node? { self.node["resources"] }
     }
@@ -29,6 +31,10 @@ package struct Pod: Sendable {
         fileprivate let node: Node
         package var name: String? { self.node["name"]?.string }
         package var started: Bool? { self.node["started"]?.bool }
+        package var isReady: Bool { self.node["ready"]?.bool == true }
+        package var isRunning: Bool { self.node["state"]?["running"] != nil }
+        /// In RFC 3339 format, by the node's clock.
+        package var runningSince: String? { self.node["state"]?["running"]?["startedAt"]?.string }
         /// Nil while the container runs.
         package var stopped: ContainerState? {
             (self.node["state"]?["waiting"] ?? self.node["state"]?["terminated"]).map(ContainerState.init)
@@ -42,6 +48,7 @@ package struct Pod: Sendable {
 
     package var nodeName: String? { self.node["spec"]?["nodeName"]?.string }
     package var containers: [Container] { (self.node["spec"]?["containers"]?.sequence ?? []).map(Container.init) }
+    package var initContainers: [Container] { (self.node["spec"]?["initContainers"]?.sequence ?? []).map(Container.init) }
     package var phase: Phase { Phase(rawValue: self.node["status"]?["phase"]?.string ?? "Pending") ?? .unknown }
     package var reason: String? { self.node["status"]?["reason"]?.string }
     package var message: String? { self.node["status"]?["message"]?.string }

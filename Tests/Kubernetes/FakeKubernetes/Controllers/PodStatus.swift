@@ -29,8 +29,34 @@ enum PodStatus {
             ])
         }
         pod.set(.sequence(statuses), "status", "containerStatuses")
+        if case .running = run.state, self.applyContainerFaults(to: &pod) { isReady = false }
         self.set("ContainersReady", isReady, of: &pod, now: now)
         self.set("Ready", isReady, of: &pod, now: now)
+    }
+
+    /// Makes added containers fail by their image: `hanging` for an init container, `crashing` or `missing` for a sidecar.
+    /// - Returns: Whether one fails.
+    private static func applyContainerFaults(to pod: inout Node) -> Bool {
+        var statuses = pod.at("status", "containerStatuses")?.sequence ?? []
+        let hanging = pod.at("spec", "initContainers")?.sequence?.first { $0["image"] == "hanging" }
+        if let name = hanging?["name"] {
+            let status: Node = .mapping(["name": name, "state": .mapping(["running": .mapping([:])])])
+            pod.set(.sequence([status]), "status", "initContainerStatuses")
+        }
+        let reasons = ["crashing": "CrashLoopBackOff", "missing": "ImagePullBackOff"]
+        var hasFault = false
+        for index in statuses.indices {
+            guard let reason = hanging != nil ? "PodInitializing" : reasons[statuses[index]["image"]?.string ?? ""] else {
+                continue
+            }
+            statuses[index].set(.mapping(["waiting": .mapping(["reason": .string(reason)])]), "state")
+            statuses[index].set(.bool(false), "ready")
+            // A pod is pending until each of its containers has started once.
+            if reason != "CrashLoopBackOff" { pod.set("Pending", "status", "phase") }
+            hasFault = true
+        }
+        pod.set(.sequence(statuses), "status", "containerStatuses")
+        return hasFault
     }
 
     /// Sets a condition. Its time changes only with its status.

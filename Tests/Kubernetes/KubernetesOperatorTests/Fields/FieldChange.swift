@@ -134,12 +134,14 @@ struct FieldChange {
                 "tolerations": "[{operator: Exists}]", "imagePullSecrets": "[{name: pull}]", "priorityClassName": "high",
                 "serviceAccountName": "etcd", "labels": "{team: a}", "annotations": "{team: a}",
                 "nodeSelector": "{kubernetes.io/hostname: node-1}", "resources.requests": "{cpu: 1}",
+                "additionalMetadata.labels": "{team: b}", "additionalMetadata.annotations": "{team: b}",
                 "resources.limits": "{cpu: 2}", "clientService.type": "LoadBalancer", "clientService.annotations": "{team: a}",
             ])
         + changes(
             of: "runtime.kubernetes.clientService", .objects,
             given: "runtime: {kubernetes: {clientService: {type: LoadBalancer}}}",
             ["nodePort": "32379", "loadBalancerSourceRanges": "[192.0.2.0/24]"]) + [
+            Self("runtime.kubernetes.podTemplate", "{spec: {containers: [{name: a, image: a}]}}", .objects, isWhole: true),
             Self("runtime.kubernetes.affinity", "{podAntiAffinity: {}}", .objects, isWhole: true),
             Self("runtime.kubernetes.securityContext", "{runAsUser: 7}", .objects, isWhole: true),
         ]

@@ -57,6 +57,8 @@ final class PodDeployment: Deployment {
         self.controller = try ChildProcess("/usr/sbin/ip", command, output: "\(self.workspace.site)/controller.log")
     }
 
+    func pod(_ name: String) -> Node? { self.cluster?.api.object(.pod, Workspace.namespace, name) }
+
     func killController() { self.controller?.killAndWait() }
 
     func destroy(_ members: [MemberStatus]) {

@@ -26,6 +26,8 @@ final class Story {
     /// Further fields of `spec.backup`, each on a line of its own.
     var backupFields: [String] = []
     var bootstrap = "{mode: Auto}"
+    /// Replaces the deployment's `spec.runtime`.
+    var runtime: String?
 
     var external: ExternalDeployment? { self.deployment as? ExternalDeployment }
 
@@ -41,6 +43,7 @@ final class Story {
             "shorten the compaction retention, and revert": self.revertCompactionEdit,
             "replace a member": self.replaceMember,
             "restart the members": self.restartMembers,
+            "customize the pods": self.customizePods,
             "restart the controller": self.restartController,
             "report ignored requests": self.reportIgnoredRequests,
             "unmount the store": self.unmountStore,
@@ -202,7 +205,7 @@ final class Story {
             spec:
               replicas: \(self.replicas)
               engine: {type: \(self.configuration.has(.etcd) ? "Etcd" : "Native"), version: "3.5"}
-              runtime: \(self.deployment.runtimeSpec)
+              runtime: \(self.runtime ?? self.deployment.runtimeSpec)
               \(members)
               maintenance: \(self.maintenance)
               \(self.configuration.usesTLS ? "tls: \(self.deployment.tlsSpec)" : "")

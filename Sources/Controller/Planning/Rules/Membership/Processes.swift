@@ -119,6 +119,8 @@ extension MembershipRules {
                 isTransient: true)
             return nil
         }
+        due = self.restartable(of: due, toDo: what)
+        guard !due.isEmpty else { return nil }
         let remedy = "you set spec.engine to the engine with the correct data, and run: quorate restart \(self.name)"
         if changesEngine, case .notYet(let turn) = self.requireMatchingData(for: what, remedy: remedy) {
             // A requested restart goes ahead once the result is known: it is the way back, too.
