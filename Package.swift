@@ -157,7 +157,7 @@ let tests: KeyValuePairs<String, [Module]> = [
     "Etcd": [
         Module("BoltTests", "Bolt Platform TestSupport"),
         Module("ChaosTests", "EtcdAPI EtcdClient EtcdWire Linearizability Platform TestSupport"),
-        Module("EtcdClientTests", "EtcdAPI EtcdClient EtcdWire Platform TestSupport NIOCore NIOHPACK"),
+        Module("EtcdClientTests", "EtcdAPI EtcdClient EtcdWire Platform TestSupport NIOCore NIOHPACK NIOPosix"),
         Module("GatewayTests", "EtcdWire Gateway Platform", exclude: ["Answers"]),
         Module("MemberCoreTests", "Bolt Domain EtcdWire MemberCore Platform Raft Store WriteAheadLog"),
         Module(

@@ -8,6 +8,7 @@ internal import NIOCore
 internal import NIOHTTP1
 internal import NIOPosix
 internal import NIOSSL
+internal import Platform
 internal import S3
 internal import Synchronization
 
@@ -77,8 +78,7 @@ struct HTTPS3Transport: S3Transport {
         if error as? NIOSSLExtraError == .failedToValidateHostname {
             return "its certificate is for another host name; correct the endpoint"
         }
-        // BoringSSL's reason has no typed form.
-        guard error is NIOSSLError, "\(error)".contains("CERTIFICATE_VERIFY_FAILED") else { return nil }
+        guard TLSFailure(error) == .untrustedPeer else { return nil }
         return "its certificate is not signed by a trusted CA, or has expired; set caSecret, caFile or AWS_CA_BUNDLE"
     }
 

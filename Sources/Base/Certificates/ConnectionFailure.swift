@@ -16,14 +16,13 @@ package enum ConnectionFailure {
         case ChannelError.eof, ChannelError.ioOnClosedChannel, ChannelError.alreadyClosed, ChannelError.inputClosed,
             ChannelError.outputClosed, NIOSSLError.uncleanShutdown:
             return "it closed the connection"
-        case NIOSSLError.handshakeFailed(.sslError(let stack)) where stack.contains(.eofDuringHandshake):
-            return "it closed the connection during the TLS handshake"
-        case let error as NIOSSLExtraError where error == .failedToValidateHostname:
-            return "its certificate is for other hosts"
-        default:
-            // NIOSSL exposes this error only by its name.
-            let isUntrusted = "\(error)".contains("CERTIFICATE_VERIFY_FAILED")
-            return isUntrusted ? "its certificate has expired, or its CA is not trusted" : HandshakeFailure.reason(error)
+        default: break
+        }
+        return switch TLSFailure(error) {
+        case .closedDuringHandshake: "it closed the connection during the TLS handshake"
+        case .wrongHostname: "its certificate is for other hosts"
+        case .untrustedPeer: "its certificate has expired, or its CA is not trusted"
+        default: HandshakeFailure.reason(error)
         }
     }
 }

@@ -1,6 +1,5 @@
 package import Certificates
 package import Domain
-internal import NIOSSL
 
 extension TLSFiles {
     /// What the flags of a client name; nil where they name nothing.
@@ -21,15 +20,14 @@ extension TLSFiles {
 
 /// Why a controller and a command did not agree on TLS, and which flag helps; nil where an error is about something else.
 package func refusalOfTLS(_ error: any Error) -> String? {
-    if let error = error as? NIOSSLExtraError, error == .failedToValidateHostname {
+    let failure = TLSFailure(error)
+    if failure == .wrongHostname {
         return "has a certificate for other host names: use one of them in --server"
     }
-    let text = "\(error)"
-    if text.contains("CERTIFICATE_VERIFY_FAILED") {
+    if failure == .untrustedPeer {
         return "is not trusted: its certificate has expired, or --cacert is not its CA"
     }
     guard let reason = HandshakeFailure.reason(error) else { return nil }
-    let remedy =
-        reason.contains("does not use TLS") ? "use http://HOST:PORT" : "give a client certificate with --cert and --key"
+    let remedy = failure == .plaintextPeer ? "use http://HOST:PORT" : "give a client certificate with --cert and --key"
     return "cannot be reached: \(reason); \(remedy)"
 }

@@ -6,6 +6,7 @@ internal import NIOCore
 internal import NIOHTTP1
 internal import NIOSSL
 package import Operator
+internal import Platform
 
 /// Reads `/metrics` and other paths of members over HTTP, as the credentials say where they speak TLS.
 package struct HTTPMetricsReader: MetricsReader, HTTPProbe {
@@ -18,7 +19,8 @@ package struct HTTPMetricsReader: MetricsReader, HTTPProbe {
     package init() {}
 
     package func metrics(at endpoint: String, as credentials: ClientCredentials?) async -> [UInt8]? {
-        guard case .response(200, let body) = await self.get("\(endpoint)/metrics", as: credentials), !Task.isCancelled
+        let base = SocketURL(endpoint).flatMap { $0.usesTLS ? nil : "http+unix://\(PercentEncoding.component($0.path))" }
+        guard case .response(200, let body) = await self.get("\(base ?? endpoint)/metrics", as: credentials), !Task.isCancelled
         else { return nil }
         return body
     }
@@ -38,9 +40,8 @@ package struct HTTPMetricsReader: MetricsReader, HTTPProbe {
         } catch let error as HTTPClientError where [.deadlineExceeded, .connectTimeout, .tlsHandshakeTimeout].contains(error) {
             return .timedOut
         } catch {
-            // NIOSSL exposes the alert only by its name.
-            let alerts = ["ALERT_BAD_CERTIFICATE", "ALERT_UNKNOWN_CA", "ALERT_CERTIFICATE_"]
-            return alerts.contains { "\(error)".contains($0) } ? .certificateRejected : .failed
+            if case .certificateRejected = TLSFailure(error) { return .certificateRejected }
+            return .failed
         }
     }
 }

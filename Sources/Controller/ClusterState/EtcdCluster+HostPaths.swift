@@ -27,6 +27,7 @@ extension EtcdCluster {
         add("spec.engine.binaryDirectory", paths.cluster.engine.binaryDirectory)
         for (name, field) in ExternalSpec.fileFields { add("spec.external.\(name)", paths.external?[keyPath: field]) }
         for path in paths.external?.hostFiles ?? [] { add("spec.external.hostFiles", path) }
+        for url in paths.external?.endpoints ?? [] { add("spec.external.endpoints", SocketURL(url)?.path) }
         var stores = [("spec.backup.store", paths.backups)] + paths.copies.map { ($0.field, $0.store) }
         if let source = paths.standbySource { stores.append(("spec.standby.store", source)) }
         for (field, store) in stores {

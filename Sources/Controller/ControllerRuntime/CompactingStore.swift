@@ -176,5 +176,5 @@ extension CompactingStore: ForwardingStore {
 
 extension EtcdError {
     /// Whether the store has reached its quota. etcd says so too of the one write that reached it, though it made that one.
-    var isNoSpace: Bool { self.code == .resourceExhausted && self.message.hasSuffix("database space exceeded") }
+    var isNoSpace: Bool { self.kind == .noSpace }
 }

@@ -139,7 +139,7 @@ extension EtcdError {
         switch self.code {
         case .invalidArgument, .notFound: true
         // gRPC's own limit; a full database has the same code.
-        case .resourceExhausted: self.message.contains("larger than max")
+        case .resourceExhausted: self.kind == .messageTooLarge
         default: false
         }
     }

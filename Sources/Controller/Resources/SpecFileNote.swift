@@ -78,21 +78,27 @@ public struct SpecFileNote: Sendable, Hashable {
 
     /// In what a cluster is otherwise than its file wants it, a sentence for each field. A field that the file leaves out is
     /// wanted at its default.
-    public func differences(from cluster: EtcdCluster) -> [String] {
+    public func differences(from cluster: EtcdCluster) -> [String] { self.fieldDifferences(from: cluster).map(\.message) }
+
+    /// The same, each with the path of its field, such as `spec.replicas`. A withdrawn pin has no path.
+    package func fieldDifferences(from cluster: EtcdCluster) -> [(path: String?, message: String)] {
         guard let spec = self.spec, var wanted = try? EtcdClusterSpec.read(stored: spec, file: self.file) else { return [] }
         var present = cluster.declared.spec
         present.engine.complete(from: cluster.spec.engine)
         wanted.engine.complete(from: cluster.spec.engine)
         wanted.runtime.complete(from: cluster.spec.runtime)
-        var differences: [String] = []
+        var differences: [(path: String?, message: String)] = []
         SpecStatement.compare(wanted.written, present.written, ["spec"]) { path, there, here in
             let left = self.lines[path] == nil ? ", which omits it" : ""
-            differences.append(
-                "\(path) is \(Self.words(here)), and \(Self.words(there)) in \(self.file):\(self.line(of: path))\(left)")
+            let message =
+                "\(path) is \(Self.words(here)), and \(Self.words(there)) in \(self.file):\(self.line(of: path))\(left)"
+            differences.append((path, message))
         }
         let pinned = PinRequest(in: cluster.metadata).pinned
         return differences
-            + self.pins.filter { !pinned.contains($0) }.map { "the pin of \($0) is withdrawn, but still in \(self.file)" }
+            + self.pins.filter { !pinned.contains($0) }.map {
+                (nil, "the pin of \($0) is withdrawn, but still in \(self.file)")
+            }
     }
 
     private static func words(_ value: Node?) -> String {

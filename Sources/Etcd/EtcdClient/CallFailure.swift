@@ -15,7 +15,7 @@ struct CallFailure: Error {
 
     /// An error that the server responded with.
     init(response error: EtcdError) {
-        self.init(EtcdError(error.code, error.message, isUnsent: Self.refusals.contains(error.message)))
+        self.init(EtcdError(error.code, error.message, isUnsent: Self.refusals.contains(error.kind)))
     }
 
     init(connectionTo endpoint: Endpoint, _ code: EtcdError.Code = .unavailable, _ reason: String, isUnsent: Bool = false) {
@@ -43,7 +43,5 @@ struct CallFailure: Error {
     }
 
     /// Errors that etcd returns before it proposes anything, although their code leaves that open.
-    private static let refusals: Set<String> = [
-        "etcdserver: rpc not supported for learner", "etcdserver: unhealthy cluster", "etcdserver: not capable",
-    ]
+    private static let refusals: Set<EtcdError.Kind?> = [.notSupportedForLearner, .unhealthyCluster, .notCapable]
 }

@@ -3,6 +3,7 @@ internal import EtcdWire
 internal import NIOCore
 internal import NIOHPACK
 internal import NIOHTTP2
+internal import Platform
 
 /// One gRPC call on one HTTP/2 stream: sends a request, and buffers the responses until ``read()`` takes them.
 ///
@@ -12,6 +13,8 @@ final class CallHandler: ChannelDuplexHandler, @unchecked Sendable {
     typealias InboundIn = HTTP2Frame.FramePayload
     typealias OutboundIn = HTTP2Frame.FramePayload
     typealias OutboundOut = HTTP2Frame.FramePayload
+
+    private static let userAgent = "quorate/\(Version.number)"
 
     private let transport: MemberTransport
     private let path: String
@@ -76,11 +79,36 @@ final class CallHandler: ChannelDuplexHandler, @unchecked Sendable {
         }
     }
 
+    /// The first message of a call that stays open. The request stream ends after it, and the status is ignored.
+    ///
+    /// etcd's grpc-proxy cancels a call as soon as its requests end. A reset would end the call too, but etcd's metrics would
+    /// count it as failed.
+    func readFirst() -> EventLoopFuture<ByteBuffer> {
+        self.read().flatMapThrowing { messages in
+            guard let first = messages.first else { throw self.invalidResponse("no response") }
+            // Later, because the frames that are being read may close the stream.
+            self.transport.eventLoop.execute {
+                let end = HTTP2Frame.FramePayload.Data(data: .byteBuffer(ByteBuffer()), endStream: true)
+                self.context?.writeAndFlush(Self.wrapOutboundOut(.data(end)), promise: nil)
+            }
+            return first
+        }
+    }
+
+    /// Fails the call if the server will not process its stream. Even a write can then be repeated.
+    func failIfExcluded(by goAway: GoAway) {
+        guard let id = try? self.context?.channel.syncOptions?.getOption(HTTP2StreamChannelOptions.streamID),
+            id > goAway.lastStreamID
+        else { return }
+        self.fail(CallFailure(connectionTo: self.transport.endpoint, .unavailable, goAway.reason, isUnsent: !self.hasResponse))
+    }
+
     /// Ends the call and resets its stream, unless it has ended.
     func fail(_ failure: CallFailure) {
         guard !self.isFinished else { return }
         var failure = failure
         if self.request != nil { failure.error.isUnsent = true }
+        if failure.isConnectionLost, let route = self.transport.route { failure.error.message += " (\(route))" }
         // The frames that are being read may have closed the stream already, and resetting it then would end the connection.
         if let stream = self.context?.channel { stream.eventLoop.execute { stream.close(promise: nil) } }
         self.finish(.failure(failure))
@@ -145,7 +173,7 @@ final class CallHandler: ChannelDuplexHandler, @unchecked Sendable {
         let endpoint = self.transport.endpoint
         var headers: HPACKHeaders = [
             ":method": "POST", ":scheme": endpoint.scheme.rawValue, ":authority": endpoint.authority, ":path": self.path,
-            "content-type": "application/grpc", "te": "trailers",
+            "content-type": "application/grpc", "te": "trailers", "user-agent": Self.userAgent,
         ]
         if let timeout = self.options.timeout {
             // gRPC allows eight digits. Rounding up lets the local timer fire first.
@@ -166,10 +194,7 @@ final class CallHandler: ChannelDuplexHandler, @unchecked Sendable {
     }
 
     private func reset(by code: HTTP2ErrorCode) {
-        // A refused stream has not been processed (RFC 9113, 8.7).
-        let isRefused = code == .refusedStream
-        let reason = isRefused ? "it refused the call" : "it reset the call with HTTP/2 error \(code.networkCode)"
-        self.fail(CallFailure(connectionTo: self.transport.endpoint, .unavailable, reason, isUnsent: isRefused))
+        self.fail(CallFailure(reset: code, by: self.transport.endpoint))
     }
 
     private func finish(_ outcome: Result<Void, CallFailure>) {

@@ -1,9 +1,15 @@
-/// A member's client URL: `http://host:port`.
+internal import Platform
+
+/// A member's client URL: `http://host:port`, or `unix:///path`.
 public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
     public var scheme: Scheme
     /// A name or an address; an IPv6 address without its brackets.
     public var host: String
+    /// Zero for a Unix domain socket.
     public var port: Int
+    private let socket: SocketURL?
+
+    var socketPath: String? { self.socket?.path }
 
     /// How bytes travel.
     public enum Scheme: String, Hashable, Sendable {
@@ -12,11 +18,20 @@ public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
 
     /// Reads a URL. The scheme may be left out, as with `etcdctl --endpoints`, and is `http` then.
     public init(_ url: String) throws(EndpointError) {
+        let socket = SocketURL(url)
+        self.socket = socket
+        if let socket {
+            guard socket.path.utf8.count < 108 else { throw EndpointError(url, "a socket's path can have at most 107 bytes") }
+            self.scheme = socket.usesTLS ? .https : .http
+            self.host = socket.serverName
+            self.port = 0
+            return
+        }
         var rest = url[...]
         self.scheme = .http
         if let separator = rest.firstRange(of: "://") {
             guard let scheme = Scheme(rawValue: rest[..<separator.lowerBound].lowercased()) else {
-                throw EndpointError(url, "the scheme must be http or https")
+                throw EndpointError(url, "the scheme must be http or https, or unix or unixs with a path")
             }
             self.scheme = scheme
             rest = rest[separator.upperBound...]
@@ -32,10 +47,13 @@ public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
         self.host = try Self.host(rest[..<colon], of: url)
     }
 
-    public var description: String { "\(self.scheme.rawValue)://\(self.authority)" }
+    public var description: String { self.socket?.description ?? "\(self.scheme.rawValue)://\(self.authority)" }
 
     /// The host and port, as in a URL.
-    var authority: String { self.host.contains(":") ? "[\(self.host)]:\(self.port)" : "\(self.host):\(self.port)" }
+    var authority: String {
+        guard self.socket == nil else { return "localhost" }
+        return self.host.contains(":") ? "[\(self.host)]:\(self.port)" : "\(self.host):\(self.port)"
+    }
 
     private static func port(_ text: Substring) -> Int? {
         guard text.utf8.allSatisfy({ (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }), let port = Int(text) else {

@@ -47,11 +47,8 @@ extension GRPCConnection {
         guard self.hasLogin else { return { _ in nil } }
         return { response in
             guard response.canceled, response.created else { return nil }
-            // etcd writes its error as Go prints it: `rpc error: code = … desc = …`.
-            let reason = response.cancelReason.split(separator: " desc = ", maxSplits: 1).last.map(String.init) ?? ""
-            let isDenied = reason.hasSuffix("permission denied")
-            let error = EtcdError(isDenied ? .permissionDenied : .unauthenticated, reason)
-            return error.needsLogin || isDenied ? error : nil
+            let error = EtcdError(watchCancelReason: response.cancelReason)
+            return error.needsLogin || error.kind == .permissionDenied ? error : nil
         }
     }
 }

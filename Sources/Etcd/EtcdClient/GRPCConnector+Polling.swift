@@ -15,7 +15,8 @@ extension GRPCConnector: StatusPoller {
         Self.pollingLoop.execute {
             do {
                 let member = try self.channel(to: Target(Endpoint(endpoint), as: credentials))
-                poll.start(member, over: try MemberTransport(to: member.target, on: Self.pollingLoop) { poll.end() })
+                let transport = try MemberTransport(to: member.target, on: Self.pollingLoop, dialer: self.dialer) { poll.end() }
+                poll.start(member, over: transport)
             } catch {
                 poll.end()
             }

@@ -4,12 +4,13 @@ internal import Synchronization
 
 /// Opens connections to real clusters, over gRPC. Connections to the same endpoint share one HTTP/2 connection.
 public final class GRPCConnector: EtcdConnector {
+    let dialer: Dialer
     private let configuration: Configuration
     private let state = Mutex(State())
 
     /// How connections are kept.
     public struct Configuration: Sendable {
-        /// For watches and snapshots, which have no deadline: pings find out that the member is gone.
+        /// Pings keep a load balancer from closing the connection of a long call, and detect a dead member under a stream.
         public var keepalive = Keepalive()
         /// An endpoint that was not used for this long is removed.
         public var idleLimit = Duration.seconds(600)
@@ -17,11 +18,11 @@ public final class GRPCConnector: EtcdConnector {
         public init() {}
     }
 
-    /// HTTP/2 pings on a stream's connection.
+    /// HTTP/2 pings on a connection with a call in progress.
     public struct Keepalive: Sendable, Hashable {
         /// Between pings. Servers close connections that ping more often than they allow: etcd allows one in 5 s.
         public var time = Duration.seconds(10)
-        /// Without a response within this time, the member counts as gone.
+        /// Without a response within this time, a watch or snapshot fails. Other calls wait for their deadline.
         public var timeout = Duration.seconds(5)
 
         public init() {}
@@ -40,8 +41,13 @@ public final class GRPCConnector: EtcdConnector {
         var credentials: ClientCredentials?
     }
 
-    public init(_ configuration: Configuration = Configuration()) {
+    public convenience init(_ configuration: Configuration = Configuration()) {
+        self.init(configuration, dialer: Dialer(keepalive: configuration.keepalive))
+    }
+
+    init(_ configuration: Configuration, dialer: Dialer) {
         self.configuration = configuration
+        self.dialer = dialer
     }
 
     public func connect(
@@ -69,7 +75,7 @@ public final class GRPCConnector: EtcdConnector {
         let channel = self.state.withLock { state -> MemberChannel? in
             guard !state.isClosed else { return nil }
             if let channel = state.channels[target] { return channel }
-            let channel = MemberChannel(to: target) { [weak self] in await self?.newToken(for: $0) }
+            let channel = MemberChannel(to: target, dialer: self.dialer) { [weak self] in await self?.newToken(for: $0) }
             state.channels[target] = channel
             return channel
         }
@@ -93,7 +99,7 @@ public final class GRPCConnector: EtcdConnector {
 
     /// A connection of its own for one stream.
     func openStream(to target: Target) throws(CallFailure) -> MemberTransport {
-        let transport = try MemberTransport(to: target, keepalive: self.configuration.keepalive)
+        let transport = try MemberTransport(to: target, dialer: self.dialer, pingTimeout: self.configuration.keepalive.timeout)
         let isClosed = self.state.withLock { state in
             if !state.isClosed { state.streams[ObjectIdentifier(transport)] = transport }
             return state.isClosed

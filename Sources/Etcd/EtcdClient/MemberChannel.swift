@@ -5,6 +5,7 @@ internal import Synchronization
 /// The connection that all unary calls to one endpoint share, and when the endpoint last failed.
 final class MemberChannel: Sendable {
     let target: GRPCConnector.Target
+    private let dialer: Dialer
     private let login: MemberLogin?
     /// Gets a new token for the same user from another member.
     private let borrow: @Sendable (MemberChannel) async -> String?
@@ -32,8 +33,12 @@ final class MemberChannel: Sendable {
     /// A connection that was unused for this long is replaced, because a NAT or firewall may have dropped it silently.
     private static let maxIdleTime = Duration.seconds(300)
 
-    init(to target: GRPCConnector.Target, borrow: @escaping @Sendable (MemberChannel) async -> String? = { _ in nil }) {
+    init(
+        to target: GRPCConnector.Target, dialer: Dialer = Dialer(),
+        borrow: @escaping @Sendable (MemberChannel) async -> String? = { _ in nil }
+    ) {
         self.target = target
+        self.dialer = dialer
         self.login = target.credentials?.user.map { MemberLogin($0) }
         self.borrow = borrow
         self.state = Mutex(State())
@@ -91,7 +96,8 @@ final class MemberChannel: Sendable {
                 guard let used, failure.isConnectionLost else { throw failure }
                 // The next call connects anew, and nothing keeps trying to reach a member that may never come back.
                 self.leave { $0.number == used.connection.number }
-                guard failure.error.code == .unavailable, failure.isRepeatable, !used.isNew else { throw failure }
+                let isBroken = failure.error.code == .unavailable || failure.error.isStreamReset
+                guard isBroken, failure.isRepeatable, !used.isNew else { throw failure }
             }
         }
     }
@@ -111,7 +117,7 @@ final class MemberChannel: Sendable {
             state.made += 1
             let number = state.made
             let transport = try MemberTransport(
-                to: self.target, onClosing: { [weak self] in self?.leave { $0.number == number } })
+                to: self.target, dialer: self.dialer, onClosing: { [weak self] in self?.leave { $0.number == number } })
             let connection = Shared(number: number, transport: transport, calls: 1)
             state.connections.append(connection)
             return (connection, true)
@@ -210,8 +216,7 @@ extension MemberChannel {
                 } catch {
                     // A learner checks no passwords. It learns tokens from the log, and a snapshot contains none, so it needs
                     // one that is issued after it has joined.
-                    guard error.error.message.hasSuffix("rpc not supported for learner"), let token = await self.borrow(self)
-                    else {
+                    guard error.error.kind == .notSupportedForLearner, let token = await self.borrow(self) else {
                         throw error.error
                     }
                     return token

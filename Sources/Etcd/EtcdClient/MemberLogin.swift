@@ -80,7 +80,7 @@ final class MemberLogin: Sendable {
         do throws(EtcdError) {
             return .success(.token(try await ask(AuthenticateRequest(name: self.user.name, password: self.user.password))))
         } catch {
-            let hasNoUsers = error.message.hasSuffix("authentication is not enabled") || error.code == .unimplemented
+            let hasNoUsers = error.kind == .authNotEnabled || error.code == .unimplemented
             return hasNoUsers ? .success(.nothing) : .failure(error)
         }
     }

@@ -7,10 +7,12 @@ extension MemberTransport {
     func call<Request: WireMessage, Response: WireMessage>(
         _ method: Method<Request, Response>, _ request: Request, _ options: CallOptions
     ) async throws(CallFailure) -> Response {
+        var options = options
+        if method.staysOpenUntilResponse { options.staysOpen = true }
         let call = CallHandler(method.path, request, options, over: self)
         let message = try await self.wait(for: call) {
             call.start()
-            return call.readOne()
+            return method.staysOpenUntilResponse ? call.readFirst() : call.readOne()
         }
         return try Self.decode(message, of: call)
     }

@@ -13,7 +13,8 @@ final class MemberTransport: @unchecked Sendable {
     let endpoint: Endpoint
     let eventLoop: any EventLoop
     private let security: ClientSecurity?
-    private let keepalive: GRPCConnector.Keepalive?
+    private let dialer: Dialer
+    private let pingTimeout: Duration?
     private var onClosing: (@Sendable () -> Void)?
     private var channel: (any Channel)?
     private var multiplexer: NIOHTTP2Handler.StreamMultiplexer?
@@ -22,7 +23,12 @@ final class MemberTransport: @unchecked Sendable {
     private var calls: [ObjectIdentifier: CallHandler] = [:]
     private var streamCount = 0
     private var readCount = 0
-    private var pings: RepeatedTask?
+    private var nextPing: Scheduled<Void>?
+    /// The interval before the last ping, and ``readCount`` when it was sent.
+    private var lastPing: (interval: Duration, readCount: Int)?
+    private var goAway: GoAway?
+    /// The part that a proxy has in this connection, for error messages.
+    private(set) var route: String?
     /// Why no more calls are sent; nil while they are. Calls that were sent may still succeed.
     private(set) var closeReason: CallFailure?
 
@@ -33,15 +39,17 @@ final class MemberTransport: @unchecked Sendable {
 
     /// Starts to connect.
     ///
+    /// - Parameter pingTimeout: Closes the connection if a ping gets no response within it. For calls without a deadline.
     /// - Parameter onClosing: Called once, on the event loop, when the connection stops taking calls.
     init(
         to target: GRPCConnector.Target, on eventLoop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next(),
-        keepalive: GRPCConnector.Keepalive? = nil, onClosing: (@Sendable () -> Void)? = nil
+        dialer: Dialer = Dialer(), pingTimeout: Duration? = nil, onClosing: (@Sendable () -> Void)? = nil
     ) throws(CallFailure) {
         self.endpoint = target.endpoint
         self.eventLoop = eventLoop
         self.security = try Self.security(for: target)
-        self.keepalive = keepalive
+        self.dialer = dialer
+        self.pingTimeout = pingTimeout
         self.onClosing = onClosing
         eventLoop.execute { self.connect() }
     }
@@ -65,6 +73,7 @@ final class MemberTransport: @unchecked Sendable {
 
     /// Describes an error of the connection or of a stream.
     func failure(for error: any Error) -> CallFailure {
+        if let goAway { return CallFailure(connectionTo: self.endpoint, .unavailable, goAway.reason) }
         let refusal = self.security.flatMap { security in
             security.lastRefusal.map { "the server is not trusted: \($0)" } ?? HandshakeFailure.reason(error)
         }
@@ -87,10 +96,7 @@ final class MemberTransport: @unchecked Sendable {
     }
 
     private func connect() {
-        let bootstrap = ClientBootstrap(group: self.eventLoop).connectTimeout(.seconds(20))
-        let (host, port) = (self.endpoint.host, self.endpoint.port)
-        let address = try? SocketAddress(ipAddress: host, port: port)
-        let connected = address.map { bootstrap.connect(to: $0) } ?? bootstrap.connect(host: host, port: port)
+        let connected = self.dialer.connect(to: self.endpoint, on: self.eventLoop) { self.route = $0 }
         // Handlers are added last, because the bootstrap may try several addresses of a name.
         connected.flatMapThrowing { try self.configure($0) }.whenFailure { self.close(self.failure(for: $0)) }
     }
@@ -124,11 +130,7 @@ final class MemberTransport: @unchecked Sendable {
         guard !self.isReady, !self.isClosed else { return }
         self.isReady = true
         for call in self.calls.values { self.openStream(for: call) }
-        guard let keepalive else { return }
-        let interval = TimeAmount(keepalive.time)
-        self.pings = self.eventLoop.scheduleRepeatedTask(initialDelay: interval, delay: interval) { _ in
-            self.ping(timeout: keepalive.timeout)
-        }
+        self.schedulePing()
     }
 
     private func openStream(for call: CallHandler) {
@@ -139,18 +141,39 @@ final class MemberTransport: @unchecked Sendable {
         if self.streamCount >= Self.maxStreams { self.stopCalls("the connection has no stream IDs left") }
     }
 
+    private func schedulePing() {
+        let interval = self.dialer.pingInterval(for: self.endpoint)
+        self.nextPing = self.eventLoop.scheduleTask(in: TimeAmount(interval)) {
+            guard !self.isClosed else { return }
+            self.schedulePing()
+            self.ping(after: interval)
+        }
+    }
+
     /// Any bytes count as a response, because the acknowledgement can be queued behind a window full of data.
-    private func ping(timeout: Duration) {
+    private func ping(after interval: Duration) {
         let readCount = self.readCount
+        // etcd closes a connection for pings without a call, and for pings that it reads in a burst after a stall.
+        guard !self.calls.isEmpty, self.goAway?.isTooManyPings != true, self.lastPing?.readCount != readCount else { return }
+        self.lastPing = (interval, readCount)
         self.channel?.writeAndFlush(
             HTTP2Frame(streamID: .rootStream, payload: .ping(HTTP2PingData(), ack: false)), promise: nil)
-        self.eventLoop.scheduleTask(in: TimeAmount(timeout)) {
+        guard let pingTimeout else { return }
+        self.eventLoop.scheduleTask(in: TimeAmount(pingTimeout)) {
             guard self.readCount == readCount else { return }
             self.close(CallFailure(connectionTo: self.endpoint, .unavailable, "it did not respond to a keepalive ping"))
         }
     }
 
     // MARK: Closing
+
+    /// Runs before NIO closes the unprocessed streams, which it reports as if the server had reset them.
+    private func receive(_ goAway: GoAway) {
+        self.goAway = goAway
+        if goAway.isTooManyPings, let lastPing { self.dialer.slowPings(to: self.endpoint, rejected: lastPing.interval) }
+        self.stopCalls(goAway.reason)
+        for call in self.calls.values { call.failIfExcluded(by: goAway) }
+    }
 
     private func stopCalls(_ reason: String) {
         self.stopCalls(CallFailure(connectionTo: self.endpoint, .unavailable, reason))
@@ -166,7 +189,7 @@ final class MemberTransport: @unchecked Sendable {
         guard !self.isClosed else { return }
         self.isClosed = true
         self.stopCalls(failure)
-        self.pings.take()?.cancel()
+        self.nextPing.take()?.cancel()
         for call in self.calls.values { call.fail(failure) }
         self.multiplexer = nil
         self.channel.take()?.close(promise: nil)
@@ -185,7 +208,8 @@ final class MemberTransport: @unchecked Sendable {
         func channelRead(context: ChannelHandlerContext, data: NIOAny) {
             switch Self.unwrapInboundIn(data).payload {
             case .settings(.settings): self.transport.becomeReady()
-            case .goAway: self.transport.stopCalls("it is closing the connection")
+            case .goAway(let lastStreamID, let code, let debugData):
+                self.transport.receive(GoAway(lastStreamID: lastStreamID, code: code, debugData: debugData))
             default: break
             }
         }

@@ -14,6 +14,9 @@ struct Method<Request: WireMessage, Response: WireMessage>: Sendable {
     /// Whether members tell this to everybody, or most releases do. It is asked without a login first: that takes a quorum, and
     /// how a member is matters most where there is none.
     var isForEverybody: Bool { self.path == Methods.status.path }
+
+    /// Whether it is a bidirectional stream that is used for one request and one response.
+    var staysOpenUntilResponse: Bool { self.path == Methods.leaseKeepAlive.path }
 }
 
 /// Which members a call may go to, and whether it may be repeated.

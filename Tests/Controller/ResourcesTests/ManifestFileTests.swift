@@ -21,7 +21,7 @@ import YAML
     /// The program's: `0.1.0`
     private static let version: String = {
         let source =
-            (try? Repository.read("Sources/Base/Domain/Version.swift")).map { String(decoding: $0, as: UTF8.self) } ?? ""
+            (try? Repository.read("Sources/Base/Platform/Version.swift")).map { String(decoding: $0, as: UTF8.self) } ?? ""
         let lines = source.split(separator: "\n").filter { $0.contains("static let number = ") }
         return lines.first?.split(separator: "\"").dropFirst().first.map { String($0) } ?? ""
     }()

@@ -44,7 +44,7 @@ struct WatchedMember {
             return response.kvs
         } catch {
             // etcd uses the same code for a future revision.
-            guard error.message.hasSuffix("required revision has been compacted") else { throw error }
+            guard error.kind == .compacted else { throw error }
             return nil
         }
     }
@@ -90,7 +90,7 @@ struct WatchedMember {
         guard collector.records.isEmpty else { return collector.records }
         switch collector.failure {
         case .compacted, .skipped: throw self.compacted(after: revision)
-        case .canceled(let reason): throw EtcdError(reason.contains("permission denied") ? .permissionDenied : .aborted, reason)
+        case .canceled(let reason): throw EtcdError(watchCancelReason: reason)
         case .tooLarge:
             throw TimelineEnd(
                 self.cluster.timelineID,
@@ -167,7 +167,7 @@ extension WatchClient {
 
 extension EtcdError {
     /// Whether a stream may have failed at a response above the size limit of the client, or of a proxy.
-    var mayBeOversizedResponse: Bool { self.code == .internal || self.code == .resourceExhausted }
+    var mayBeOversizedResponse: Bool { self.isStreamReset || self.code == .internal || self.code == .resourceExhausted }
 }
 
 private final class WatchState: Sendable {

@@ -142,11 +142,14 @@ struct Run: AsyncParsableCommand {
         guard LogOptions.levels.contains(self.logLevel) else {
             throw ValidationError("--log-level must be one of \(LogOptions.levels.joined(separator: ", "))")
         }
-        if let url = self.stores.first(where: { !$0.hasPrefix("http://") && !$0.hasPrefix("https://") }) {
+        if let url = self.stores.first(where: { !$0.hasPrefix("http://") && !$0.hasPrefix("https://") && SocketURL($0) == nil })
+        {
             throw ValidationError("--store takes URLs such as http://127.0.0.1:2379, not \"\(url)\"")
         }
-        if try self.storeFiles() != nil, !self.stores.contains(where: { $0.hasPrefix("https://") }) {
-            throw ValidationError("--store-cacert, --store-cert and --store-key require a --store with https URLs")
+        if try self.storeFiles() != nil,
+            !self.stores.contains(where: { $0.hasPrefix("https://") || SocketURL($0)?.usesTLS == true })
+        {
+            throw ValidationError("--store-cacert, --store-cert and --store-key require a --store with https or unixs URLs")
         }
     }
 

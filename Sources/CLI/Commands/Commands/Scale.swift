@@ -82,8 +82,8 @@ struct Scale: ControllerCommand {
     /// What the change means for the spec file that the cluster stands in; nil where there is none, or where it says the same.
     static func file(of cluster: EtcdCluster) -> String? {
         guard let note = SpecFileNote(cluster.metadata.annotations[SpecFileNote.annotation]) else { return nil }
-        let differences = note.differences(from: cluster)
-        guard let difference = differences.first(where: { $0.hasPrefix("spec.replicas ") }) else { return nil }
+        let differences = note.fieldDifferences(from: cluster)
+        guard let difference = differences.first(where: { $0.path == "spec.replicas" })?.message else { return nil }
         return "\(difference). This lasts until that field changes in the file, so set it to \(cluster.spec.replicas) "
             + "there too."
     }

@@ -1,6 +1,7 @@
 internal import ArgumentParser
 internal import Domain
 internal import Glibc
+internal import Platform
 internal import Rendering
 
 struct VersionCommand: ParsableCommand {

@@ -49,7 +49,9 @@ struct EtcdctlOptions: ParsableArguments {
             setting(self.endpoints.isEmpty ? nil : self.endpoints.joined(separator: ","), "ENDPOINTS") ?? "127.0.0.1:2379"
         var paths = [setting(self.cacert, "CACERT"), setting(self.cert, "CERT"), setting(self.key, "KEY")]
         var access = Access()
-        if paths == [nil, nil, nil], !given.hasPrefix("http://") { access.distribution = .detect(on: disk) }
+        if paths == [nil, nil, nil], !given.hasPrefix("http://"), SocketURL(given)?.usesTLS != false {
+            access.distribution = .detect(on: disk)
+        }
         let found = access.distribution?.files(on: disk)
         if let found { paths = [found.authority, found.certificate, found.key] }
         guard (paths[1] == nil) == (paths[2] == nil) else { throw CommandError(.usage, "give both --cert and --key") }
@@ -75,12 +77,19 @@ struct EtcdctlOptions: ParsableArguments {
     }
 
     private static func urls(_ list: String, scheme: String) throws(CommandError) -> [String] {
-        let urls = list.split { $0 == "," || $0.isWhitespace }.map { text in
-            (text.contains("://") ? "" : "\(scheme)://") + text.dropLast(text.hasSuffix("/") ? 1 : 0)
+        let urls = list.split { $0 == "," || $0.isWhitespace }.map { text -> String in
+            if var socket = SocketURL(text) {
+                socket.path = absolutePath(socket.path)
+                // etcdctl uses TLS on any socket if it has certificates.
+                if scheme == "https" { socket.usesTLS = true }
+                return socket.description
+            }
+            return (text.contains("://") ? "" : "\(scheme)://") + text.dropLast(text.hasSuffix("/") ? 1 : 0)
         }
-        guard !urls.isEmpty, urls.allSatisfy({ $0.wholeMatch(of: #/https?://[^/?#@]+:[0-9]{1,5}/#) != nil }) else {
+        guard !urls.isEmpty, urls.allSatisfy({ $0.wholeMatch(of: #/https?://[^/?#@]+:[0-9]{1,5}|unixs?:///.+/#) != nil }) else {
             throw CommandError(
-                .usage, "the endpoints must be client URLs with a port, such as https://10.0.0.5:2379, not: \(list)")
+                .usage,
+                "the endpoints must be client URLs with a port, such as https://10.0.0.5:2379, or unix:///PATH, not: \(list)")
         }
         return urls
     }

@@ -43,7 +43,7 @@ struct RecoverOptions: ParsableArguments {
     /// Those of `--store` that are backup stores.
     /// - Parameter stores: What `--store` was given.
     func backupStores(among stores: [String]) -> [String] {
-        self.recover ? stores.filter { !$0.hasPrefix("http://") && !$0.hasPrefix("https://") } : []
+        self.recover ? stores.filter { !$0.hasPrefix("http://") && !$0.hasPrefix("https://") && SocketURL($0) == nil } : []
     }
 
     func check(isKubernetes: Bool) throws(ValidationError) {

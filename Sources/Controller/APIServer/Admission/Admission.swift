@@ -216,6 +216,13 @@ extension EtcdCluster: AdmittedResource {
                 + "controller reads those files: move the spec there"
             return [.init("spec.external.hostFiles", refusal)]
         }
+        let sockets = (new.spec.external?.endpoints ?? []).filter { SocketURL($0) != nil }
+        if !Set(sockets).isSubset(of: old?.spec.external?.endpoints ?? []) {
+            let refusal =
+                "can name a socket only in the files that `quorate run` watches, because it is on the controller's host: "
+                + "move the spec there"
+            return [.init("spec.external.endpoints", refusal)]
+        }
         if new.spec.storage != old?.spec.storage, let refusal = new.spec.storage.refusal {
             return [.init("spec.storage.quota", refusal)]
         }

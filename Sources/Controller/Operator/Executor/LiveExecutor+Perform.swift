@@ -183,10 +183,10 @@ extension LiveExecutor {
         case .enableDowngrade(let level, let via):
             try await self.downgrade(
                 DowngradeRequest(action: .enable, version: "\(level).0"), via,
-                unless: "etcdserver: cluster has a downgrade job in progress")
+                unless: .downgradeInProgress)
         case .cancelDowngrade(let via):
             try await self.downgrade(
-                DowngradeRequest(action: .cancel), via, unless: "etcdserver: no inflight downgrade job")
+                DowngradeRequest(action: .cancel), via, unless: .noDowngradeInProgress)
         case .defragment(_, let endpoint):
             // It takes as long as the database takes to copy. The job's stall timeout is the limit, which depends on that size.
             _ = try await self.connect([endpoint], timeout: .seconds(86_400)).defragment()
@@ -201,12 +201,12 @@ extension LiveExecutor {
         }
     }
 
-    /// - Parameter answer: What etcd says where it was done before.
-    private func downgrade(_ request: DowngradeRequest, _ via: [String], unless response: String) async throws(EtcdError) {
+    /// - Parameter kind: The error that means that it was done before.
+    private func downgrade(_ request: DowngradeRequest, _ via: [String], unless kind: EtcdError.Kind) async throws(EtcdError) {
         do throws(EtcdError) {
             _ = try await self.connect(via).downgrade(request)
         } catch {
-            guard error.message == response else { throw error }
+            guard error.kind == kind else { throw error }
         }
     }
 
@@ -242,7 +242,7 @@ extension LiveExecutor {
     private func compact(_ revision: Int64, _ via: [String]) async throws {
         do {
             _ = try await self.connect(via).compact(CompactionRequest(revision: revision))
-        } catch  where error.message.hasSuffix("required revision has been compacted") {}
+        } catch  where error.kind == .compacted {}
     }
 
     // MARK: Snapshots

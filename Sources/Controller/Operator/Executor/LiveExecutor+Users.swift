@@ -147,9 +147,9 @@ extension LiveExecutor {
         let connection = self.connect(via)
         // etcd tells nobody whether a password is right while authentication is not enabled. So root is made anew: one that was
         // there may have been made to have none.
-        try await connection.make(.deleteUser(Self.root), unless: "user name not found")
+        try await connection.make(.deleteUser(Self.root), unless: .userNotFound)
         try await connection.changeUsers(.addUser(Self.root, password: password))
-        try await connection.make(.addRole(Self.root), unless: "role name already exists")
+        try await connection.make(.addRole(Self.root), unless: .roleAlreadyExists)
         try await connection.changeUsers(.grantRole(Self.root, to: Self.root))
         try await connection.changeUsers(.enableAuthentication)
         // Logs in, and says so if that does not work.
@@ -159,11 +159,11 @@ extension LiveExecutor {
 
 extension AuthClient {
     /// Changes users, unless etcd says that this was done before.
-    fileprivate func make(_ change: UserChange, unless response: String) async throws(EtcdError) {
+    fileprivate func make(_ change: UserChange, unless kind: EtcdError.Kind) async throws(EtcdError) {
         do throws(EtcdError) {
             try await self.changeUsers(change)
         } catch {
-            guard error.message == "etcdserver: \(response)" else { throw error }
+            guard error.kind == kind else { throw error }
         }
     }
 }

@@ -3,6 +3,7 @@ package import ClusterState
 package import EtcdAPI
 internal import EtcdWire
 internal import Planning
+internal import Platform
 package import Resources
 
 /// Observes a cluster through its client API alone, and changes nothing.
@@ -165,11 +166,12 @@ package struct ExternalProbe: Sendable {
         return probes.filter { $0.status?.isLearner == false }.max { rank($0) < rank($1) }
     }
 
-    /// Leaves out loopback URLs of other hosts, and URLs that would send a password without TLS.
+    /// Leaves out sockets, loopback URLs of other hosts, and URLs that would send a password without TLS.
     private static func usable(_ urls: [String], beside endpoints: [String]) -> [String] {
         let isLocal = endpoints.contains(where: LiveObserver.isLocal)
         let usable = urls.filter { url in
-            (isLocal || !LiveObserver.isLocal(url)) && endpoints.contains { $0.prefix(5) == url.prefix(5) }
+            SocketURL(url) == nil && (isLocal || !LiveObserver.isLocal(url))
+                && endpoints.contains { $0.prefix(5) == url.prefix(5) }
         }
         return Array(usable.prefix(Self.maxDiscoveredURLs))
     }

@@ -2,6 +2,7 @@ internal import ClusterState
 internal import EtcdAPI
 internal import EtcdWire
 internal import Planning
+internal import Platform
 internal import Resources
 internal import Runtimes
 
@@ -153,7 +154,7 @@ extension LiveObserver {
         for member in members {
             let answered = responses.filter { $0.status?.header.memberID == member.id }.map(\.endpoint)
             guard !member.clientURLs.contains(where: { answered.contains($0) }) else { continue }
-            for url in member.clientURLs where !endpoints.contains(url) && !urls.contains(url) {
+            for url in member.clientURLs where !endpoints.contains(url) && !urls.contains(url) && SocketURL(url) == nil {
                 if isHere || !Self.isLocal(url) { urls.append(url) }
             }
         }

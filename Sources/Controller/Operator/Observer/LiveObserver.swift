@@ -154,7 +154,7 @@ struct MemberReader: Sendable {
                 probe.endpoint = endpoint
             } else if let failure, !failure.needsUser {
                 // A learner serves no such read, and its first refusal has the cause.
-                if !failure.message.hasSuffix("rpc not supported for learner") {
+                if failure.kind != .notSupportedForLearner {
                     probe.failure = "it requires a login, which only a voter with a quorum can check: \(failure)"
                 }
             } else {

@@ -62,8 +62,13 @@ extension SecretNameSpec: Fielded {
 
 extension Format where Value == String {
     /// The client URL of a member: a scheme, a host and a port, and nothing more.
-    static var endpoint: Format {
-        .text(schema: ["pattern": "^https?://[^/?#@ ]+:[0-9]{1,5}$"]) { text in
+    static var endpoint: Format { .endpoint(allowsSocket: false) }
+
+    /// - Parameter allowsSocket: Whether it may also be the URL of a Unix domain socket, with an absolute path.
+    static func endpoint(allowsSocket: Bool) -> Format {
+        let pattern = "^https?://[^/?#@ ]+:[0-9]{1,5}$" + (allowsSocket ? "|^unixs?:///." : "")
+        return .text(schema: ["pattern": Node(stringLiteral: pattern)]) { text in
+            if allowsSocket, ["unix:///", "unixs:///"].contains(where: { text.hasPrefix($0) && text != $0 }) { return nil }
             let complaint = "must be a client URL with a port, such as https://10.0.0.5:2379"
             guard let scheme = ["http://", "https://"].first(where: { text.hasPrefix($0) }) else { return complaint }
             let rest = text.dropFirst(scheme.count)

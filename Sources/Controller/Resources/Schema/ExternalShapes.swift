@@ -3,7 +3,8 @@ extension ExternalSpec: Fielded {
 
     package mutating func fields(_ list: inout Fields) {
         list.field(
-            "endpoints", &self.endpoints, .list(of: .endpoint), "Client URLs of its members. One is enough to find the others.",
+            "endpoints", &self.endpoints, .list(of: .endpoint(allowsSocket: true)),
+            "Client URLs of its members. One is enough to find the others.",
             .required)
         list.rule("endpoints", message: (1...32).contains(self.endpoints.count) ? nil : "give 1 to 32 client URLs")
         list.field(

@@ -131,8 +131,7 @@ package struct HTTPKubernetesConnection: KubernetesConnection {
         case let error as NIOSSLExtraError where error == .failedToValidateHostname:
             return "its certificate is for other hosts; tls-server-name in the kubeconfig can name one of them"
         default:
-            let text = "\(error)"
-            guard text.contains("CERTIFICATE_VERIFY_FAILED") else { return ConnectionFailure.reason(error) ?? text }
+            guard TLSFailure(error) == .untrustedPeer else { return ConnectionFailure.reason(error) ?? "\(error)" }
             return "its certificate has expired, or was not issued by the CA that the credentials name"
         }
     }

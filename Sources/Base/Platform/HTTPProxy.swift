@@ -1,6 +1,3 @@
-package import AsyncHTTPClient
-internal import Platform
-
 /// A forward proxy, as `HTTPS_PROXY` or a kubeconfig's `proxy-url` names it.
 package struct HTTPProxy: Sendable, Hashable, CustomStringConvertible {
     /// A proxy's URL cannot be used. The message never quotes the URL, which may contain a password.
@@ -8,10 +5,11 @@ package struct HTTPProxy: Sendable, Hashable, CustomStringConvertible {
         package let description: String
     }
 
-    private let host: String
-    private let port: Int
-    private let isSOCKS: Bool
-    private let login: [String]
+    package let host: String
+    package let port: Int
+    package let isSOCKS: Bool
+    /// The user and the password, as far as the URL has them.
+    package let login: [String]
 
     /// `HOST:PORT`, without credentials.
     package var description: String { self.host.contains(":") ? "[\(self.host)]:\(self.port)" : "\(self.host):\(self.port)" }
@@ -45,12 +43,11 @@ package struct HTTPProxy: Sendable, Hashable, CustomStringConvertible {
         do { return try HTTPProxy(proxy) } catch { throw Invalid(description: "HTTPS_PROXY: \(error)") }
     }
 
-    package var configuration: HTTPClient.Configuration.Proxy {
-        if self.isSOCKS { return .socksServer(host: self.host, port: self.port) }
-        let authorization = self.login.first.map {
-            HTTPClient.Authorization.basic(username: $0, password: self.login.dropFirst().first ?? "")
-        }
-        return .server(host: self.host, port: self.port, authorization: authorization)
+    /// The HTTP request that opens a tunnel to `HOST:PORT`.
+    package func connectRequest(to authority: String) -> String {
+        let credentials = self.login.first.map { Base64.encode(Array("\($0):\(self.login.dropFirst().first ?? "")".utf8)) }
+        let authorization = credentials.map { "Proxy-Authorization: Basic \($0)\r\n" } ?? ""
+        return "CONNECT \(authority) HTTP/1.1\r\nHost: \(authority)\r\n\(authorization)\r\n"
     }
 }
 
