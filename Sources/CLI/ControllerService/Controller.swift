@@ -87,10 +87,10 @@ package enum Controller {
                     async let tended: Void = memory.client.tend()
                     // On Kubernetes the store is closed without the Lease, which is no fault.
                     async let checked: Void = memory.kubernetes == nil ? () : memory.client.look()
-                    await controller.lead(leadership) { objects in
+                    await controller.lead(leadership, workers: options.workers) { objects in
                         async let drills: Void = drills.follow(objects)
                         async let hosts: Void = hosts.lead(objects, term: term)
-                        async let pods: Void? = pods?.lead(objects, term: term)
+                        async let pods: Void? = pods?.lead(objects, term: term, wake: controller.wake)
                         await files.follow(objects)
                         _ = await (drills, hosts, pods)
                     }

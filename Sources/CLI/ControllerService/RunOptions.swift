@@ -2,6 +2,7 @@ package import APIServer
 package import Agents
 package import Certificates
 package import KubernetesOperator
+internal import Operator
 internal import Platform
 
 /// The options of `quorate run`.
@@ -27,6 +28,8 @@ package struct RunOptions: Sendable, Hashable {
     var kubernetes: OperatorSettings?
     /// Nil where no cluster is to be taken over.
     var recovery: RecoveryRun?
+    /// How many clusters are reconciled at once.
+    package var workers = ClusterController.defaultWorkers
 
     package init(
         specs: [String], isRecursive: Bool = false, dataDirectory: String, keyFile: String, listen: ListenAddress,

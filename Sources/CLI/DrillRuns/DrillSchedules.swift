@@ -86,7 +86,9 @@ package struct DrillSchedules: Sendable {
     }
 
     private func run(_ drill: EtcdDrill, _ objects: ObjectStore) async {
-        self.log.info("the drill \(drill.metadata.name) is starting", metadata: ["cluster": "\(drill.spec.clusterRef)"])
+        self.log.info(
+            "the drill \(drill.metadata.name) is starting",
+            metadata: ["cluster": "\(drill.spec.clusterRef)", "namespace": "\(drill.metadata.namespace)"])
         var failure = "It ended without a result: see \(self.logFile) on the controller's host."
         do { try await self.start(drill, objects) } catch { failure = "It did not finish: \(error)." }
         guard !Task.isCancelled, let ended = try? await objects.get(EtcdDrill.self, key: drill.storeKey) else { return }
@@ -149,7 +151,7 @@ package struct DrillSchedules: Sendable {
         let isPassed = drill.status.phase == .passed
         self.log.log(
             level: isPassed ? .info : .warning, "the drill \(drill.metadata.name): \(drill.status.message)",
-            metadata: ["cluster": "\(drill.spec.clusterRef)"])
+            metadata: ["cluster": "\(drill.spec.clusterRef)", "namespace": "\(drill.metadata.namespace)"])
         var event = Event(
             regarding: "\(EtcdDrill.kind)/\(drill.metadata.name)", type: isPassed ? .normal : .warning,
             reason: isPassed ? "DrillPassed" : "DrillFailed", message: drill.status.message, time: self.clock.now())

@@ -21,6 +21,12 @@ public final class WorkQueue: Sendable {
         self.state = Mutex(State(queue: WorkQueueState(concurrency: concurrency, backoff: backoff, seed: seed)))
     }
 
+    /// - Parameter slowThreshold: See ``WorkQueueState/slowThreshold``.
+    package convenience init(workers: Int, slowThreshold: Duration, clock: any WallClock, seed: UInt64) {
+        self.init(concurrency: workers, clock: clock, seed: seed)
+        self.state.withLock { $0.queue.slowThreshold = slowThreshold }
+    }
+
     /// Keys that wait for their turn.
     public var depth: Int { self.state.withLock { $0.queue.depth } }
 

@@ -20,8 +20,10 @@ public final class ClusterController: Sendable {
     /// While it leads.
     private let copies = Mutex<Copies?>(nil)
 
-    /// How many clusters are reconciled at once.
-    static let concurrency = 8
+    /// How many clusters are reconciled at once, not counting slow turns.
+    package static let defaultWorkers = 8
+    /// A turn that takes this long is waiting for a member, an agent or a store, and gives its worker to another cluster.
+    package static let slowTurn = Duration.milliseconds(250)
 
     /// - Parameters:
     ///   - baseDirectory: See ``ClusterReconciler``.
@@ -48,8 +50,17 @@ public final class ClusterController: Sendable {
     /// Leads for one term; returns when the task is cancelled.
     /// - Parameter beside: What else is done while leading, with a store that writes under the same fence.
     public func lead(_ term: Leadership, beside: @escaping @Sendable (ObjectStore) async -> Void) async {
+        await self.lead(term, workers: Self.defaultWorkers, beside: beside)
+    }
+
+    /// Reconciles a cluster now, because its runtime has seen a change. Does nothing unless this controller leads.
+    /// - Parameter key: The cluster's key in the state store.
+    package func wake(_ key: String) { self.copies.withLock { $0 }?.wakeIfKnown(key) }
+
+    package func lead(_ term: Leadership, workers: Int, beside: @escaping @Sendable (ObjectStore) async -> Void) async {
         let objects = ObjectStore(self.client, fence: term.fence)
-        let queue = WorkQueue(concurrency: Self.concurrency, clock: self.clock, seed: UInt64(self.clock.now().nanoseconds))
+        let queue = WorkQueue(
+            workers: workers, slowThreshold: Self.slowTurn, clock: self.clock, seed: UInt64(self.clock.now().nanoseconds))
         let watchdog = StatusWatchdog()
         let copies = Copies(client: self.client, clock: self.clock, log: self.log) { key in
             watchdog.watch(key)
@@ -82,7 +93,7 @@ public final class ClusterController: Sendable {
                     self.clusterMetrics.show(cluster)
                     self.log.warning(
                         "the status is stale: the cluster could not be observed for over 30 s",
-                        metadata: ["cluster": "\(cluster.metadata.name)"])
+                        metadata: .cluster(cluster))
                 }
             }
             await group.waitForAll()
@@ -134,7 +145,7 @@ public final class ClusterController: Sendable {
         } catch {
             if Task.isCancelled { return .done }
             self.clusterMetrics.failed(namespace, name)
-            self.log.warning("reconciling failed: \(error)", metadata: ["cluster": "\(name)"])
+            self.log.warning("reconciling failed: \(error)", metadata: .cluster(name, in: namespace))
             return .failed
         }
     }
@@ -145,6 +156,7 @@ private struct Copies: Sendable {
     let clusters: Informer<EtcdCluster>
     let snapshots: Informer<EtcdSnapshot>
     let restores: Informer<EtcdRestore>
+    let wakeIfKnown: @Sendable (String) -> Void
 
     /// - Parameter wake: Receives the key of a cluster that has changed, or whose requests have.
     init(client: any StoreClient, clock: any WallClock, log: Logger, wake: @escaping @Sendable (String) -> Void) {
@@ -153,6 +165,7 @@ private struct Copies: Sendable {
         // A request wakes its own cluster alone. One that is not known yet is woken once it is.
         let clusters = self.clusters
         let onRequest: @Sendable (String) -> Void = { cluster in if clusters.has(cluster) { wake(cluster) } }
+        self.wakeIfKnown = onRequest
         self.snapshots = Informer(
             client: client, clock: clock, seed: seed &+ 1, logger: log, groupedBy: { $0.waitingCluster }, onChange: onRequest)
         self.restores = Informer(

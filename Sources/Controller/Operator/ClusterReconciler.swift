@@ -134,7 +134,7 @@ public final class ClusterReconciler: Sendable {
         guard !own.isEmpty else { return }
         let action = Action.start(members: own)
         self.log.warning(
-            "\(action.description), although the status cannot be stored", metadata: ["cluster": "\(cluster.metadata.name)"])
+            "\(action.description), although the status cannot be stored", metadata: .cluster(cluster))
         var memory = decision.memory
         do {
             let outcome = try await self.executor.perform(action, on: cluster)
@@ -142,7 +142,7 @@ public final class ClusterReconciler: Sendable {
         } catch let error as ActionError {
             memory.record(error, of: action, at: self.time(&memory))
         } catch {
-            self.log.warning("\(action.description) failed: \(error)", metadata: ["cluster": "\(cluster.metadata.name)"])
+            self.log.warning("\(action.description) failed: \(error)", metadata: .cluster(cluster))
         }
         self.remember(memory, of: cluster)
     }
@@ -160,7 +160,7 @@ public final class ClusterReconciler: Sendable {
             _ = try await self.executor.perform(.forget, on: planned)
             self.log.notice(
                 "released directories that an earlier version had reserved for a plan",
-                metadata: ["cluster": "\(cluster.metadata.name)"])
+                metadata: .cluster(cluster))
         }
         return await self.executor.observe(cluster)
     }
@@ -195,7 +195,7 @@ public final class ClusterReconciler: Sendable {
         let isAgain = memory.failures[action.retryID]?.isTooEarly(at: now) ?? false
         self.log.log(
             level: isAgain ? .debug : .info, "\(action.description)",
-            metadata: ["cluster": "\(cluster.metadata.name)", "why": "\(decision.why)"])
+            metadata: .cluster(cluster).merging(["why": "\(decision.why)"]) { $1 })
         // Their objects go first: while a snapshot is there its removal is asked for again, and nothing asks after it.
         for snapshot in action.removedSnapshots { try await self.removeObject(of: snapshot.name, cluster) }
         if let kind = action.jobKind {
@@ -259,7 +259,7 @@ public final class ClusterReconciler: Sendable {
             isGone
                 ? "The cluster is gone"
                 : "The cluster is gone; its object remains until these finalizers are removed: \(holders)",
-            metadata: ["cluster": "\(cluster.metadata.name)"])
+            metadata: .cluster(cluster))
         return nil
     }
 
@@ -272,13 +272,13 @@ public final class ClusterReconciler: Sendable {
         _ error: ActionError, of action: Action, before: ClusterMemory.Failure?, on cluster: EtcdCluster
     ) async {
         let isEarly = error.reason == ActionError.tooEarly
-        guard isEarly || before?.message == error.message else {
+        guard isEarly || before?.message == error.message && before?.reason != ActionError.tooEarly else {
             return await self.record(
                 PendingEvent(.warning, "\(action.name)Failed", "\(action.description): \(error.message)"), on: cluster)
         }
         self.log.log(
             level: isEarly ? .debug : .warning, "\(action.description) failed: \(error.message)",
-            metadata: ["cluster": "\(cluster.metadata.name)"])
+            metadata: .cluster(cluster))
     }
 
     // MARK: Requests
@@ -380,7 +380,7 @@ public final class ClusterReconciler: Sendable {
             message: draft.message, time: self.clock.now())
         event.uid = cluster.metadata.uid
         let level: Logger.Level = draft.type == .warning ? .warning : .info
-        self.log.log(level: level, "\(draft.reason): \(draft.message)", metadata: ["cluster": "\(cluster.metadata.name)"])
+        self.log.log(level: level, "\(draft.reason): \(draft.message)", metadata: .cluster(cluster))
         await self.events.record(event, namespace: cluster.metadata.namespace, series: draft.series)
     }
 

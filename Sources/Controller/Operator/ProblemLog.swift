@@ -38,7 +38,7 @@ final class ProblemLog: Sendable {
         let due = all.filter { $0.begins.map { $0 <= now } ?? true }
         let entry = Entry(
             conditions: conditions, logged: Set(due.map(\.what)), nextAt: all.compactMap(\.begins).filter { $0 > now }.min())
-        let metadata: Logger.Metadata = ["cluster": "\(cluster.metadata.name)"]
+        let metadata: Logger.Metadata = .cluster(cluster)
         for problem in due where last?.logged.contains(problem.what) != true {
             if events.contains(where: { $0.type == .warning && $0.message == problem.message }) { continue }
             let remedy = problem.remedy.isEmpty ? "" : " (\(problem.remedy))"

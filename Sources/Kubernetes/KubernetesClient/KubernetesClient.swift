@@ -4,7 +4,7 @@ public import YAML
 
 /// Reads and changes objects of an API server.
 ///
-/// It asks at most 5 times a second, and 10 times at once after a rest, as Kubernetes' own clients do. Leases are outside
+/// By default it sends at most 20 requests a second, and 30 at once after a rest. Leases are outside
 /// of that, so that a busy start does not lose the lease. What is only read is asked again where no answer comes, and all
 /// is when the server says after which time. A change without an answer throws `unavailable`: it may have been made, so
 /// read, and decide anew.
@@ -17,6 +17,11 @@ public final class KubernetesClient: Sendable {
         self.connection = connection
         self.clock = clock
         self.rate = Mutex(RequestRate())
+    }
+
+    package convenience init(_ connection: any KubernetesConnection, requestsPerSecond: Int, clock: any WallClock) {
+        self.init(connection, clock: clock)
+        self.rate.withLock { $0 = RequestRate(perSecond: requestsPerSecond) }
     }
 
     /// - Returns: Nil where there is no such object. A kind that the server does not have is an error, `notFound`.

@@ -1,14 +1,20 @@
-/// When the next request may be sent: 20 a second, and up to 30 at once after a rest.
+/// When the next request may be sent: a token bucket that holds the requests of one and a half seconds.
 struct RequestRate {
-    private static let interval = Duration.milliseconds(50)
-    private static let atOnce = 30
+    private let interval: Duration
+    private let burst: Int
     /// When all that was saved up is there again.
     private var full = Duration.zero
 
+    init(perSecond: Int = 20) {
+        precondition(perSecond > 0, "the request rate is positive")
+        self.interval = .seconds(1) / perSecond
+        self.burst = perSecond + perSecond / 2
+    }
+
     /// Takes a turn, and says how long to wait for it.
     mutating func wait(now: Duration) -> Duration {
-        self.full = max(self.full, now) + Self.interval
-        return max(.zero, self.full - now - Self.interval * Self.atOnce)
+        self.full = max(self.full, now) + self.interval
+        return max(.zero, self.full - now - self.interval * self.burst)
     }
 }
 

@@ -53,7 +53,8 @@ package final class OperatorDeployment: Sendable {
         _ place: OperatorSettings, dataDirectory: String, keyFile: String, disk: RealDisk, clock: SystemClock, log: Logger
     ) async throws -> OperatorDeployment {
         let (access, isInPod) = try place.kubeconfig.access(disk: disk)
-        let client = KubernetesClient(HTTPKubernetesConnection(access), clock: clock)
+        let client = KubernetesClient(
+            HTTPKubernetesConnection(access), requestsPerSecond: place.requestsPerSecond, clock: clock)
         let namespace = place.namespace ?? (isInPod ? access.namespace : OperatorLocation.standardNamespace)
         log.info("the state is kept in Kubernetes", metadata: ["server": "\(access.server)", "namespace": "\(namespace)"])
         while true {

@@ -16,6 +16,10 @@ package struct OperatorSettings: Sendable, Hashable {
     package var selected: Set<String> = []
     /// Quorate's image for members' pods; nil for that of the operator's own pod.
     package var image: String?
+    /// The limit for requests to the API server, except those for the Lease.
+    package var requestsPerSecond = OperatorSettings.defaultRequestsPerSecond
+
+    package static let defaultRequestsPerSecond = 100
 
     package init(
         kubeconfig: KubeconfigChoice, namespace: String? = nil, isReachable: Bool, keepsKeyFile: Bool,

@@ -21,6 +21,8 @@ public struct VolumeObservation: Sendable, Hashable {
     package var classObstacle: WaitingClaim?
     /// The members whose next pod could run on no node that has their volume.
     package var strandedMembers: [String] = []
+    /// The members whose pod exists, but does not run.
+    package var pendingPods: [String] = []
     /// Those of them whose node the spec excludes.
     package var misplacedMembers: [String] = []
     /// For a drill's deleted copy: its PersistentVolumes that are not known to be gone.

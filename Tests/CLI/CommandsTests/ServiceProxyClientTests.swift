@@ -192,6 +192,8 @@ struct ServiceProxyClientTests {
             ("get ec --kubernetes --server 127.0.0.1:7300", "--server"), ("get ec --context prod", "--kubernetes"),
             ("run --kubernetes specs/orders.yaml", "kubectl apply -f specs/orders.yaml"),
             ("run --kubernetes --store http://127.0.0.1:2379", "--store"), ("run --namespace shop", "--kubernetes"),
+            ("run --workers 0", "--workers"), ("run --kube-api-qps 50", "--kubernetes"),
+            ("run --kubernetes --kube-api-qps 0", "--kube-api-qps"),
             ("restore orders --kubernetes --from backups/a.snapshot", "URI"),
         ])
     func refused(line: String, word: String) throws {

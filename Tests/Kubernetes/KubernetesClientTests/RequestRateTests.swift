@@ -1,3 +1,5 @@
+import FakeKubernetes
+import TestSupport
 import Testing
 
 @testable import KubernetesClient
@@ -11,6 +13,25 @@ struct RequestRateTests {
         #expect((1...5).map { _ in rate.wait(now: .seconds(100)) } == (1...5).map { .milliseconds(50 * $0) })
         #expect((0..<30).allSatisfy { _ in rate.wait(now: .seconds(103)) == .zero })
         #expect(rate.wait(now: .seconds(103)) == .milliseconds(50))
+    }
+
+    @Test("The burst and the interval follow the configured rate", arguments: [(1, 1), (200, 300)])
+    func configured(perSecond: Int, burst: Int) {
+        var rate = RequestRate(perSecond: perSecond)
+        let waits = (0...burst).map { _ in rate.wait(now: .seconds(100)) }
+        #expect(waits.firstIndex { $0 > .zero } == burst)
+        #expect(waits[burst] * perSecond == .seconds(1))
+    }
+
+    @Test("Requests for a Lease are sent while all others wait for the limit")
+    func lease() async throws {
+        let clock = TestClock.skippingSleeps()
+        let client = KubernetesClient(FakeKubernetes(clock: clock), requestsPerSecond: 1, clock: clock)
+        _ = try await client.get(.pod, "default", "a")
+        for _ in 0..<5 { _ = try await client.get(.lease, "default", "a") }
+        #expect(clock.uptime() == .zero)
+        _ = try await client.get(.pod, "default", "a")
+        #expect(clock.uptime() == .seconds(1))
     }
 
     @Test("A read without an answer is repeated four times, with growing pauses")

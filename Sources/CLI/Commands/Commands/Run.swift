@@ -7,6 +7,7 @@ internal import ControllerService
 internal import Domain
 internal import HTTPServer
 internal import KubernetesOperator
+internal import Operator
 internal import Platform
 internal import Rendering
 internal import Resources
@@ -125,6 +126,12 @@ struct Run: AsyncParsableCommand {
                 """, valueName: "file"), completion: .file())
     var keyFile: String?
 
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "How many clusters are reconciled at once, not counting those that wait for a slow response.", valueName: "number"))
+    var workers = ClusterController.defaultWorkers
+
     @Option(name: .long, help: ArgumentHelp("text or json, instead of the live table.", valueName: "format"))
     var logFormat: LogFormat?
 
@@ -139,6 +146,7 @@ struct Run: AsyncParsableCommand {
         _ = try self.listenAddress()
         _ = try self.joinListen.map { try self.hostAndPort($0) }
         _ = try self.metricsAddress()
+        guard (1...1024).contains(self.workers) else { throw ValidationError("--workers takes a number from 1 to 1024.") }
         guard LogOptions.levels.contains(self.logLevel) else {
             throw ValidationError("--log-level must be one of \(LogOptions.levels.joined(separator: ", "))")
         }
@@ -161,7 +169,7 @@ struct Run: AsyncParsableCommand {
         let recovery = try self.recovery.run(
             dataDirectory: self.dataDir, stores: self.recovery.backupStores(among: self.allStores),
             specs: self.completeSpecFiles())
-        let options = try RunOptions(
+        var options = try RunOptions(
             specs: self.specs, isRecursive: self.directories.isRecursive, dataDirectory: self.dataDir, keyFile: keyFile,
             listen: listen, listenFiles: self.listenFiles(), store: self.stores,
             storeFiles: self.storeFiles(), joinListen: self.joinListen.map { try self.hostAndPort($0) },
@@ -169,6 +177,7 @@ struct Run: AsyncParsableCommand {
             kubernetes: self.kubernetes.run(
                 listen: listen, files: self.listenFiles(), keepsKeyFile: self.keyFile == nil),
             recovery: recovery)
+        options.workers = self.workers
         if let recovery, !recovery.isApproved { throw try await Controller.show(recovery, options, logFormat: self.logFormat) }
         try await Controller.run(options, LogOptions(format: self.logFormat, level: self.logLevel))
     }

@@ -52,6 +52,13 @@ struct KubernetesRunOptions: ParsableArguments {
             valueName: "name"))
     var image: String?
 
+    @Option(
+        name: .customLong("kube-api-qps"),
+        help: ArgumentHelp(
+            "With --kubernetes: the most requests per second to the API server, not counting leader election. The default is "
+                + "\(OperatorSettings.defaultRequestsPerSecond).", valueName: "number"))
+    var requestsPerSecond: Int?
+
     var isGiven: Bool { self.kubernetes }
 
     /// - Parameters:
@@ -60,6 +67,9 @@ struct KubernetesRunOptions: ParsableArguments {
     func check(specs: [String], store: String?) throws(ValidationError) {
         if !self.watchNamespace.isEmpty, !self.kubernetes || self.namespace != nil {
             throw ValidationError("--watch-namespace needs --kubernetes, and cannot be combined with --namespace.")
+        }
+        if let rate = self.requestsPerSecond, !self.kubernetes || !(1...10_000).contains(rate) {
+            throw ValidationError("--kube-api-qps takes a number from 1 to 10000, and needs --kubernetes.")
         }
         if let image = self.image, image.isEmpty || !self.kubernetes {
             throw ValidationError("--image takes the name of an image, and needs --kubernetes.")
@@ -108,6 +118,7 @@ struct KubernetesRunOptions: ParsableArguments {
             keepsKeyFile: keepsKeyFile, grants: self.allowLocation.compactMap { LocationPolicy.Grant($0) },
             selected: Set(self.watchNamespace), image: self.image)
         settings.allowedHeartbeats = self.allowHeartbeat
+        if let rate = self.requestsPerSecond { settings.requestsPerSecond = rate }
         return settings
     }
 }

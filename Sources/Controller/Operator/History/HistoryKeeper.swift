@@ -66,7 +66,9 @@ struct HistoryKeeper: Sendable {
         let stored = try await self.objects.update(object)
         guard let (reason, message) = Self.refusal(of: stored) else { return }
         let kind = type(of: stored).kind
-        self.log.warning("\(kind) \(stored.metadata.name): \(message)", metadata: ["cluster": "\(stored.clusterName)"])
+        self.log.warning(
+            "\(kind) \(stored.metadata.name): \(message)", metadata: .cluster(stored.clusterName, in: stored.metadata.namespace)
+        )
         let event = Event(
             regarding: "\(kind)/\(stored.metadata.name)", type: .warning, reason: reason, message: message,
             time: self.clock.now())

@@ -8,7 +8,7 @@ internal import Resources
 struct Circumstances: Sendable, Hashable {
     enum Fact: Sendable, Hashable {
         case specGeneration, isDeleted, restartRequest, timeline, voters, leader, isStoreAvailable, requestedSnapshots
-        case maintenanceRequest
+        case maintenanceRequest, pendingPods
         case quota(member: String)
     }
 
@@ -51,6 +51,8 @@ extension RuleContext {
         result.facts[.timeline] = self.status.currentTimeline
         if self.view.membershipKnown { result.facts[.voters] = "\(self.view.voters.compactMap(\.id).sorted())" }
         switch entry.action {
+        case .provision, .start:
+            if entry.failure != nil { result.facts[.pendingPods] = "\(self.pendingPods(of: entry.action))" }
         case .moveLeader:
             result.facts[.leader] = self.view.leader
         case .takeSnapshot, .resolveTarget:

@@ -2,10 +2,24 @@ internal import ClusterState
 internal import EtcdWire
 internal import Platform
 internal import Resources
+internal import Runtimes
 
 extension RuleContext {
     /// How long to wait before etcd is asked again for a change that it refused for now.
     private static var earlyPause: Duration { .milliseconds(500) }
+
+    /// How often an action that waits for a pod is repeated all the same, which refreshes the reason in the status.
+    private static var pendingPodPause: Duration { .seconds(15) }
+
+    /// The members whose pods must start before the action can succeed.
+    func pendingPods(of action: Action) -> [String] {
+        let pending = self.input.observed.volumes?.pendingPods ?? []
+        switch action {
+        case .provision(let members, _, _): return members.filter { pending.contains($0) }
+        case .start(let members): return members.map(\.name).filter { pending.contains($0) }
+        default: return []
+        }
+    }
 
     /// Whether earlier attempts allow the action now.
     func isDue(_ action: Action) -> Bool {
@@ -30,9 +44,14 @@ extension RuleContext {
     mutating func retryDelay(of action: Action) -> RuleResult? {
         let (entry, failure) = (self.memory.history[action], self.memory.failures[action.retryID])
         if let entry, entry.isSuspended { return self.reportSuspension(of: action, entry) }
+        if let failure, !self.pendingPods(of: action).isEmpty {
+            self.block(action.retryKey, failure.message, until: "the pod is running", since: failure.first, isTransient: true)
+            return self.wait(until: failure.last + Self.pendingPodPause, "\(action.description) waits: \(failure.message).")
+        }
         if let failure, failure.isTooEarly(at: self.now) {
+            let outcome = action.id.kind == .provision ? "it succeeds" : "etcd accepts it"
             self.block(
-                action.retryKey, failure.message, until: "etcd accepts it; it is retried twice a second", since: failure.first,
+                action.retryKey, failure.message, until: "\(outcome); it is retried twice a second", since: failure.first,
                 isTransient: true)
             return self.wait(until: failure.last + Self.earlyPause, "\(action.description) waits: \(failure.message).")
         }

@@ -88,7 +88,7 @@ final class KubernetesEvents: Sendable {
                 }
             } catch {
                 guard error.code == .unavailable || error.code == .tooMany || error.code == .unauthorized else {
-                    self.log.debug("Kubernetes rejected an event: \(error)")
+                    self.log.debug("Kubernetes rejected an event in \(event.namespace): \(error)")
                     continue
                 }
                 self.state.withLock { state in

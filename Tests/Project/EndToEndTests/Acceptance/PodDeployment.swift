@@ -53,7 +53,8 @@ final class PodDeployment: Deployment {
             on: self.machines.command(on: "c"), names: self.cluster?.pods.names ?? "", user: "0:0",
             mounts: ["/data": data, "/data/controller/backups": self.workspace.backups, "/kubeconfig": self.kubeconfig],
             ["HOME=/data", "TMPDIR=/data", "quorate", "run", "--kubernetes", "--kubeconfig", "/kubeconfig"]
-                + ["--data-dir", "/data/controller", "--listen", "0.0.0.0:7300", "--log-format", "text"])
+                + ["--data-dir", "/data/controller", "--listen", "0.0.0.0:7300", "--log-format", "text"]
+                + ["--workers", "1", "--kube-api-qps", "50"])
         self.controller = try ChildProcess("/usr/sbin/ip", command, output: "\(self.workspace.site)/controller.log")
     }
 

@@ -38,6 +38,7 @@ final class Story {
             "scale down": { try await self.scale(to: 3) },
             "lose a member": self.loseMember,
             "snapshot": self.snapshot,
+            "find a tenant's log lines": self.findLogLines,
             "compact and defragment": self.compactAndDefragment,
             "compact and defragment on request": self.maintainOnRequest,
             "shorten the compaction retention, and revert": self.revertCompactionEdit,

@@ -1,0 +1,11 @@
+internal import Logging
+internal import Resources
+
+extension Logger.Metadata {
+    /// The fields of a log line about a cluster. Clusters in different namespaces often have the same name.
+    static func cluster(_ name: String, in namespace: String) -> Self {
+        ["cluster": .string(name), "namespace": .string(namespace)]
+    }
+
+    static func cluster(_ cluster: EtcdCluster) -> Self { .cluster(cluster.metadata.name, in: cluster.metadata.namespace) }
+}
