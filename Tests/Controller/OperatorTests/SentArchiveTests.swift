@@ -285,7 +285,7 @@ struct SentArchiveTests {
         let news = told.withLock { $0 }
         if isAway {
             #expect(news.count == 1, "\(news)")
-            #expect(news.first?.hasPrefix("the last 6 entries of the WAL, up to entry 9 and since ") == true, "\(news)")
+            #expect(news.first?.hasPrefix("orders: the last 6 entries of the WAL, up to entry 9 and since ") == true, "\(news)")
         } else {
             #expect(news.isEmpty, "\(news)")
             let there = "s3://etcd/orders/archive/abc-0000000000000000"

@@ -42,6 +42,8 @@ public final class LogArchives: Sendable {
         var tasks: [Task<Void, Never>]
         /// The uploader, and which of the tasks runs it.
         var sending: (sender: ArchiveSender, task: Task<Void, Never>)
+        /// Logs a message after the cluster's namespace and name.
+        var log: @Sendable (String) -> Void
     }
 
     /// What is to be followed for one cluster.
@@ -165,7 +167,7 @@ public final class LogArchives: Sendable {
 
     private func sendRest(of all: [Following], within limit: Duration) async {
         for following in all { for task in following.tasks { task.cancel() } }
-        let (clock, tell) = (self.clock, self.tell)
+        let clock = self.clock
         // Whoever ends was cancelled, as a rule, and could wait for nothing itself.
         let rests = all.map { following -> Task<Void, Never> in
             let (follower, (sender, task)) = (following.follower, following.sending)
@@ -174,7 +176,7 @@ public final class LogArchives: Sendable {
                     await task.value
                     await sender.finish(with: follower, clock)
                 }
-                if let warning = await follower.flushWarning { tell(warning) }
+                if let warning = await follower.flushWarning { following.log(warning) }
             }
         }
         for rest in rests { await rest.value }
@@ -238,6 +240,8 @@ public final class LogArchives: Sendable {
             let worker = HousekeepingWorker(
                 route, in: self.buckets, holds: self.holds, disk: self.disk,
                 on: self.thread(named: "archives.retain", for: source.root))
+            let cluster = key.split(separator: "/").suffix(2).joined(separator: "/")
+            let tell: @Sendable (String) -> Void = { [log = self.tell] in log("\(cluster): \($0)") }
             let sending = Task { [clock, tell] in
                 await settled.value
                 await Self.send(follower, sender, clock, tell)
@@ -251,7 +255,8 @@ public final class LogArchives: Sendable {
                 Task { [clock] in await Self.listen(follower, connector, clock) },
                 Task { [clock, tell] in await Self.housekeep(follower, worker, clock, tell) },
             ]
-            state.followed[key] = Following(route: route, follower: follower, tasks: tasks, sending: (sender, sending))
+            state.followed[key] = Following(
+                route: route, follower: follower, tasks: tasks, sending: (sender, sending), log: tell)
             return state.followed[key]
         }
         guard let following else { return nil }
