@@ -1,6 +1,6 @@
 # A new cluster that starts from another cluster's snapshot. The other cluster is not touched.
 #
-# `from` is a snapshot, as `quorate get es -o wide` lists them, or a whole backup store. It is verified first, and is read only
+# `from` is an EtcdSnapshot's name, a snapshot's path or URI, or a whole backup store. It is verified first, and is read only
 # when the cluster is created.
 apiVersion: quorate.dev/v1alpha1
 kind: EtcdCluster

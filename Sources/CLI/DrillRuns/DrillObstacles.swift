@@ -1,5 +1,6 @@
 internal import ControllerRuntime
 internal import ControllerService
+internal import Drills
 internal import Operator
 internal import Platform
 internal import Resources
@@ -33,11 +34,16 @@ struct DrillObstacles {
     }
 
     private func report(_ obstacle: String?, of drill: EtcdDrill, isNew: Bool) async {
-        if drill.status.phase == .pending, drill.status.message != obstacle ?? "" {
-            var explained = drill
-            explained.status.message = obstacle ?? ""
-            _ = try? await self.objects.update(explained)
+        var explained = drill
+        if drill.status.phase == .pending { explained.status.message = obstacle ?? "" }
+        // A scheduled drill is ready once it has a next run, which must not wait for another drill to finish.
+        if let rules = drill.spec.timeZone.map(Zones(disk: RealDisk()).rules) ?? ZoneRules.utc {
+            let scheduled = explained.scheduled(at: self.clock.now(), in: rules)
+            if scheduled.status.lastScheduledTime == drill.status.lastScheduledTime { explained = scheduled }
+        } else {
+            explained.status.nextScheduledTime = nil
         }
+        if explained != drill { _ = try? await self.objects.update(explained) }
         guard let obstacle, isNew else { return }
         var event = Event(
             regarding: "\(EtcdDrill.kind)/\(drill.metadata.name)", type: .warning, reason: IgnoredRequest.condition,

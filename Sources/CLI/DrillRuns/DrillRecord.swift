@@ -9,6 +9,8 @@ package struct DrillRecord: Sendable {
     package let name: String
     /// The drill with the schedule that this run is of.
     package let template: String?
+    /// Of the spec that runs. The object may be edited meanwhile.
+    var specHash: String?
 
     /// Creates the object of a run.
     /// - Parameter target: What the controller is to run it on; nil if the caller runs it.
@@ -24,7 +26,7 @@ package struct DrillRecord: Sendable {
         let created = try await ControllerClient.with(server) {
             try await $0.create(run, for: template ?? spec.clusterRef, at: now)
         }
-        return DrillRecord(server: server, name: created.metadata.name, template: template)
+        return DrillRecord(server: server, name: created.metadata.name, template: template, specHash: spec.specHash)
     }
 
     package func begin(at now: Timestamp) async throws {
@@ -34,6 +36,7 @@ package struct DrillRecord: Sendable {
                 status.startedAt = now
                 status.message = "It is running."
                 status.results = []
+                status.violations = []
                 status.report = nil
                 status.completedAt = nil
             }
@@ -45,6 +48,7 @@ package struct DrillRecord: Sendable {
             status.phase = report.isPassed ? .passed : .failed
             status.message = report.sentence
             status.results = report.steps.map(\.result)
+            status.violations = report.violations.prefix(10).map { String($0.prefix(1000)) }
             status.report = page
         }
     }
@@ -74,6 +78,7 @@ package struct DrillRecord: Sendable {
             while true {
                 var drill = try await client.get(EtcdDrill.self, name)
                 change(&drill.status)
+                drill.status.specHash = self.specHash
                 do {
                     _ = try await client.replaceStatus(drill)
                     break
@@ -87,9 +92,11 @@ package struct DrillRecord: Sendable {
 
 extension DrillStepReport {
     fileprivate var result: DrillResult {
-        DrillResult(
+        var result = DrillResult(
             scenario: self.scenario, isPassed: self.isPassed, unavailable: max(self.withoutWrites, self.withoutReads).rounded,
             recovery: self.recovery?.rounded, lostWrites: self.lostWrites)
+        result.summary = self.summary
+        return result
     }
 }
 

@@ -127,7 +127,7 @@ package struct DrillSchedules: Sendable {
         let record =
             isScheduled
             ? try await DrillRecord.create(spec, template: name, target: .copy, server: server, at: self.clock.now())
-            : DrillRecord(server: server, name: name, template: nil)
+            : DrillRecord(server: server, name: name, template: nil, specHash: spec.specHash)
         do {
             try await self.runner.run(spec, on: cluster, isLive: isLive, record, objects)
         } catch {
@@ -142,6 +142,8 @@ package struct DrillSchedules: Sendable {
         drill.status.completedAt = self.clock.now()
         drill.status.message = message
         drill.status.results = []
+        drill.status.violations = []
+        drill.status.specHash = drill.spec.specHash
         drill.status.report = nil
         if let stored = try? await objects.update(drill) { await self.announce(stored, objects) }
     }

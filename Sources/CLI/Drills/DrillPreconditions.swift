@@ -44,7 +44,9 @@ extension EtcdDrillSpec {
         let name = cluster.metadata.name
         let cause = cluster.status.conditions.first { $0.type == "BackupReady" }.map { " (BackupReady: \($0.reason))" } ?? ""
         throw DrillError(
-            .failed, "\(name) has no snapshot\(cause), so there is no backup to test; take one: quorate snapshot \(name) --wait"
+            .failed,
+            "\(name) has no snapshot\(cause), so there is no backup to test; take one: "
+                + cluster.howTo(.snapshot, "", " --wait")
         )
     }
 
@@ -69,15 +71,17 @@ extension EtcdDrillSpec {
 
     private func checkLive(on cluster: EtcdCluster) throws(DrillError) {
         let name = cluster.metadata.name
+        let otherwise =
+            cluster.isOperatedWithKubectl ? "with \(RequestAnnotation.run): Copy, or without --live" : "without --live"
         guard cluster.spec.external == nil else {
-            throw DrillError(.refused, "\(name) is an external cluster; without --live the drill runs on a copy")
+            throw DrillError(.refused, "\(name) is an external cluster; \(otherwise) the drill runs on a copy")
         }
         let risky = self.steps.enumerated().filter { position, step in
             !step.isSafeLive && !(step == .scaleDown && position > 0 && self.steps[position - 1] == .scaleUp)
         }
         guard risky.isEmpty else {
             let steps = risky.map(\.element.rawValue).joined(separator: ", ")
-            throw DrillError(.refused, "\(steps) could cost \(name) data or quorum; without --live it runs on a copy")
+            throw DrillError(.refused, "\(steps) could cost \(name) data or quorum; \(otherwise) it runs on a copy")
         }
         let ready = cluster.status.readyReplicas
         guard ready >= 3, ready == cluster.spec.replicas, cluster.status.operation == nil else {
@@ -91,7 +95,7 @@ extension EtcdDrillSpec {
             throw DrillError(.refused, "\(name) is paused, so the controller would not restart a killed member")
         }
         guard cluster.status.backup.lastSnapshot != nil else {
-            throw DrillError(.refused, "\(name) has no snapshot; take one first: quorate snapshot \(name) --wait")
+            throw DrillError(.refused, "\(name) has no snapshot; take one first: \(cluster.howTo(.snapshot, "", " --wait"))")
         }
     }
 }

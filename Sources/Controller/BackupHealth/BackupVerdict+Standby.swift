@@ -11,7 +11,8 @@ extension BackupVerdict {
         guard let spec else {
             return finding(
                 .critical, "NoSource",
-                "spec.standby was removed, which does not promote a standby. Put it back, or approve a restore with --fenced.")
+                "spec.standby was removed, which does not promote a standby. Put it back, or approve a restore with "
+                    + "--fenced (in a spec: fenced: true).")
         }
         guard let source = observed.site?.source else {
             return finding(.unknown, "SourceUnknown", "The store in spec.standby has not been read yet.")

@@ -198,7 +198,8 @@ package struct BackupWriterState {
         // A copy numbers its snapshots as they arrive, so only their times tell which is newer.
         guard let damage = known.proofs.filter(\.foundDamage).max(by: { $0.takenAt < $1.takenAt }) else { return unknown }
         let cause = damage.damagedSegments.first.map { "\($0.path): \($0.message)" } ?? "\(damage.snapshot): \(damage.message)"
-        let message = "\(cause). To see what is affected, run quorate verify \(copy.store)"
+        let run = self.cluster.isOperatedWithKubectl ? "an administrator can run" : "run"
+        let message = "\(cause). To see what is affected, \(run) quorate verify \(copy.store)"
         guard known.proofs.contains(where: { $0.result.isGood && $0.takenAt > damage.takenAt }) else {
             return finding(.critical, damage.result == .damaged ? "SnapshotDamaged" : "ArchiveDamaged", message)
         }
@@ -229,7 +230,7 @@ package struct BackupWriterState {
         let fact =
             "At \(mismatch.time), replaying the backups to revision \(mismatch.revision) did not give the cluster's HashKV."
         guard self.observed.hasSnapshot(since: mismatch) else {
-            let remedy = "Restores may have wrong data until the next snapshot: quorate snapshot \(self.cluster.metadata.name)"
+            let remedy = "Restores may have wrong data until the next snapshot: \(self.cluster.howTo(.snapshot))"
             return BackupFinding(.critical, "ReplayMismatch", "\(fact) \(remedy)")
         }
         return BackupFinding(

@@ -168,6 +168,8 @@ public struct ObservedMembership: Sendable, Hashable {
 public struct Requests: Sendable, Hashable {
     public var snapshots: [EtcdSnapshot] = []
     public var restores: [EtcdRestore] = []
+    /// The snapshots that a restore or `spec.bootstrap.restore` names in `from`, by name. They may be another cluster's.
+    package var namedSnapshots: [String: EtcdSnapshotStatus] = [:]
 
     public init() {}
 
@@ -176,6 +178,18 @@ public struct Requests: Sendable, Hashable {
         let key = ObjectKey.key(plural: EtcdCluster.plural, namespace: cluster.metadata.namespace, name: cluster.metadata.name)
         self.snapshots = snapshots.filter { $0.waitingCluster == key }
         self.restores = restores.filter { $0.waitingCluster == key }
+    }
+
+    /// Fills in ``namedSnapshots``.
+    /// - Parameter find: Returns the snapshot that is stored under a key.
+    package func withNamedSnapshots(of cluster: EtcdCluster, find: (String) -> EtcdSnapshot?) -> Requests {
+        var requests = self
+        let names = self.restores.map(\.spec.source.snapshotName) + [cluster.spec.bootstrap?.restore?.snapshotName]
+        for case let name? in names {
+            let key = ObjectKey.key(plural: EtcdSnapshot.plural, namespace: cluster.metadata.namespace, name: name)
+            requests.namedSnapshots[name] = find(key)?.status
+        }
+        return requests
     }
 }
 

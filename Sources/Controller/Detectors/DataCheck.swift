@@ -85,13 +85,12 @@ extension TroubleKind {
                         + "disk",
                     members: members, value: Double(members.count))
             case .split:
-                let name = input.cluster.metadata.name
                 let members = input.names(of: Array((input.data.evidence?.hashes ?? [:]).keys))
                 return FoundTrouble(
                     reason: "NoMajority",
                     message: "\(MetricText.list(members)) have different data at revision \(revision), and no majority "
                         + "agrees, so none is replaced. Compare important keys on each with etcdctl get "
-                        + "--consistency=s. To see what can be restored: quorate restore \(name)",
+                        + "--consistency=s. To see what can be restored: \(input.cluster.howTo(.planRestore))",
                     members: members, value: Double(members.count))
             }
         })

@@ -22,7 +22,7 @@ extension TroubleKind {
                 message: "The leader changed \(MetricText.whole(elections)) times in 15 minutes, and neither the "
                     + "disks nor the network are slow. Members may lack CPU, or are being restarted. Check their "
                     + "logs"
-                    + (view.input.cluster.mode.allows(.logs) ? ": quorate logs \(view.input.cluster.metadata.name)" : ""),
+                    + (view.input.cluster.mode.allows(.logs) ? ": \(view.input.cluster.howTo(.readLogs))" : ""),
                 members: [], value: elections)
         })
 

@@ -14,7 +14,8 @@ extension TroubleKind {
             // Then the database is full, and that is told.
             if view.input.cluster.status.hasAlarm(.noSpace) { return nil }
             let spec = view.input.cluster.spec
-            let hint = view.input.cluster.mode.runsMembers ? ". quorate describe ec \(name) shows the sizes" : ""
+            let place = view.input.cluster.isOperatedWithKubectl ? "status.members" : "quorate describe ec \(name)"
+            let hint = view.input.cluster.mode.runsMembers ? ". \(place) shows the sizes" : ""
             let next = "Delete unused keys, or raise \(spec.quotaSetting)\(hint)"
             let fragmented = Self.fragmented.detect(view.input)?.members ?? []
             // As in etcd's own alert.
@@ -106,8 +107,8 @@ extension TroubleKind {
                 message: "The WAL of \(worst.member) takes \(MetricText.bytes(worst.value)); about 320 MiB is usual. "
                     + "Members keep the entries since their last Raft snapshot, which they take every \(count) "
                     + "entries. If values are large, lower spec.options.snapshotCount. Otherwise see why old "
-                    + "segments are not purged: quorate logs "
-                    + view.input.cluster.metadata.name,
+                    + "segments are not purged: "
+                    + view.input.cluster.howTo(.readLogs),
                 members: large.names, value: worst.value)
         })
 }

@@ -188,7 +188,9 @@ private struct Copies: Sendable {
         { cluster in
             let key = cluster.storeKey
             return Requests(
-                of: cluster, snapshots: self.snapshots.objects(in: key), restores: self.restores.objects(in: key))
+                of: cluster, snapshots: self.snapshots.objects(in: key), restores: self.restores.objects(in: key)
+            )
+            .withNamedSnapshots(of: cluster) { self.snapshots.snapshot.objects[$0] }
         }
     }
 }

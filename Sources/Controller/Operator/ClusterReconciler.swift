@@ -294,6 +294,7 @@ public final class ClusterReconciler: Sendable {
             let restores = try await objects.list(
                 EtcdRestore.self, prefix: ObjectKey.prefix(plural: EtcdRestore.plural, namespace: namespace))
             return Requests(of: cluster, snapshots: snapshots.items, restores: restores.items)
+                .withNamedSnapshots(of: cluster) { key in snapshots.items.first { $0.storeKey == key } }
         }
     }
 

@@ -113,6 +113,10 @@ public struct EtcdDrillStatus: Sendable, Hashable {
     public var results: [DrillResult] = []
     /// The path of the HTML report.
     public var report: String?
+    /// Identifies the spec that the latest run tested. Nil in the results of earlier versions.
+    package var specHash: String?
+    /// The first violations of etcd's guarantees that clients observed.
+    package var violations: [String] = []
 
     public init() {}
 }
@@ -126,6 +130,8 @@ public struct DrillResult: Sendable, Hashable {
     /// Nil when the cluster did not recover.
     public var recovery: Duration?
     public var lostWrites: Int
+    /// What the step did.
+    package var summary: String?
 
     public init(
         scenario: DrillScenario, isPassed: Bool, unavailable: Duration, recovery: Duration?, lostWrites: Int

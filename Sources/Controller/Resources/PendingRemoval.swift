@@ -44,8 +44,13 @@ package struct PendingRemoval: Sendable, Hashable {
     }
 
     /// What the user can do about pending removals, as sentences.
-    package static func remedy(cluster: String) -> String {
-        "To keep them, lengthen the retention or pin them. To remove them now, run: quorate backups \(cluster) --apply-retention"
+    package static func remedy(cluster name: String) -> String {
+        self.remedy(cluster: EtcdCluster(metadata: ObjectMeta(name: name), spec: EtcdClusterSpec()))
+    }
+
+    /// The same for a status, whose reader may have only kubectl.
+    package static func remedy(cluster: EtcdCluster) -> String {
+        "To keep them, lengthen the retention or pin them. To remove them now, \(cluster.howTo(.applyRetention, "run: "))"
     }
 }
 

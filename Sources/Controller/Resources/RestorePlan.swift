@@ -21,6 +21,11 @@ extension RestoreSource {
         return all.compactMapValues { $0 }
     }
 
+    /// ``from``, if it has the form of an `EtcdSnapshot`'s name and not that of a file or URI.
+    package var snapshotName: String? {
+        self.from.flatMap { isLabel($0, isLowercase: true) ? $0 : nil }
+    }
+
     /// The value of `status.basis.specHash` in a plan for this source.
     package var specHash: String {
         let fields = self.values.map { "\($0.key)=\($0.value)" }.sorted()

@@ -30,15 +30,16 @@ public enum CustomResourceDefinitions {
                 ]),
             self.file(
                 EtcdSnapshot.self, singular: "etcdsnapshot", spec: Format<EtcdSnapshotSpec>.object,
-                status: Format<EtcdSnapshotStatus>.object),
+                status: Format<ReportedStatus<EtcdSnapshotStatus>>.object),
             self.file(
                 EtcdRestore.self, singular: "etcdrestore", spec: Format<EtcdRestoreSpec>.object,
-                status: Format<EtcdRestoreStatus>.object),
+                status: Format<ReportedStatus<EtcdRestoreStatus>>.object),
             self.file(
                 EtcdDrill.self, singular: "etcddrill", spec: Format<EtcdDrillSpec>.object,
-                status: Format<EtcdDrillStatus>.object),
+                status: Format<ReportedStatus<EtcdDrillStatus>>.object),
             self.file(
-                EtcdHost.self, singular: "etcdhost", spec: Format<EtcdHostSpec>.object, status: Format<EtcdHostStatus>.object),
+                EtcdHost.self, singular: "etcdhost", spec: Format<EtcdHostSpec>.object,
+                status: Format<ReportedStatus<EtcdHostStatus>>.object),
         ]
     }
 
@@ -98,11 +99,9 @@ public enum CustomResourceDefinitions {
         let resource = ResourceSchema.of(type).map { Node.mapping($0.schema) }
         var specSchema = spec.schema(true)
         specSchema["description"] = resource?["properties"]?["spec"]?["description"]
+        // Without a status kstatus takes a new object for ready.
+        statusSchema["default"] = .mapping(["observedGeneration": 0])
         // Kubernetes itself describes the other three fields of each object.
-        if type == EtcdCluster.self {
-            // Without a status kstatus takes a new object for ready.
-            statusSchema["default"] = .mapping(["observedGeneration": 0])
-        }
         var schema: Mapping = [
             "description": resource?["description"] ?? "",
             "type": "object",

@@ -27,6 +27,24 @@ struct InitialDataTests {
         return play
     }
 
+    @Test("from names a snapshot by its object, or by the store's listing once that is gone", arguments: [true, false])
+    func fromName(hasObject: Bool) throws {
+        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        #expect(play.run { $0.isSettled })
+        Self.write(upTo: 10, snapshot: "early", &play)
+        Self.write(upTo: 20, snapshot: "late", &play)
+        let early = try #require(play.model.snapshots.first { $0.name == "early" })
+        if hasObject {
+            var status = EtcdSnapshotStatus()
+            status.phase = .succeeded
+            status.artifact = early.artifact
+            play.requests.namedSnapshots["other"] = status
+        }
+        Self.request(RestoreSource(from: hasObject ? "other" : "early"), in: &play)
+        #expect(play.run { $0.requests.restores.first?.status.report?.artifact?.uri == early.uri })
+        #expect(play.run { $0.isSettled && $0.status.lastRestore != nil })
+    }
+
     enum Request { case bootstrap, object }
 
     private static func write(upTo revision: Int64, snapshot: String, _ play: inout Play) {

@@ -145,7 +145,8 @@ public struct Timeline: Sendable, Hashable {
         return Gap(
             cause: .lostTimes, after: max(index, before?.last.index ?? 0),
             message: "writes \(period.compactMap(\.self).joined(separator: " and ")) have no reliable timestamps, because "
-                + "archiving was interrupted or the controller's clock was wrong. Choose another time, or use --to-revision")
+                + "archiving was interrupted or the controller's clock was wrong. Choose another time, or use --to-revision"
+                + " (in a spec: target.revision)")
     }
 
     /// What is lost if a restore ends with this entry, which ends a range or is in none; nil if nothing later is known.

@@ -243,10 +243,14 @@ final class CatalogSearch {
             earlier.unit.continuesInNextTimeline
         else {
             guard self.reader.catalog.timelines.count > 1 else { return error }
-            let hint = ". Only one timeline was searched: reach a deletion from before a restore with --to-time"
+            let hint =
+                ". Only one timeline was searched: reach a deletion from before a restore with --to-time"
+                + " (in a spec: target.time)"
             return RecoveryError(.unreachable, error.file, error.what + hint)
         }
-        let hint = ". It may also be in the gap after revision \(earlier.lastEntry): try --to-revision \(earlier.lastEntry)"
+        let hint =
+            ". It may also be in the gap after revision \(earlier.lastEntry): try --to-revision \(earlier.lastEntry)"
+            + " (in a spec: target.revision)"
         return RecoveryError(.unreachable, error.file, error.what + hint)
     }
 
@@ -371,6 +375,7 @@ final class CatalogSearch {
         let end = timeline.windows.last?.upperBound ?? (timeline.snapshots.last ?? first).labels.takenAt
         return "the timeline from \(first.labels.takenAt) to \(end) also has a revision \(revision), whose data differs if the "
             + "cluster was restored in between. To restore from that timeline, add --timeline \(timeline.clusterID)"
+            + " (in a spec: timeline)"
     }
 
     /// Why the catalog has no path to a target.

@@ -84,7 +84,8 @@ extension RuleContext {
         let change = entry.circumstances?.sizes.isEmpty == false ? "a database's size" : "the membership"
         self.block(
             action.retryKey, reason,
-            until: "the spec or \(change) changes; to retry now, run quorate pause \(self.name) and quorate resume \(self.name)"
+            until: "the spec or \(change) changes; to retry now, \(self.cluster.howTo(.pause, "run ")) "
+                + "and \(self.cluster.howTo(.resume))"
         )
         return self.wait("\(action.description) is suspended, because \(reason).", for: Self.steadyInterval)
     }

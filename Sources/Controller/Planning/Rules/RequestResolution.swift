@@ -66,7 +66,8 @@ extension DecisionBuilder {
                 request.includes(clusterID: $0.labels.clusterID, uri: $0.uri)
                     || request.includes(snapshot: $0.name, takenAt: $0.labels.takenAt)
             }
-            return .accepted(if: namesAny, else: "it names no backup of this object; see quorate backups \(self.name)")
+            return .accepted(
+                if: namesAny, else: "it names no backup of this object; \(self.cluster.howTo(.readBackups, "see "))")
         case PinRequest.pinAnnotation where self.status.isStandby:
             let isStored = self.input.observed.snapshots?.pinned.isSuperset(of: PinRequest(in: self.cluster.metadata).pinned)
             return isStored == false ? .notInEffect("this controller stands by; pin the snapshots on the writer") : .inEffect
@@ -80,7 +81,7 @@ extension DecisionBuilder {
             guard !self.status.isStandby else { return .unknown }
             return .accepted(
                 if: !PendingRemoval.approvals(in: self.cluster.metadata).isDisjoint(with: pending),
-                else: "no pending removal has the ID \(shown); see quorate backups \(self.name)")
+                else: "no pending removal has the ID \(shown); \(self.cluster.howTo(.readBackups, "see "))")
         default: return .inEffect
         }
     }

@@ -54,6 +54,6 @@ extension Conditions {
         return self.make(
             "Available", .false, "MembersRemoved",
             "Someone else removed every member of \(name) from the adopted cluster, so only the old members serve."
-                + "\(self.builder.helmWarning) To add new members: quorate pause \(name), then quorate resume \(name)")
+                + "\(self.builder.helmWarning) To add new members: \(self.builder.cluster.howTo(.retry))")
     }
 }

@@ -12,7 +12,7 @@ extension Conditions {
         if let source = spec.bootstrap?.restore, !self.builder.hasRun(source, named: "") {
             notes.append(
                 "spec.bootstrap.restore has not run, and runs if the cluster is created again. To restore now: "
-                    + "quorate restore \(self.builder.name).")
+                    + "\(self.builder.cluster.howTo(.planRestore)).")
         }
         if spec.bootstrap?.adopt != nil, self.status.adoption == nil {
             notes.append("spec.bootstrap.adopt applies only when a cluster is created.")

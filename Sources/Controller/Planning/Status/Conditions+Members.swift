@@ -17,7 +17,7 @@ extension Conditions {
         }
         let wanted = operation?.intent ?? lack ?? updated.message
         if self.status.phase == .paused {
-            let remedy = "Nothing is changed until you run: quorate resume \(self.builder.name)"
+            let remedy = "Nothing is changed until you \(self.builder.cluster.howTo(.resume, "run: "))"
             return self.make("Progressing", .false, "Paused", "\(wanted) \(remedy)")
         }
         if self.status.phase == .quorumLost { return self.make("Progressing", .false, "QuorumLost", self.why) }

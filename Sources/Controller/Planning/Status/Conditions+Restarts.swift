@@ -12,7 +12,7 @@ extension Conditions {
                 self.make(
                     "RestartAdvised", .true, "ProgramReplaced",
                     "\(old.joined(separator: ", ")) still \(run) a binary that has been replaced. For a rolling "
-                        + "restart with the new one: quorate restart \(self.builder.name)"
+                        + "restart with the new one: \(self.builder.cluster.howTo(.restart))"
                 ))
         }
         if let restart = self.status.restart, !restart.waiting.isEmpty {

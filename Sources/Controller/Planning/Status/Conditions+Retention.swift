@@ -9,7 +9,7 @@ extension Conditions {
         if RetentionPause(self.builder.cluster, self.status, self.builder.input.observed) != nil {
             messages.append("Retention is paused now, which may delay that.")
         }
-        let remedy = PendingRemoval.remedy(cluster: self.builder.name)
+        let remedy = PendingRemoval.remedy(cluster: self.builder.cluster)
         return self.make(PendingRemoval.condition, .true, "PolicyChanged", (messages + [remedy]).joined(separator: " "))
     }
 }

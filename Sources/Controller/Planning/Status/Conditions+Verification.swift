@@ -36,7 +36,7 @@ extension Conditions {
         let damaged = known.proofs.filter { $0.result == .damaged }.map(\.snapshot).sorted()
         var rest = damaged.isEmpty ? "" : " Older ones are damaged: \(damaged.joined(separator: ", "))."
         if self.builder.catalog.timelines.contains(where: { $0.gaps.contains { $0.cause == .damagedArchive } }) {
-            rest += " Older parts of the WAL archive are damaged: see quorate backups \(self.builder.name)."
+            rest += " Older parts of the WAL archive are damaged: \(self.builder.cluster.howTo(.readBackups, "see "))."
         }
         return self.make(
             "BackupVerified", .true, "Snapshot\(last.result.rawValue)",

@@ -127,7 +127,7 @@ struct Conditions {
         let end = self.builder.spec.backup?.suspend == true ? " No more are taken: spec.backup.suspend is true." : ""
         let window = self.status.backup.recoveryWindow?.summary ?? ""
         let hasDamage = self.builder.input.observed.snapshots?.damaged.isEmpty == false
-        let damage = hasDamage ? " Older files are damaged: see quorate backups \(self.builder.name)." : ""
+        let damage = hasDamage ? " Older files are damaged: \(self.builder.cluster.howTo(.readBackups, "see "))." : ""
         return self.make(
             "BackupReady", .true, "SnapshotSucceeded", "The last one holds revision \(last.revision).\(window)\(damage)\(end)")
     }
@@ -194,7 +194,8 @@ struct Conditions {
             let mode = self.builder.spec.recovery.quorumLossMode
             let message =
                 mode == .approve
-                ? "quorate restore \(self.builder.name) shows what can be restored, and the command that approves it."
+                ? self.builder.cluster.sentence(
+                    for: .planRestore, " shows what can be restored, and the command that approves it") + "."
                 : "recovery.quorumLoss.mode is \(mode.rawValue)."
             return self.make("Recovering", .false, mode == .approve ? "AwaitingApproval" : mode.rawValue, message)
         }
@@ -203,7 +204,7 @@ struct Conditions {
 
     func paused() -> Condition {
         self.builder.spec.paused
-            ? self.make("Paused", .true, "SpecPaused", "To continue, run: quorate resume \(self.builder.name)")
+            ? self.make("Paused", .true, "SpecPaused", "To continue, \(self.builder.cluster.howTo(.resume, "run: "))")
             : self.make("Paused", .false, "NotPaused", "")
     }
 

@@ -43,6 +43,20 @@ extension EtcdCluster: ShownResource {
         Row("Age", "The object's age.", printed: PrinterColumn("date", ".metadata.creationTimestamp")) { cluster, _ in
             .age(cluster.metadata.creationTimestamp)
         },
+        // Kubernetes cannot compute the column Trouble, and shows these two instead.
+        Row(
+            "Backups", "Whether backups are working.", commands: .never, api: .never,
+            printed: PrinterColumn("string", #".status.conditions[?(@.type=="BackupReady")].status"#)
+        ) { cluster, _ in
+            .text(cluster.status.conditions.first { $0.type == "BackupReady" }?.status.rawValue)
+        },
+        Row(
+            "Backup Finding", "The most severe finding about backups, their copies and their verification.", commands: .never,
+            api: .never,
+            printed: PrinterColumn("string", ".status.backup.findings[0].reason")
+        ) { cluster, _ in
+            .text(cluster.status.backup.findings.first?.reason)
+        },
         Row(
             "Synced", "Whether it matches its spec file, or how it differs.", api: .never,
             where: { $0.synced?.status == .false }

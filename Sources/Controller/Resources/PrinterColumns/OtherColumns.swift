@@ -37,6 +37,7 @@ extension EtcdSnapshot: ShownResource {
             .text(snapshot.status.artifact?.uri)
         },
         Row("Message", "Its result.", commands: .wide, api: .wide) { snapshot, _ in .filled(snapshot.status.message) },
+        .readinessReason,
     ]
 }
 
@@ -66,6 +67,7 @@ extension EtcdRestore: ShownResource {
             .text(restore.spec.source.from ?? restore.status.report?.artifact?.uri)
         },
         Row("Message", "Its result.", commands: .wide, api: .wide) { restore, _ in .filled(restore.status.message) },
+        .readinessReason,
         Row("Reason", "Why it was cancelled or refused.", api: .never, where: { !$0.status.reason.isEmpty }) { restore, _ in
             .filled(restore.status.reason)
         },
@@ -103,6 +105,7 @@ extension EtcdDrill: ShownResource {
         },
         Row("Report", "The location of its report.", commands: .wide, api: .wide) { drill, _ in .text(drill.status.report) },
         Row("Message", "Its result.", commands: .wide, api: .wide) { drill, _ in .filled(drill.status.message) },
+        .readinessReason,
     ]
 }
 
@@ -134,6 +137,15 @@ extension EtcdHost: ShownResource {
         },
         Row("Message", "Its problem, if any.", commands: .wide, api: .wide) { host, _ in .filled(host.status.message) },
     ]
+}
+
+extension Row where Object: ReadinessReporting {
+    fileprivate static var readinessReason: Row {
+        Row(
+            "Reason", "Why it is ready or not.", commands: .never, api: .never,
+            printed: PrinterColumn("string", #".status.conditions[?(@.type=="Ready")].reason"#, isLast: true)
+        ) { object, _ in .word(object.readiness.reason) }
+    }
 }
 
 extension SnapshotPhase {

@@ -421,8 +421,8 @@ extension RestoreSource: Fielded {
     package mutating func fields(_ list: inout Fields) {
         list.field(
             "from", &self.from, .source,
-            "A snapshot, or a backup store with its WAL archive, as a path or a file:// or s3:// URI. The default "
-                + "is the cluster's own backup store.")
+            "The name of an EtcdSnapshot in the same namespace; or a snapshot, or a backup store with its WAL archive, as a "
+                + "path or a file:// or s3:// URI. The default is the cluster's own backup store.")
         var target = SourceTargetFields(target: TargetFields(self))
         list.field("target", &target, .object, "The point in time to restore. Set one of its fields; the default is latest.")
         self.target = target.target.targets.first ?? .latest

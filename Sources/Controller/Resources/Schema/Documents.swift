@@ -82,7 +82,7 @@ extension EtcdSnapshot: Fielded {
         list.constant("kind", Self.kind)
         list.field("metadata", &self.metadata, .object, "The object's name, labels and annotations.", .required)
         list.field("spec", &self.spec, .object, "The object's desired state.", .required)
-        list.observed("status", &self.status, .object, "The result of the request.")
+        self.statusField(&list, "The result of the request.")
         list.checkRequests(of: self)
     }
 
@@ -98,7 +98,7 @@ extension EtcdRestore: Fielded {
         list.constant("kind", Self.kind)
         list.field("metadata", &self.metadata, .object, "The object's name, labels and annotations.", .required)
         list.field("spec", &self.spec, .object, "The object's desired state.", .required)
-        list.observed("status", &self.status, .object, "The progress of the restore.")
+        self.statusField(&list, "The progress of the restore.")
         list.checkRequests(of: self)
     }
 

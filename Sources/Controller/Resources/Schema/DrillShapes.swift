@@ -8,7 +8,7 @@ extension EtcdDrill: Fielded {
         list.constant("kind", Self.kind)
         list.field("metadata", &self.metadata, .object, "The object's name, labels and annotations.", .required)
         list.field("spec", &self.spec, .object, "The object's desired state.", .required)
-        list.observed("status", &self.status, .object, "The result of the latest run.")
+        self.statusField(&list, "The result of the latest run.")
         list.checkRequests(of: self)
     }
 
@@ -82,6 +82,11 @@ extension EtcdDrillStatus: Fielded {
         list.field("nextScheduledTime", &self.nextScheduledTime, .timestamp, "When the drill runs next.")
         list.field("results", &self.results, .list(of: .object), "The result of each step.")
         list.field("report", &self.report, .text, "The path of the HTML report.")
+        list.field("specHash", &self.specHash, .text, "Identifies the cluster, steps, load and objectives of the latest run.")
+        list.field(
+            "violations", &self.violations, .list(of: .text),
+            "Up to ten violations of etcd's guarantees that clients observed.",
+            isOmitted: self.violations.isEmpty)
     }
 }
 
@@ -92,6 +97,7 @@ extension DrillResult: Fielded {
 
     package mutating func fields(_ list: inout Fields) {
         list.field("scenario", &self.scenario, .choice, "The step of the drill, as in spec.steps.", .required)
+        list.field("summary", &self.summary, .text, "What the step did to the cluster.")
         list.field("passed", &self.isPassed, .bool, "Whether it met the objectives.")
         list.field(
             "unavailable", &self.unavailable, .duration(.zero...longest),

@@ -8,7 +8,7 @@ extension EtcdHost: Fielded {
         list.constant("kind", Self.kind)
         list.field("metadata", &self.metadata, .object, "The object's name, labels and annotations.", .required)
         list.field("spec", &self.spec, .object, "The object's desired state.", .required)
-        list.observed("status", &self.status, .object, "The observed state of the host.")
+        self.statusField(&list, "The observed state of the host.")
     }
 
     public var document: Node { self.written }

@@ -67,11 +67,6 @@ extension EtcdRestoreStatus: Fielded {
         list.field("report", &self.report, .object, "What was restored, and what could not be.")
         list.field("startedAt", &self.startedAt, .timestamp, "When the restore started.")
         list.field("completedAt", &self.completedAt, .timestamp, "When the request succeeded or failed.")
-        var derived = self.conditions
-        list.field(
-            "conditions", &derived, .list(of: .object),
-            "Ready once the restore has succeeded, Stalled if it failed, and Reconciling until then.",
-            isOmitted: self == .blank)
     }
 }
 

@@ -39,6 +39,9 @@ extension KubernetesBackedStore {
             if let object = fed.object {
                 try await self.claimLocations(of: object)
                 try await self.write(key, object.storedBytes())
+                if self.readinessPatch(for: object, in: document, key) != nil {
+                    self.state.withLock { $0.outdatedConditions.append(key) }
+                }
             }
             if let refusal = fed.refusal, refusal != existing?.metadata.annotations[SpecRefusal.annotation] {
                 await self.tell(.warning, "SpecRefused", refusal, type, document)
@@ -194,14 +197,15 @@ extension ObjectPath {
 }
 
 extension AdmittedResource {
-    /// The status of an object that is refused before the controller ever knew it; nil where it says so already, or says more.
+    /// The status of an object that is refused before the controller ever knew it; nil where it says so already.
     fileprivate static func refused(_ document: Node, _ refusal: String, at now: Timestamp) -> Node? {
         let present = document["status"]
         let reason = "SpecRefused"
+        let generation = document["metadata"]?["generation"]?.int.map { Int64(clamping: $0) } ?? 0
+        let conditions = present?["conditions"]?.sequence ?? []
+        let isCurrent = present?["observedGeneration"]?.int == document["metadata"]?["generation"]?.int
+        if isCurrent, conditions.contains(where: { $0["message"]?.string == refusal }) { return nil }
         if Self.self == EtcdCluster.self {
-            let conditions = present?["conditions"]?.sequence ?? []
-            guard !conditions.contains(where: { $0["message"]?.string == refusal }) else { return nil }
-            let generation = document["metadata"]?["generation"]?.int.map { Int64(clamping: $0) } ?? 0
             var cluster = EtcdCluster(metadata: ObjectMeta(name: "refused"), spec: EtcdClusterSpec())
             let values: [(String, Condition.Status)] = [("Synced", .false), ("Ready", .false), ("Stalled", .true)]
             cluster.status.observedGeneration = generation
@@ -219,8 +223,19 @@ extension AdmittedResource {
                 "observedGeneration": status?["observedGeneration"] ?? .null,
             ])
         }
-        guard [nil, "", "Pending"].contains(present?["phase"]?.string) else { return nil }
-        let metadata = ObjectMeta(name: "refused")
+        var metadata = ObjectMeta(name: "refused")
+        metadata.generation = generation
+        metadata.creationTimestamp = now
+        metadata.annotations[SpecRefusal.annotation] = refusal
+        let status = self.failed(metadata, reason: reason, refusal, at: now)
+        if [nil, "", "Pending"].contains(present?["phase"]?.string) { return status }
+        // It keeps the result that it has.
+        return .mapping([
+            "conditions": status?["conditions"] ?? .null, "observedGeneration": status?["observedGeneration"] ?? .null,
+        ])
+    }
+
+    private static func failed(_ metadata: ObjectMeta, reason: String, _ refusal: String, at now: Timestamp) -> Node? {
         switch Self.self {
         case is EtcdSnapshot.Type:
             var snapshot = EtcdSnapshot(metadata: metadata, spec: EtcdSnapshotSpec(clusterRef: ""))
@@ -240,6 +255,8 @@ extension AdmittedResource {
             var drill = EtcdDrill(metadata: metadata, spec: EtcdDrillSpec(clusterRef: "", steps: []))
             drill.status.phase = .failed
             drill.status.message = refusal
+            // It matches no valid spec, so a corrected schedule does not inherit the failure.
+            drill.status.specHash = drill.spec.specHash
             drill.status.completedAt = now
             return drill.document["status"]
         }

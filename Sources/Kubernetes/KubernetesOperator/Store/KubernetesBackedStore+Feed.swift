@@ -48,7 +48,10 @@ extension KubernetesBackedStore {
                 }
                 group.addTask { await reflector.run { await self.receive($0, of: type) } }
             }
-            while (try? await self.clock.sleep(for: Self.pause)) != nil { await self.mend() }
+            while (try? await self.clock.sleep(for: Self.pause)) != nil {
+                await self.mend()
+                await self.refreshConditions()
+            }
             group.cancelAll()
         }
     }

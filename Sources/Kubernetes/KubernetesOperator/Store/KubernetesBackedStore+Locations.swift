@@ -27,7 +27,7 @@ extension KubernetesBackedStore {
                 .map { SpecError($0.field, $0.message) }
         case let restore as EtcdRestore:
             guard let from = restore.spec.source.from, from != (existing as? EtcdRestore)?.spec.source.from,
-                [.pending, .awaitingApproval].contains(restore.status.phase)
+                restore.spec.source.snapshotName == nil, [.pending, .awaitingApproval].contains(restore.status.phase)
             else { return [] }
             let (usage, namespace) = (try await self.usage(), restore.metadata.namespace)
             let cluster = usage.clusters.first {

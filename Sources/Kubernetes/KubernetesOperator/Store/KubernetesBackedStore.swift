@@ -39,6 +39,10 @@ package final class KubernetesBackedStore: Sendable {
         var pauses: [String: (length: Duration, end: Duration)] = [:]
         /// The only namespace in which we may look; nil for all.
         var scope: String?
+        /// Keys of objects whose conditions in Kubernetes are out of date, the latest last.
+        var outdatedConditions: [String] = []
+        /// The key of the cluster that an object names and that does not exist, by the object's key.
+        var missingClusters: [String: String] = [:]
     }
 
     /// What became of a write in Kubernetes.
@@ -216,7 +220,8 @@ package final class KubernetesBackedStore: Sendable {
             throw KubernetesError(.conflict, "the objects in Kubernetes are not known")
         }
         let isFresh = known.sent.map { self.clock.uptime() - $0 < Self.metricsInterval } ?? false
-        let push = ObjectPatch(from: before, to: after, in: known.document, isFresh: isFresh)
+        let push = ObjectPatch(
+            from: before, to: after, in: known.document, isFresh: isFresh, reported: self.reportedStatus(of: after, write.key))
         if before.spec != after.spec { after.metadata.annotations[SpecRefusal.annotation] = nil }
         var document = known.document
         // The status has the intent, so it goes first.
@@ -230,6 +235,7 @@ package final class KubernetesBackedStore: Sendable {
             document = try await self.client.merge(type.served, path.namespace, path.name, patch)
             self.note(document, write.key)
         }
+        if push.main != nil, after is any ReadinessReporting { self.state.withLock { $0.outdatedConditions.append(write.key) } }
         if push.isDeletion { return try await self.delete(after, path, write.key, document) }
         return .done(Self.stored(after, as: document))
     }
@@ -270,6 +276,7 @@ package final class KubernetesBackedStore: Sendable {
                 kind, metadata.namespace, metadata.name, patch, subresource: "status")
             self.note(document, write.key, isStatus: true)
         }
+        if object is any ReadinessReporting { self.state.withLock { $0.outdatedConditions.append(write.key) } }
         return .done(Self.stored(object, as: document))
     }
 

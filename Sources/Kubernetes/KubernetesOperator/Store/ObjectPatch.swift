@@ -16,9 +16,12 @@ struct ObjectPatch {
     /// - Parameters:
     ///   - document: The object as Kubernetes has it.
     ///   - isFresh: Whether its status was sent a short time ago.
-    init<Object: AdmittedResource>(from before: Object, to after: Object, in document: Node, isFresh: Bool) {
+    ///   - reported: The status to send, if it is not simply that of `after`.
+    init<Object: AdmittedResource>(
+        from before: Object, to after: Object, in document: Node, isFresh: Bool, reported: Node? = nil
+    ) {
         if before.status != after.status, Self.isNews(after, since: document, isFresh: isFresh) {
-            let status = after.document["status"]?.withoutEmptyTexts ?? .mapping([:])
+            let status = reported ?? after.document["status"]?.withoutEmptyTexts ?? .mapping([:])
             let patch = (document["status"] ?? .mapping([:])).mergePatch(to: status)
             self.status = patch.map { .mapping(["status": $0]) }
         }

@@ -33,6 +33,7 @@ import YAML
         }
         if var snapshot, snapshot.status.phase != .succeeded {
             snapshot.status.phase = .succeeded
+            snapshot.status.completedAt = Timestamp(seconds: 1)
             _ = try await desk.objects.update(snapshot)
         }
     }

@@ -61,6 +61,7 @@ import YAML
     }
 
     @Test(arguments: [
+        Self.restoring("before-upgrade"),
         Self.bucket, "backup: {store: {s3: {bucket: etcd, prefix: production/copy}}}",
         "backup: {store: {directory: {path: ./backups/copy}}}", Self.restoring("s3://etcd/shop/former") + ", \(Self.bucket)",
         Self.restoring("s3://etcd/elsewhere") + ", backup: {store: {s3: {bucket: etcd, credentialsSecret: {name: keys}}}}",

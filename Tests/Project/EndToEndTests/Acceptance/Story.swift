@@ -50,6 +50,7 @@ final class Story {
             "unmount the store": self.unmountStore,
             "mount another store": self.swapStore,
             "drill": self.drill,
+            "wait for conditions": self.waitForConditions,
             "withdraw a preview": self.withdrawPreview,
             "restore to a time": self.restoreToTime,
             "restore to the end of the archive": self.restoreToEnd,
@@ -81,7 +82,7 @@ final class Story {
         "recover Kubernetes objects": .pods, "dashboard": .pods, "delete many keys": .pods,
         "find an incident among routine writes": .processes,
         "decrypt Secrets in a rehearsal": .processes, "keep a warm replica": .processes,
-        "withdraw a preview": .processes, "switch sites, and lose one": .processes,
+        "wait for conditions": .pods, "withdraw a preview": .processes, "switch sites, and lose one": .processes,
         "pin and remove a snapshot": .processes, "check and heartbeat": .processes, "lose the site and its store": .processes,
     ]
 

@@ -102,7 +102,7 @@ extension BackupRules {
     private func contentProblem(
         of copy: CopyObservation, _ catalog: BackupCatalog, _ spec: BackupCopySpec, _ status: BackupCopyStatus
     ) -> CopyProblem? {
-        let remedy = "A new snapshot fixes that: quorate snapshot \(self.name)"
+        let remedy = "A new snapshot fixes that: \(self.cluster.howTo(.snapshot))"
         let newest = self.catalog.usableSnapshots.last?.name
         if let damage = copy.snapshots?.damaged.first(where: { $0.key == newest.map { "\($0).manifest.json" } })?.value {
             return (.false, "DamagedSnapshot", "Its newest snapshot cannot be restored: \(damage). \(remedy)")
@@ -136,7 +136,7 @@ extension RuleContext {
         let usable = self.status.backup.copies.filter { $0.reason != EmptyStoreAcceptance.reason }
         let listed = usable.compactMap { copy in copy.latest.map { (copy: copy, latest: $0) } }
         guard let best = listed.max(by: { $0.latest < $1.latest })?.copy else { return "" }
-        return ". The copy \(best.name) has backups: restore with --from \(best.store)"
+        return ". The copy \(best.name) has backups: restore with \(self.fromOption) \(best.store)"
     }
 
     /// Why a new cluster must not start empty although its backup store has no snapshot of its name: a copy has some, or the

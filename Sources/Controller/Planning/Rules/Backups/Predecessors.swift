@@ -19,7 +19,8 @@ extension RuleContext {
     var predecessorNotice: String? {
         let count = self.lineage.predecessors.count
         guard count > 0 else { return nil }
+        let run = self.cluster.isOperatedWithKubectl ? "an administrator can run" : "run"
         return "Retention keeps \(count) snapshot\(count == 1 ? "" : "s") of an earlier \(self.name), whose data this cluster "
-            + "may not have. If that data is not needed, run: quorate backups \(self.name) --remove-predecessors"
+            + "may not have. If that data is not needed, \(run): quorate backups \(self.name) --remove-predecessors"
     }
 }

@@ -60,7 +60,7 @@ extension BackupRules {
             self.listing(ofCopy: copy) == nil ? known.first { $0.copy == copy } : self.pendingRemoval(inCopy: copy)?.summary
         }
         for removal in pending where removal.id != nil && !known.contains(where: { $0.id == removal.id }) {
-            self.event(PendingRemoval.condition, "\(removal.message) \(PendingRemoval.remedy(cluster: self.name))", .warning)
+            self.event(PendingRemoval.condition, "\(removal.message) \(PendingRemoval.remedy(cluster: self.cluster))", .warning)
         }
         self.state.backup.pendingRemovals = pending
     }

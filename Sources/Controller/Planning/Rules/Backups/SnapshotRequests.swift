@@ -28,7 +28,7 @@ extension BackupRules {
         if let message = self.exclusionMessage { return (.standby, message) }
         if let refusal = self.standbyRefusal { return (.standby, "\(refusal). Run quorate snapshot \(self.name) there.") }
         guard snapshot.status.phase == .pending else { return nil }
-        let again = "to request another, run quorate snapshot \(self.name)"
+        let again = "to request another, \(self.cluster.howTo(.snapshot, "run "))"
         if let end = snapshot.end, end <= self.now {
             let obstacle = self.cluster.status.blocked.first { $0.action == "Snapshot \(name)" }?.reason
             let why = (obstacle ?? (self.view.isQuorate ? nil : "no quorum")).map { " (\($0))" } ?? ""
@@ -41,7 +41,7 @@ extension BackupRules {
         }
         // A schedule's own is taken late rather than never, and a late one does no harm.
         guard self.spec.paused, !snapshot.isScheduled else { return nil }
-        return (.paused, "\(self.name) is paused, so no snapshot is taken. After quorate resume \(self.name), \(again).")
+        return (.paused, "\(self.name) is paused, so no snapshot is taken. \(self.afterResume), \(again).")
     }
 
     /// Tells each pending request what it waits for.

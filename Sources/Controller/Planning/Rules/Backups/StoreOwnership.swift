@@ -144,7 +144,8 @@ extension RuleContext {
         case .laterTerm where !self.mode.runsMembers:
             return ("StoreOwnershipLost", "\(stopped) This controller stands by once it has read the lease.")
         case .superseded(let uid) where !self.mode.runsMembers:
-            let takeBack = "run quorate delete ec \(self.name), and apply the spec again with spec.backup.supersedes: \(uid)"
+            let tool = self.cluster.isOperatedWithKubectl ? "kubectl -n \(self.cluster.metadata.namespace)" : "quorate"
+            let takeBack = "run \(tool) delete ec \(self.name), and apply the spec again with spec.backup.supersedes: \(uid)"
             return ("StoreOwnershipLost", "\(stopped) \(elsewhere); or, to reclaim this store, \(takeBack)")
         case .laterTerm, .superseded:
             let takeBack =

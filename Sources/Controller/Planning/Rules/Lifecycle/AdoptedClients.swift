@@ -73,6 +73,6 @@ extension MembershipRules {
         self.event(
             "ClientsLeft",
             "\(clients). The last of those, \(member), is being removed now. Give the clients the new endpoints: "
-                + "quorate endpoints \(self.name)", .warning)
+                + self.cluster.howTo(.readEndpoints), .warning)
     }
 }

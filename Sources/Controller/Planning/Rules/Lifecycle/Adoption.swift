@@ -223,7 +223,7 @@ extension MembershipRules {
         guard self.mayRemove(next) else { return nil }
         let remedy =
             self.status.adoption?.members.contains { $0.removedAt != nil } == true
-            ? "you remove the members with the wrong data: quorate pause \(self.name), then etcdctl member remove"
+            ? "you remove the members with the wrong data: \(self.cluster.howTo(.pause)), then etcdctl member remove"
             : "spec.bootstrap.adopt is removed, which removes the new members again"
         if next.isHealthy, case .notYet(let turn) = self.requireMatchingData(for: Self.takeOver, remedy: remedy) { return turn }
         return self.removeAdopted(next)
@@ -337,7 +337,7 @@ extension MembershipRules {
         if let change = self.foreignChange(since: adoption) {
             return (
                 "the cluster's membership was changed by someone else: \(change)",
-                "the change is reverted; or, to accept it: quorate pause \(self.name), then quorate resume \(self.name)"
+                "the change is reverted; or, to accept it: \(self.cluster.howTo(.retry))"
             )
         }
         guard let wanted = self.spec.bootstrap?.adopt else {

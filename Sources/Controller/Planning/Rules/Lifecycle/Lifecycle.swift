@@ -121,7 +121,9 @@ extension MembershipRules {
         }
         self.state.phase = .paused
         self.acceptMemberList()
-        self.block("Everything", "spec.paused is true", until: "quorate resume \(self.name)")
+        self.block(
+            "Everything", "spec.paused is true",
+            until: self.cluster.isOperatedWithKubectl ? "it is false" : self.cluster.howTo(.resume))
         return self.wait("The cluster is paused.", for: Self.steadyInterval)
     }
 

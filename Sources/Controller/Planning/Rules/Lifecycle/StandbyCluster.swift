@@ -49,7 +49,7 @@ extension MembershipRules {
         guard self.status.standby != nil else { return nil }
         let isChecking = self.blocked.contains { $0.action == StandbyStatus.sourceCheck }
         return self.wait(
-            "\(self.name) is a standby, and runs no members. To plan its promotion: quorate restore \(self.name)",
+            "\(self.name) is a standby, and runs no members. To plan its promotion: \(self.cluster.howTo(.planRestore))",
             for: isChecking ? .milliseconds(25) : Self.steadyInterval)
     }
 }
@@ -84,7 +84,9 @@ extension RestoreRules {
                 restore, .sourceNotFenced,
                 "\(self.name) is a standby, and its source may still accept writes.\(evidence) Set spec.hibernated: true "
                     + "there, and wait for the condition Hibernated. If that site is lost, make sure that no client can reach "
-                    + "it, and confirm that (in a spec: fenced: true) with: \(restore.planCommand) --fenced")
+                    + (self.cluster.isOperatedWithKubectl
+                        ? "it, and confirm that in a new EtcdRestore with spec.fenced: true (--fenced)"
+                        : "it, and confirm that (in a spec: fenced: true) with: \(restore.planCommand) --fenced"))
             return false
         }
         if restore.spec.approved, let shown = restore.status.basis, shown.sourceEnd != self.sourceEnd {

@@ -78,10 +78,10 @@ extension RuleContext {
     var delayNotes: [String] {
         var notes: [String] = []
         if let until = self.status.maintenance.compaction.pendingUntil {
-            let command = self.mode.allows(.maintenance) ? "quorate compact \(self.name) --keep REVISIONS" : "etcdctl compact"
+            let command = self.mode.allows(.maintenance) ? self.cluster.howTo(.compact, "use ") : "use etcdctl compact"
             notes.append(
                 "spec.maintenance.compaction may discard more history than before, so it applies from "
-                    + "\(Timestamp(seconds: until.seconds)) unless it is reverted. To discard history now, use \(command).")
+                    + "\(Timestamp(seconds: until.seconds)) unless it is reverted. To discard history now, \(command).")
         }
         if let until = self.status.maintenance.keepRemoved.pendingUntil {
             notes.append(

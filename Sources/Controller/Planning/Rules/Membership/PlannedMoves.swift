@@ -115,7 +115,7 @@ extension RuleContext {
     private static var maxMoveAttempts: Int { 3 }
 
     var hasGivenUpMoves: Bool { self.status.moveAttempts >= Self.maxMoveAttempts }
-    var moveRetry: String { "the spec changes, as with: quorate pause \(self.name); quorate resume \(self.name)" }
+    var moveRetry: String { "the spec changes, as with: \(self.cluster.howTo(.pause)); \(self.cluster.howTo(.resume))" }
 
     /// The voter that `quorate replace` named.
     var memberToReplace: MemberView? {

@@ -121,7 +121,7 @@ extension MembershipRules {
         }
         due = self.restartable(of: due, toDo: what)
         guard !due.isEmpty else { return nil }
-        let remedy = "you set spec.engine to the engine with the correct data, and run: quorate restart \(self.name)"
+        let remedy = "you set spec.engine to the engine with the correct data, and \(self.cluster.howTo(.restart, "run: "))"
         if changesEngine, case .notYet(let turn) = self.requireMatchingData(for: what, remedy: remedy) {
             // A requested restart goes ahead once the result is known: it is the way back, too.
             due = turn == nil ? due.filter { self.isRestartRequested($0) } : []

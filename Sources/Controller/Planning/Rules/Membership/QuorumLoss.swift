@@ -36,14 +36,16 @@ extension MembershipRules {
             self.block("Restore", "recovery.quorumLoss.mode is Manual", until: "you restore the cluster")
         case .approve:
             // A plan from before the loss would be refused as outdated.
-            let plan = self.openRestores.last { $0.isPlan && $0.status.basis?.isQuorate != true }?.approvalCommand
+            let plan = self.openRestores.last { $0.isPlan && $0.status.basis?.isQuorate != true }
             self.block(
                 "Restore", "a restore needs approval",
-                until: plan.map { "you run: \($0)" } ?? "you approve the plan that this shows: quorate restore \(self.name)",
+                until: plan.map { "you \(self.cluster.howTo(.approve($0), "run: "))" }
+                    ?? "you approve the plan that this shows: \(self.cluster.howTo(.planRestore))",
                 since: since)
             if self.input.cluster.status.phase != .quorumLost {
                 self.event(
-                    "RecoveryPlanned", "Quorum is lost; quorate restore \(self.name) shows what can be restored.", .warning)
+                    "RecoveryPlanned",
+                    "Quorum is lost; \(self.cluster.howTo(.planRestore, "", " shows what can be restored")).", .warning)
             }
         case .automatic:
             guard overdue else { break }
@@ -127,8 +129,8 @@ extension MembershipRules {
         let there = reachable.isEmpty ? "no member's data is" : "the data of \(reachable) is"
         let rest = unreachable.isEmpty ? "" : "; that of \(unreachable) cannot be reached"
         let verdict = certain ? "Quorum cannot recover by itself" : "Quorum did not recover"
-        return "\(verdict): of \(voters) voters, \(there) available\(rest). \(self.lossHint(survivors))quorate restore "
-            + "\(self.name) shows what can be restored."
+        return "\(verdict): of \(voters) voters, \(there) available\(rest). \(self.lossHint(survivors))"
+            + "\(self.cluster.sentence(for: .planRestore, " shows what can be restored"))."
     }
 
     /// The names of the members that are running but do not respond.

@@ -124,7 +124,7 @@ extension Conditions {
                 "A member is moved when a suitable \(builder.runtime.choosesNodes ? "node" : "host") elsewhere is ready and "
                     + "schedulable."
             } else {
-                "A member will be moved. To see when: quorate plan \(builder.name)"
+                "A member will be moved. To see when: \(builder.cluster.howTo(.readPlan))"
             }
         let reason = first.domain == .zone ? "QuorumInOneZone" : "QuorumOnOneNode"
         return self.make("QuorumAtRisk", .true, reason, "\(first.description). \(next)")

@@ -46,18 +46,18 @@ extension RuleContext {
         }
         let allowance = Self.routineLead + (self.spec.backup?.archive?.maxLag ?? .zero)
         guard let ahead = self.copyAhead(of: snapshots), ahead.lead > allowance else { return nil }
-        let command = "quorate restore \(self.name) --from"
+        let copy = UserAction.restore(from: ahead.location.store.path)
         guard observed.archives.isCurrent else {
             return .undecided(
                 why: "its WAL archive must be compared with the copy \(ahead.location.name), and "
                     + (observed.archives.failure.map { "cannot be listed: \($0)" } ?? "has not been listed yet"),
-                until: "it is listed; or you choose the copy with \(command) \(ahead.location.store.path)")
+                until: "it is listed; or you \(self.cluster.howTo(copy, "choose the copy with "))")
         }
         return .undecided(
             why: "its copy \(ahead.location.name) has writes that its backup store lacks, and ends "
                 + "\(ahead.lead.components.seconds) s later, at \(ahead.time)",
-            until: "you decide. To restore them: \(command) \(ahead.location.store.path). To lose them: "
-                + "\(command) \(self.storePath)")
+            until: "you decide. To restore them: \(self.cluster.howTo(copy)). To lose them: "
+                + self.cluster.howTo(.restore(from: self.storePath)))
     }
 
     /// Names the copies that have, or may have, more than a restore of the latest point: sentences after a space, or nothing.
@@ -71,6 +71,6 @@ extension RuleContext {
         guard observed.archives.isCurrent, let ahead = self.copyAhead(of: question.snapshots) else { return note }
         let survivors = choice.resolved.usesSurvivors ? ", though the surviving members may have those writes too" : ""
         return "\(note) The copy \(ahead.location.name) goes further than the backup store, to \(ahead.time)\(survivors). "
-            + "To restore it, use --from \(ahead.location.store.path)."
+            + "To restore it, use \(self.fromOption) \(ahead.location.store.path)."
     }
 }

@@ -81,8 +81,8 @@ extension RuleContext {
         if let name = listing.damaged.keys.min() {
             return .undecided(
                 why: "\(name) in the backup store is damaged or unreadable, so the latest point is not known",
-                until: "it is repaired or moved away; or you choose the data with quorate restore \(self.name) --from "
-                    + self.storePath)
+                until: "it is repaired or moved away; or you "
+                    + self.cluster.howTo(.restore(from: self.storePath), "choose the data with "))
         }
         if listing.snapshots.isEmpty, listing.others.isEmpty, let name = listing.foreign.subtracting(["lost+found"]).min() {
             return .undecided(

@@ -39,7 +39,7 @@ extension RestoreRules {
             if self.awaitsRestoreHistory {
                 let message =
                     "Waiting for the backup store, which records whether this request has already run. To restore without "
-                    + "it, approve a plan: \(restore.planCommand)"
+                    + "it, approve a plan: \(self.cluster.howTo(.planAgain(restore)))"
                 if restore.status.message != message { self.write(restore, .pending, message) }
                 return nil
             }
@@ -58,7 +58,7 @@ extension RestoreRules {
         if self.awaitsArchive(restore) {
             return restore.spec.approved ? self.wait("Waiting for the WAL archive to catch up with the cluster.") : nil
         }
-        switch self.choice(for: self.effectiveSource(restore.spec.source), of: restore) {
+        switch self.choice(resolving: self.effectiveSource(restore.spec.source), of: restore) {
         case .known(let choice):
             self.state.attended.remove(restore.metadata.name)
             guard restore.spec.approved else {
@@ -70,7 +70,8 @@ extension RestoreRules {
         case .ask(let action, let why):
             self.state.attended.insert(restore.metadata.name)
             return self.build(restore, with: action, why: why)
-        case .missing(let message) where restore.isAutomatic || self.awaitsStore:
+        case .missing(let message)
+        where restore.isAutomatic || self.awaitsStore || self.awaitsSnapshot(of: restore.spec.source):
             // No person would ask again: a store that is unmounted or away for a moment must not end it.
             if restore.status.message != message { self.write(restore, .pending, message) }
         case .missing(let message): self.write(restore, .failed, message)
@@ -104,7 +105,7 @@ extension RestoreRules {
     /// - Parameter kept: Members that a deleted cluster of this name left. The spec asks for other data, so theirs is moved
     ///   aside.
     mutating func beginBootstrapRestore(from source: RestoreSource, insteadOf kept: [String]) -> RuleResult? {
-        switch self.choice(for: source, of: nil) {
+        switch self.choice(resolving: source, of: nil) {
         case .known(let choice):
             let instead =
                 kept.isEmpty
@@ -146,7 +147,7 @@ extension RestoreRules {
         case .missing(let message):
             self.block(
                 "Bootstrap", "the backups of an earlier \(self.name) cannot be restored: \(message)",
-                until: "they can; or you choose the data with quorate restore \(self.name) --from \(self.storePath)")
+                until: "they can; or you \(self.cluster.howTo(.restore(from: self.storePath), "choose the data with "))")
             return self.wait(message, for: .seconds(1))
         }
     }
@@ -264,8 +265,9 @@ extension RestoreRules {
     }
 
     private mutating func awaitReplacement(because failure: String) -> RuleResult {
-        let undo = self.undoSources.isEmpty ? "" : "; quorate restore \(self.name) --undo brings back the old members' data"
-        let remedy = "quorate restore \(self.name) plans another restore\(undo)"
+        let undo =
+            self.undoSources.isEmpty ? "" : "; \(self.cluster.howTo(.undoRestore, "", " brings back the old members' data"))"
+        let remedy = "\(self.cluster.howTo(.planRestore, "", " plans another restore"))\(undo)"
         if var request = self.openRestores.first(where: { $0.metadata.name == self.restoration?.request }) {
             request.status.reason = ActionError.unrestorable
             self.write(request, .failed, "\(failure). No member is running: \(remedy).")

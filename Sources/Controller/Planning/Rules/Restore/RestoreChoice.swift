@@ -65,7 +65,8 @@ extension RuleContext {
         if question.includesLaterWrites { question.survivors = self.survivingData }
         question.replaysArchive = source.isEndOfArchive && !question.includesLaterWrites
         if question.replaysArchive, self.spec.backup?.archive == nil {
-            return .missing("\(self.name) has no WAL archive; quorate restore \(self.name) restores its newest snapshot")
+            let plain = self.cluster.isOperatedWithKubectl ? "a request without a target" : "quorate restore \(self.name)"
+            return .missing("\(self.name) has no WAL archive; \(plain) restores its newest snapshot")
         }
         if let refusal = self.refusal(of: question) { return .missing(refusal) }
         if source.isUndo {
@@ -171,7 +172,7 @@ extension RuleContext {
 
     private func noSnapshot(_ source: RestoreSource) -> String {
         guard source.target != .latest else { return "there is no intact snapshot of this cluster\(self.othersNote)" }
-        return "there is no intact snapshot to start from; quorate snapshot \(self.name) takes one\(self.othersNote)"
+        return "there is no intact snapshot to start from; \(self.cluster.howTo(.snapshot, "", " takes one"))\(self.othersNote)"
     }
 
     /// Names the times that can be restored, for the end of a sentence.
@@ -179,7 +180,9 @@ extension RuleContext {
         if let window = self.restorableWindow {
             return "; the recovery window is \(window.earliest.rfc3339) to \(window.latest.rfc3339)"
         }
-        if self.spec.backup?.archive != nil { return "; there is no recovery window now: see quorate backups \(self.name)" }
+        if self.spec.backup?.archive != nil {
+            return "; there is no recovery window now: \(self.cluster.howTo(.readBackups, "see "))"
+        }
         return "; there is no recovery window, because the WAL is not archived: only snapshots can be restored"
     }
 
@@ -188,6 +191,9 @@ extension RuleContext {
         guard let other = self.input.observed.snapshots?.others.last else { return self.copyRemedy }
         return "; \(other.uri) may belong to another cluster: name it to restore it anyway"
     }
+
+    /// How the user names the source of a restore.
+    var fromOption: String { self.cluster.isOperatedWithKubectl ? "spec.from:" : "--from" }
 
     var unreadableStore: String {
         "the backup store cannot be read: \(self.input.observed.backupFailure ?? "none is configured")\(self.copyRemedy)"
@@ -256,7 +262,8 @@ extension RestoreRules {
 
     mutating func outdate(_ restore: EtcdRestore, _ difference: String) -> RuleResult? {
         self.refuse(
-            restore, .outdated, "Nothing was restored: \(difference). \(restore.planCommand) shows a new plan.")
+            restore, .outdated,
+            "Nothing was restored: \(difference). \(self.cluster.sentence(for: .planAgain(restore), " shows a new plan")).")
         return nil
     }
 }

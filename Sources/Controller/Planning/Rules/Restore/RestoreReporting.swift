@@ -60,7 +60,7 @@ extension RestoreRules {
         // However long it took to read the snapshot, a person has time to read this.
         restore.status.expires = self.now + OneTimeRequests.timeout
         let end = restore.end ?? self.now
-        self.write(restore, .awaitingApproval, "To run it, approve it before \(end): \(restore.approvalCommand)")
+        self.write(restore, .awaitingApproval, "To run it, approve it before \(end): \(self.cluster.howTo(.approve(restore)))")
     }
 
     /// A warning if the restored database does not fit the quota of the spec: sentences after a space, or nothing.

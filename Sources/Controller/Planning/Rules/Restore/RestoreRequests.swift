@@ -34,7 +34,8 @@ extension RestoreRules {
     /// Why a request must fail because its spec is not the one that was approved or started; nil if it is.
     private func specMismatch(of restore: EtcdRestore) -> String? {
         let name = restore.metadata.name
-        let remedy = "Create the request again with another name, or run: \(restore.planCommand)"
+        let alternative = self.cluster.isOperatedWithKubectl ? "." : ", or run: \(restore.planCommand)"
+        let remedy = "Create the request again with another name\(alternative)"
         if self.hasBegun(restore) {
             // Admission refuses such an edit, but the object can be deleted and created again under its name.
             guard let restoration = self.restoration, restoration.request == name, let started = restoration.fingerprint,
@@ -99,7 +100,7 @@ extension RestoreRules {
         if restore.isAutomatic {
             return self.view.isQuorate ? (.outdated, "\(self.name) has quorum again, so nothing is restored.") : nil
         }
-        let again = "\(restore.planCommand) shows a new plan"
+        let again = self.cluster.howTo(.planAgain(restore), "", " shows a new plan")
         if restore.spec.approved, let other = self.restoreUnderWay {
             if self.repeats(restore) { return nil }
             if let given = restore.metadata.creationTimestamp, let began = other.status.startedAt, given <= began {
@@ -116,7 +117,7 @@ extension RestoreRules {
         }
         // A plan that was shown does nothing by itself, and may still be approved after the pause.
         guard self.spec.paused, !restore.isPlan else { return nil }
-        return (.paused, "\(self.name) is paused, so nothing is restored. After quorate resume \(self.name), \(again).")
+        return (.paused, "\(self.name) is paused, so nothing is restored. \(self.afterResume), \(again).")
     }
 
     /// Whether members may have been touched for it. From then on it goes on to its end.
@@ -170,6 +171,9 @@ extension RestoreRules {
 }
 
 extension RuleContext {
+    /// Begins the advice for a request that was refused during a pause.
+    var afterResume: String { "After \(self.cluster.isOperatedWithKubectl ? "you " : "")\(self.cluster.howTo(.resume))" }
+
     /// The restores that are not over, as this turn leaves them.
     var openRestores: [EtcdRestore] {
         self.input.requests.restores.map { restore in

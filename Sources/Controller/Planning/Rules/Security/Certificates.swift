@@ -44,7 +44,7 @@ extension SecurityRules {
             self.block(
                 "IssueCertificates", "the operator has lost the CA \(lost.id), which members and clients trust",
                 until: "the Secret \(self.name)\(keysSecretSuffix) is restored; or, for a new CA and new certificates for all "
-                    + "clients: quorate certificates rotate \(self.name)")
+                    + "clients: \(self.cluster.howTo(.rotateCA))")
             // Members that have certificates are still restarted with them.
             return self.places.contains { $0.process?.certificates == nil } ? self.wait("The cluster's CA is lost.") : nil
         }
@@ -91,7 +91,7 @@ extension SecurityRules {
             self.block(
                 "IssueCertificates for \(member.name)", "its certificate is not known to have the names in spec.tls",
                 until: mark.ends >= signer.ends
-                    ? "the CA is rotated: quorate certificates rotate \(self.name)"
+                    ? "the CA is rotated: \(self.cluster.howTo(.rotateCA))"
                     : "it is reissued within ten minutes, and any agent that runs it has the controller's version")
         }
         return names
@@ -158,10 +158,11 @@ extension SecurityRules {
         if newest.signsSince == nil {
             let changesAt = self.changesAt(from: signer, to: newest, tls)
             if !isAsked, changesAt > self.now {
+                let source = self.cluster.isOperatedWithKubectl ? "their Secret" : "quorate certificates client \(self.name)"
                 self.block(
                     "ChangeAuthority", "clients with older files do not trust the CA \(newest.id) yet",
-                    until: "they have new files from quorate certificates client \(self.name), and you run quorate "
-                        + "certificates rotate \(self.name); or \(changesAt) at the latest")
+                    until: "they have new files from \(source), and you \(self.cluster.howTo(.rotateCA, "run ")); "
+                        + "or \(changesAt) at the latest")
                 return nil
             }
             return self.act(.changeAuthority(to: newest.id), why: "Every member trusts the CA \(newest.id).")

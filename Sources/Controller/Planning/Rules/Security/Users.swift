@@ -43,7 +43,7 @@ extension SecurityRules {
         guard old.isEmpty else {
             self.block(
                 what, "\(old.map(\.name).joined(separator: ", ")) run an older binary, which may not support authentication",
-                until: "they are restarted: quorate restart \(self.name)")
+                until: "they are restarted: \(self.cluster.howTo(.restart))")
             return nil
         }
         return self.act(

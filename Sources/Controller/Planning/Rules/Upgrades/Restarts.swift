@@ -47,7 +47,7 @@ extension MembershipRules {
         let unknown = order.members.filter { name in !members.contains { $0.name == name } }
         if self.spec.paused {
             restart.refusal =
-                "\(self.name) is paused, so no member is restarted. After quorate resume \(self.name), request the "
+                "\(self.name) is paused, so no member is restarted. \(self.afterResume), request the "
                 + "restart again."
         } else if !unknown.isEmpty {
             restart.refusal = "\(self.name) has no member \(unknown.joined(separator: ", ")), so no member is restarted."

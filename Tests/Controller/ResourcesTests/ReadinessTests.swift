@@ -1,0 +1,45 @@
+import Platform
+import Testing
+import YAML
+
+@testable import Resources
+
+@Suite struct ReadinessTests {
+    @Test("Exactly one condition of a restore is True in each phase", arguments: RestorePhase.allCases)
+    func conditions(phase: RestorePhase) {
+        var restore = EtcdRestore(metadata: ObjectMeta(name: "r"), spec: EtcdRestoreSpec(clusterRef: "orders"))
+        restore.status.phase = phase
+        restore.status.reason = "Expired"
+        let all = restore.document["status"]?["conditions"]?.sequence ?? []
+        let holding = all.filter { $0["status"] == "True" }.map { [$0["type"]?.string, $0["reason"]?.string] }
+        let finished: [RestorePhase: [String?]] = [.succeeded: ["Ready", "Succeeded"], .failed: ["Stalled", "Expired"]]
+        #expect(holding == [finished[phase] ?? ["Reconciling", phase.rawValue]])
+    }
+
+    @Test func aDrillsResultBelongsToItsSpec() {
+        var drill = EtcdDrill(metadata: ObjectMeta(name: "d"), spec: EtcdDrillSpec(clusterRef: "orders", steps: [.scaleUp]))
+        func verdict() -> String { "\(drill.readiness.state.rawValue) \(drill.readiness.reason)" }
+        #expect(verdict() == "Stalled NotRequested")
+        drill.metadata.annotations[RequestAnnotation.run] = "Copy"
+        #expect(verdict() == "Reconciling Pending")
+        drill.status.phase = .passed
+        drill.status.specHash = drill.spec.specHash
+        #expect(verdict() == "Ready Passed")
+        drill.spec.steps = [.quorumLoss]
+        #expect(verdict() == "Stalled SpecChanged")
+        drill.spec.schedule = "0 3 * * *"
+        #expect(verdict() == "Reconciling NotScheduled")
+        drill.status.nextScheduledTime = Timestamp(seconds: 1)
+        #expect(verdict() == "Ready Scheduled")
+        drill.status.phase = .failed
+        drill.spec.steps = [.scaleUp]
+        #expect(verdict() == "Stalled Failed")
+    }
+
+    @Test func messagesNameFieldsOnKubernetes() {
+        var cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())
+        #expect(cluster.howTo(.resume, "run: ") == "run: quorate resume orders")
+        cluster.spec.runtime.kubernetes = .init()
+        #expect(cluster.howTo(.resume, "run: ") == "set spec.paused: false")
+    }
+}
