@@ -27,7 +27,7 @@ struct ConcurrencyServices: Sendable {
         self.add("/v3electionpb.Election/Resign", to: &table) { Elections(calls: $0).resign }
         self.add("/v3lockpb.Lock/Lock", to: &table) { Locks(calls: $0).lock }
         self.add("/v3lockpb.Lock/Unlock", to: &table) { Locks(calls: $0).unlock }
-        let (calls, tasks) = (self.calls, self.tasks)
+        let (calls, leader, tasks) = (self.calls, self.leader, self.tasks)
         table.serverStream("/v3electionpb.Election/Observe") { call in
             TaskStream(call, calls) { (bytes, send) async throws(GRPCStatus) in
                 let request = try LeaderRequest(request: bytes)
@@ -35,8 +35,10 @@ struct ConcurrencyServices: Sendable {
                 do throws(GRPCStatus) {
                     try await elections.observe(request, as: Credentials(call.context)) { await send($0.encoded()) }
                 } catch {
-                    // As in etcd, other errors end the stream without a status.
                     if error.asksForAnotherMember { throw error }
+                    // A read that began before the member noticed the loss of its leader fails with a timeout.
+                    if !leader.isUp, call.context.metadata.requiresLeader { throw GRPCStatus(.noLeader) }
+                    // As in etcd, other errors end the stream without a status.
                 }
             }
         }

@@ -119,6 +119,8 @@ struct GatewayStreamTests {
         async let observer: Void = call("election/observe", #"{"name":"ZQ=="}"#)
         try await cluster.put(1, through: 0, "x")
         try await cluster.seats[1].stop()
+        // This observer's first read starts while the member still assumes a leader, and cannot finish.
+        try await call("election/observe", #"{"name":"ZQ=="}"#)
         _ = try await (watch, observer)
         try await call("kv/range", #"{"key":"YQ==","serializable":true}"#)
         try await cluster.seats[0].stop()
