@@ -113,6 +113,9 @@ public final class ClientSecurity: Sendable {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.minimumTLSVersion = .tlsv12
         configuration.applicationProtocols = protocols
+        // Send `close_notify` without waiting for the server's (RFC 8446, 6.1). A server that hangs sends none, and neither
+        // does one with NIO's HTTP/1 pipeline, which stops reading while a response is open.
+        configuration.shutdownTimeout = .nanoseconds(0)
         configuration.certificateChain = material.chain.map { .certificate($0) }
         configuration.privateKey = material.key.map { .privateKey($0) }
         // Every certificate goes to our own rules; the authorities are theirs.

@@ -61,6 +61,8 @@ struct ServingSecurity: Sendable {
         rules.comparesAddress = comparesAddress
         rules.cipherSuites = configuration.cipherSuites
         rules.protocols = protocols
+        // As in etcd, a peer or client that does not return the `close_notify` must not delay the member's exit.
+        rules.closeTimeoutSeconds = 0
         rules.minimumVersion = TLSVersion(configuration.minimumTLSVersion)
         rules.maximumVersion = configuration.maximumTLSVersion.map(TLSVersion.init)
         return try ServerSecurity(rules, disk: disk, log: log)

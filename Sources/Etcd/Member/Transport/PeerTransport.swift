@@ -155,7 +155,6 @@ final class PeerTransport: Sendable {
             for link in links.value.values { link.end() }
             links.value = [:]
         }.get()
-        // All at once: TLS waits seconds for each peer that cannot be reached.
         for closed in state.accepted.values.map({ $0.close() }) { try? await closed.get() }
     }
 
