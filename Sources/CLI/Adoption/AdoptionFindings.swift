@@ -80,7 +80,11 @@ package struct AdoptionFinding: Sendable, Hashable {
             return [.obstacle("etcd \(lowest) does not support learners.", "Upgrade it to 3.4 or later first.")]
         }
         if lowest > EtcdLevel(3, 7) {
-            return [.obstacle("This version of Quorate does not support etcd \(lowest).", "Upgrade Quorate.")]
+            return [
+                .obstacle(
+                    "This version of Quorate cannot run members of etcd \(lowest).",
+                    "Upgrade Quorate, or back it up as an external cluster (spec.external).")
+            ]
         }
         let frail = old.versions.filter { ReleaseVersion($0)?.mayLoseEntries == true }
         guard let first = frail.first else { return [] }

@@ -38,7 +38,7 @@ import WriteAheadLog
         return (report, try #require(inspection.facts.database))
     }
 
-    @Test("A restored directory is of the release that starts on it", arguments: ["3.6.0", "3.7.0"])
+    @Test("A restored directory is of the release that starts on it", arguments: ["3.6.0", "3.7.0", "3.8.0"])
     func restores(from version: String) throws {
         for (release, cluster, storage) in [
             (EtcdLevel(3, 4), "3.4.0", nil), (EtcdLevel(3, 5), "3.5.0", nil), (EtcdLevel(3, 6), "3.6.0", "3.6.0"),
@@ -59,6 +59,20 @@ import WriteAheadLog
             #expect(facts.storageVersion == "3.6.0")
             #expect(report.notes.contains { $0.contains("--etcd-version") } == (release == nil))
         }
+    }
+
+    /// etcd 3.8 records snapshots only in the WAL, and leaves the files of earlier versions.
+    @Test("A missing .snap file is damage only before 3.7", arguments: ["3.6.0", "3.7.0", "3.8.0"])
+    func outdatedSnapFile(version: String) throws {
+        let made = try Self.made(version)
+        #expect(try StoppedMember(made.path, disk: made.disk).takeSnapshot() == 32)
+        let log = try Self.appendOlderRequest(made)
+        try log.append(WALSnapshot(index: 33, term: 2, confState: ConfState(voters: [7])))
+        try log.close()
+        try Self.put([("meta", "consistent_index", "\0\0\0\0\0\0\0\u{21}")], made)
+        let verdict = try Verify.run(made.path, disk: made.disk)
+        #expect(verdict.isSound == (version != "3.6.0"), "\(verdict.findings)")
+        #expect(try Self.restored(made, nil).report.revision == verdict.revision)
     }
 
     @Test("A new cluster is in no downgrade")

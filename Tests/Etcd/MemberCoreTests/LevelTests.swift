@@ -145,6 +145,10 @@ struct LevelTests {
         #expect(MemberParts.refusal(.v36, cluster: "3.0.0", storage: nil) == nil)
         let newer = try #require(MemberParts.refusal(.v35, cluster: "3.6.0", storage: "3.6.0"))
         #expect(newer.contains("etcdctl downgrade enable 3.5"))
+        for cluster in ["3.7.0", "3.8.0"] {
+            let unsupported = try #require(MemberParts.refusal(.v37, cluster: cluster, storage: "3.8.0"))
+            #expect(unsupported.contains("do not support") && !unsupported.contains("--etcd-version 3.8"))
+        }
         let leap = try #require(MemberParts.refusal(.v36, cluster: "3.4.0", storage: nil))
         #expect(leap.contains("start all members as 3.5 first"))
         #expect(try #require(MemberParts.refusal(.v36, cluster: "3.6.0", storage: "3.7.0")).contains("written by etcd 3.7"))

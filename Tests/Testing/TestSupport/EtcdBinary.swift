@@ -9,12 +9,14 @@ public enum EtcdVersion: String, Sendable, CaseIterable, CustomStringConvertible
     /// Their tests run only where they are in `.tools`, or `QUORATE_ETCD_36` and `QUORATE_ETCD_37` name them.
     case v36 = "3.6"
     case v37 = "3.7"
+    /// Quorate protects such clusters but does not run them. Its tests need `QUORATE_ETCD_38`.
+    case v38 = "3.8"
 
     public var description: String { self.rawValue }
 
     /// Whether a test that needs this release is to run: it is here, or it must be (`CI` is set), and then its lack fails.
     public var isEnabled: Bool {
-        unsafe EtcdBinary.found[self] != nil || getenv("CI") != nil && self != .v36 && self != .v37
+        unsafe EtcdBinary.found[self] != nil || getenv("CI") != nil && ![.v36, .v37, .v38].contains(self)
     }
 
     /// Whether this is the 3.5.16 of Debian 13, which `scripts/setup` falls back to, or another 3.5 before 3.5.30. It lacks

@@ -1,4 +1,5 @@
 public import Platform
+internal import Domain
 internal import EtcdWire
 
 /// The result of ``Verify``.
@@ -70,7 +71,7 @@ enum CrossCheck {
         // An archive is of no member, and only notes how far it is durable.
         if let log = facts.log, facts.source.kind != .archive { findings += self.hardState(log) }
         if let log = facts.log, let database = facts.database { findings += self.applied(database, log) }
-        if let log = facts.log { findings += self.snapshots(facts.snaps, log) }
+        if let log = facts.log, self.needsSnapFile(facts) { findings += self.snapshots(facts.snaps, log) }
         if facts.source.lacksLog {
             let what = "the member's WAL is not here, and only it has the latest writes: verify its --wal-dir too"
             findings.append(Finding(facts.source.path, at: 0, what))
@@ -127,6 +128,11 @@ enum CrossCheck {
             return [Finding(database.path, at: 0, what)]
         }
         return []
+    }
+
+    /// etcd 3.7 reads no `.snap` file. 3.8 writes none and leaves the old ones, even while its cluster's version is still 3.7.
+    private static func needsSnapFile(_ facts: SourceFacts) -> Bool {
+        (facts.fit?.clusterVersion).map { $0 < EtcdLevel(3, 7) } ?? true
     }
 
     /// Every snapshot that a member may start from has its file, unless it was purged with those before it.

@@ -33,6 +33,8 @@ struct LoggedMembers {
                 self.entries = longer.entries
             }
             if let first = self.entries.first, first.index != snapshot.index + 1 { return nil }
+            // etcd 3.8 writes no file for a leader's snapshot, which may be ahead of all entries.
+            if (self.entries.last?.index ?? snapshot.index) < start.index { return nil }
         } catch {
             if error.code == .disk { throw MemberError(error) }
             return nil

@@ -199,6 +199,12 @@ extension MemberParts {
     ///   - storage: What the rows say they are of.
     static func refusal(_ level: MemberLevel, cluster: String?, storage: String?) -> String? {
         guard let own = ReleaseVersion(level.server)?.level else { return nil }
+        // As below, 3.5 ignores the storage version.
+        let written = [cluster, level > .v35 ? storage : nil].compactMap { $0.flatMap(ReleaseVersion.init)?.level }.max()
+        if let written, written > own, MemberLevel(rawValue: written.description) == nil {
+            return "was written by etcd \(written), which native members do not support; start it with etcd \(written), or "
+                + "convert it with `quorate restore-files --etcd-version \(level.rawValue)`"
+        }
         if let cluster = cluster.flatMap(ReleaseVersion.init)?.level {
             let name = "\(cluster.major).\(cluster.minor)"
             if cluster > own {

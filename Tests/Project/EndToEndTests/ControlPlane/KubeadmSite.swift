@@ -113,7 +113,7 @@ final class KubeadmSite {
     }
 
     private func boot(_ name: String) async throws -> Host {
-        guard let version = EtcdVersion.maintained.last else {
+        guard let version = EtcdVersion.v38.isEnabled ? .v38 : EtcdVersion.maintained.last else {
             throw TestSupportError("no etcd 3.5 or later: run scripts/setup")
         }
         let address = "10.0.0.\(10 + self.hosts.count)"
