@@ -54,6 +54,22 @@ struct SpaceRecoveryTests {
         #expect(play.events.count { $0.reason == "AlarmRaised" } == 1)
     }
 
+    @Test("The leader hands over to a follower that has caught up", arguments: [0, 1])
+    func successor(lagging: Int) {
+        var ahead = Self.play(file: 2100, inUse: 1200)
+        // The state before the step that transfers the leadership.
+        var play = ahead
+        for _ in 0..<300 where ahead.actionNames.last != "MoveLeader" {
+            play = ahead
+            ahead.step()
+        }
+        let followers = play.model.nodes.filter { $0.memberID != play.model.agreements[0].leader }.map(\.place.name)
+        play.model.agreements[0].index += 5000
+        play.model.converge()
+        play.model.change(followers[lagging]) { $0.applied -= 5000 }
+        #expect(decide(play.input).action?.description == "MoveLeader to \(followers[1 - lagging])")
+    }
+
     @Test("Members are defragmented after the compaction, though etcd reports no free pages", arguments: [false, true])
     func staleSize(restartsController: Bool) {
         var play = Self.play(file: 1, inUse: 1)

@@ -93,6 +93,8 @@ final class CoreCluster {
     var takesOneTurnPerStep = false
     /// Who neither sends nor hears.
     var cutOff: Set<Int> = []
+    /// While this is set, the connections of a member that is cut off stay open.
+    var keepsConnections = false
     private var lastCall = 0
 
     private static let heartbeat = Duration.milliseconds(100)
@@ -203,7 +205,7 @@ final class CoreCluster {
     private func listen(_ number: Int) {
         let machine = self.machines[number]
         for other in self.machines.indices where other != number {
-            let isHeard = self.cutOff.isDisjoint(with: [number, other])
+            let isHeard = self.keepsConnections || self.cutOff.isDisjoint(with: [number, other])
             guard isHeard != machine.heard.contains(other) else { continue }
             if isHeard { machine.heard.insert(other) } else { machine.heard.remove(other) }
             machine.events.append(.contact(self.machines[other].id, isThere: isHeard))

@@ -31,7 +31,9 @@ struct FollowerLags {
     }
 
     /// The responding follower with the lowest peak lag.
-    var fastest: Follower? { self.followers.filter(\.isRecentlyActive).min { $0.peakLag < $1.peakLag } }
+    func fastest(among candidates: [UInt64]) -> Follower? {
+        self.followers.filter { $0.isRecentlyActive && candidates.contains($0.id) }.min { $0.peakLag < $1.peakLag }
+    }
 
     mutating func update(_ status: RaftStatus, lastIndex: UInt64, at now: Duration) {
         let isNewPeriod = now - self.periodStart >= self.period

@@ -30,7 +30,7 @@ extension MemberCore {
         guard self.isLeader, var lags = self.followerLags else { return }
         lags.update(self.raft.status, lastIndex: self.raft.lastIndex, at: self.uptime)
         self.followerLags = lags
-        guard self.raft.leadTransferee == 0, let follower = lags.fastest else { return }
+        guard self.raft.leadTransferee == 0, let follower = lags.fastest(among: self.respondingVoters) else { return }
         let minimum = planted(.transfersToEquallySlowMember) ? .zero : follower.peakLag * Self.slownessFactor
         func hasWaited(since start: Duration?, _ limit: Duration) -> Bool {
             start.map { self.uptime - max($0, lags.since) >= max(limit, minimum) } ?? false

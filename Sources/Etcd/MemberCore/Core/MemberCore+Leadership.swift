@@ -86,21 +86,40 @@ extension MemberCore {
         self.raft.campaign()
     }
 
-    /// The other voter that has most of the log; nil unless this member leads.
-    var successor: (id: UInt64, match: UInt64)? {
-        let others = self.raft.status.progress.filter { !$0.isLearner && $0.id != self.identity.memberID }
-        return others.max { $0.match < $1.match }.map { ($0.id, $0.match) }
+    // MARK: Leadership transfer
+
+    /// The other voters that are connected and respond to this leader. Raft's progress does not show that: in an idle cluster a
+    /// stopped follower has the whole log, and it counts as recently active for up to an election timeout.
+    var respondingVoters: [UInt64] {
+        self.contacts.responding(
+            among: self.raft.confState.voters.filter { $0 != self.identity.memberID },
+            tolerance: self.configuration.heartbeatInterval * 3)
     }
 
-    /// As the leader that is to end: hands over to whoever has most of the log. Answered when it is done, or is in vain.
+    /// Transfers the leadership before the member stops. The caller gets its response when another member leads, when none
+    /// can, or after an election timeout.
     mutating func resign(_ caller: Caller) {
-        guard self.isLeader, let heir = self.successor else {
+        guard self.isLeader else {
             return self.effects.answers.append((caller, .success(.other(HeaderResponse()))))
         }
-        self.raft.transferLeadership(to: heir.id)
-        self.moves.append(
-            LeaderMove(caller: caller, target: heir.id, deadline: self.uptime + self.configuration.electionTimeout))
+        self.moves.append(LeaderMove(caller: caller, target: nil, deadline: self.uptime + self.configuration.electionTimeout))
+        self.chooseSuccessor()
     }
+
+    /// While the leader resigns, transfers to the responding voter with the longest log. If that one stops responding, it is
+    /// replaced as soon as another has caught up with it.
+    mutating func chooseSuccessor() {
+        guard self.moves.contains(where: { $0.target == nil && self.uptime < $0.deadline }), self.isLeader else { return }
+        let (responding, current) = (self.respondingVoters, self.raft.leadTransferee)
+        guard !responding.contains(current) else { return }
+        let progress = self.raft.status.progress
+        let minimumMatch = progress.first { $0.id == current }?.match ?? 0
+        let candidates = progress.filter { responding.contains($0.id) && $0.match >= minimumMatch }
+        if let successor = candidates.max(by: { $0.match < $1.match }) { self.raft.transferLeadership(to: successor.id) }
+    }
+
+    /// Whether a member that resigns has nothing more to wait for.
+    var hasResigned: Bool { self.leader != 0 && !self.isLeader || self.respondingVoters.isEmpty }
 }
 
 /// When a follower whose leader is gone asks for votes.

@@ -66,7 +66,7 @@ extension MemberCore {
         let moves = self.moves
         self.moves = []
         for move in moves {
-            if move.target == self.leader {
+            if move.target == self.leader || move.target == nil && self.hasResigned {
                 // Without a header, as etcd's.
                 self.effects.answers.append((move.caller, .success(.other(HeaderResponse()))))
             } else if move.deadline <= self.uptime {
@@ -167,6 +167,7 @@ extension MemberAddRequest {
 /// A move of the leadership that a client waits for.
 struct LeaderMove: Sendable {
     var caller: MemberCore.Caller
-    var target: UInt64
+    /// Nil if the leader resigns, and any other member will do.
+    var target: UInt64?
     var deadline: Duration
 }

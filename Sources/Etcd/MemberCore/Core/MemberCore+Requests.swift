@@ -65,6 +65,9 @@ extension MemberCore {
     private mutating func step(_ message: RaftMessage) {
         if message.kind == .snapshot, !self.canInstall(message) { return }
         guard message.to == self.identity.memberID else { return }
+        if message.kind == .heartbeatResponse || message.kind == .appendResponse || message.kind == .voteResponse {
+            self.contacts.recordResponse(from: message.from, at: self.uptime)
+        }
         if message.kind == .append, !message.entries.isEmpty, self.isBacklogged { return }
         if message.kind == .proposal, self.holdsProposals {
             return self.postponed.add(message, until: self.uptime + self.requestTimeout)

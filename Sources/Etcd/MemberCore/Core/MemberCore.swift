@@ -240,6 +240,7 @@ package struct MemberCore: ~Copyable {
         if hasTicked, self.isSettledLeader { self.checkpointLeases() }
         // Just before it is proposed: a leader that is none any more would hand it to the new one, which has renewed the lease.
         if hasTicked, self.isSettledLeader { self.revokeExpired() }
+        self.chooseSuccessor()
         self.campaignIfDue()
         self.proposeBatch()
         self.rejoin()

@@ -9,7 +9,7 @@ extension RuleContext {
     mutating func defragment(_ member: MemberView, _ endpoint: String, why: String, yielding: Bool) -> RuleResult? {
         let action = Action.defragment(member: member.name, endpoint: endpoint)
         if member.name == self.view.leader, self.isDue(action), self.jobs[.defragmentation] == nil,
-            let heir = self.followersFirst.first(where: { $0.name != member.name }), let id = heir.entry?.id
+            let heir = self.successors(of: member).first, let id = heir.entry?.id
         {
             return self.act(
                 .moveLeader(to: heir.name, id: id, leader: endpoint),

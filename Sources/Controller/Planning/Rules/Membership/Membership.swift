@@ -453,8 +453,7 @@ extension MembershipRules {
 
     /// Nil when no other member can lead.
     mutating func moveLeaderAway(from member: MemberView) -> RuleResult? {
-        let differing = self.differing
-        let others = self.view.voters.filter { $0.name != member.name && $0.isHealthy && !differing.contains($0) }
+        let others = self.successors(of: member)
         // One of an adopted cluster would have to hand over again.
         guard let heir = others.first(where: { $0.isAdopted != member.isAdopted }) ?? others.first, let id = heir.entry?.id,
             let endpoint = member.endpoint

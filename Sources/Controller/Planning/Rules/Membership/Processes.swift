@@ -112,7 +112,7 @@ extension MembershipRules {
             self.block(what, "\(names) not healthy", until: "every member is healthy", isTransient: true)
             return nil
         }
-        let behind = self.view.listed.filter { self.lag(of: $0) > 1_000 }.map(\.name)
+        let behind = self.view.listed.filter { !self.isCaughtUp($0) }.map(\.name)
         guard behind.isEmpty else {
             self.block(
                 what, "\(behind.joined(separator: ", ")) not caught up", until: "every member is within 1,000 entries",
@@ -140,7 +140,7 @@ extension MembershipRules {
                 .updatePeerURL(member: next.name, id: id, peerURL: url, via: self.view.endpoints),
                 why: "The other members will use this URL once \(next.name) has restarted.")
         }
-        let heir = self.view.voters.first { $0.name != next.name }
+        let heir = self.successors(of: next).first
         if next.name == self.view.leader, let heir, let id = heir.entry?.id, let endpoint = next.endpoint {
             return self.act(
                 .moveLeader(to: heir.name, id: id, leader: endpoint),
