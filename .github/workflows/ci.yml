@@ -17,7 +17,7 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 180
     container:
       image: swift:6.3.1-bookworm
       # Tests create network and mount namespaces, and leave orphaned members for an init process to reap.
@@ -33,4 +33,5 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      - uses: ./.github/actions/etcd
       - run: .ci/run

@@ -1,5 +1,7 @@
 # Publishes to the repository owner's namespace in GitHub's container registry. To use another registry, set the variables
 # REGISTRY (such as registry.example.com/team) and REGISTRY_USERNAME, and the secret REGISTRY_PASSWORD.
+#
+# Releases are for amd64. Once the scheduled workflow's arm64 jobs pass, set the variable RELEASE_ARM64 to true to add arm64.
 name: Release
 
 on:
@@ -30,10 +32,8 @@ jobs:
     needs: tag
     strategy:
       matrix:
-        include:
-          - {architecture: amd64, runner: ubuntu-24.04}
-          - {architecture: arm64, runner: ubuntu-24.04-arm}
-    runs-on: ${{ matrix.runner }}
+        architecture: ${{ fromJSON(vars.RELEASE_ARM64 == 'true' && '["amd64", "arm64"]' || '["amd64"]') }}
+    runs-on: ${{ matrix.architecture == 'arm64' && 'ubuntu-24.04-arm' || 'ubuntu-24.04' }}
     timeout-minutes: 120
     container:
       # Debian 12's static libraries need the fewest symbols from after glibc 2.34.
@@ -69,7 +69,13 @@ jobs:
           persist-credentials: false
       - uses: actions/download-artifact@v7
         with:
-          path: ${{ runner.temp }}/artifacts
+          name: amd64
+          path: ${{ runner.temp }}/artifacts/amd64
+      - if: vars.RELEASE_ARM64 == 'true'
+        uses: actions/download-artifact@v7
+        with:
+          name: arm64
+          path: ${{ runner.temp }}/artifacts/arm64
       - run: scripts/publish prepare "$GITHUB_REF_NAME" "$REGISTRY" "$RUNNER_TEMP/artifacts"
       - run: scripts/publish push "$GITHUB_REF_NAME" "$REGISTRY"
         env:

@@ -17,7 +17,15 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        check: [long, sanitize, fuzz, arm64, arm64-release]
+        check: [sanitize, fuzz, arm64, arm64-release]
+        include:
+          - {check: long, part: simulation}
+          - {check: long, part: backup-faults}
+          - {check: long, part: acceptance}
+          - {check: long, part: modules}
+          - {check: long, part: end-to-end}
+          # The tests of kubeadm hosts use only the newest etcd that is installed.
+          - {check: long, part: end-to-end, etcd: "3.6"}
     runs-on: ${{ startsWith(matrix.check, 'arm64') && 'ubuntu-24.04-arm' || 'ubuntu-24.04' }}
     timeout-minutes: 360
     container:
@@ -34,16 +42,22 @@ jobs:
       - if: matrix.check == 'long'
         uses: ./.github/actions/cache
       # With it, scripts/setup fetches helm, kube-apiserver and kube-controller-manager.
-      - if: matrix.check == 'long' || matrix.check == 'arm64'
-        uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
       - run: scripts/setup python3
+      - if: matrix.check == 'long' || matrix.check == 'arm64'
+        uses: ./.github/actions/etcd
+        with:
+          versions: ${{ matrix.etcd || '3.6 3.7' }}
+      - name: Require Helm, whose tests would otherwise be skipped
+        if: matrix.check == 'long' || matrix.check == 'arm64'
+        run: .tools/bin/helm version
 
       - if: matrix.check == 'long'
         run: |
           scripts/dependency-cache restore
-          scripts/test --long
+          scripts/test --long --part ${{ matrix.part }}
 
       - if: matrix.check == 'arm64'
         run: .ci/run
