@@ -98,8 +98,12 @@ def measure_recovery_time(options: argparse.Namespace, mode: str, parts: list[st
         for engine in options.engine or ENGINES:
             with environment(options, f"recovery time, {name.lower()}, {engine}", mode) as created:
                 created.engine = engine
-                measured = recovery_time.RecoveryTime(created, scale).measure(parts)
-            rows |= {f"{name}, {engine}, {title}": value for title, value in measured.items()}
+                run = recovery_time.RecoveryTime(created, scale)
+                try:
+                    run.measure(parts)
+                finally:
+                    print_table({f"{name}, {engine}, {mode}": run.rows})
+            rows |= {f"{name}, {engine}, {title}": value for title, value in run.rows.items()}
     return rows
 
 
@@ -157,14 +161,18 @@ def measure(options: argparse.Namespace, mode: str) -> dict[str, float]:
     return rows
 
 
-def main() -> None:
-    options = parse_arguments()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    columns = {mode: measure(options, mode) for mode in options.mode or MODES}
-    print(f"\n| | {' | '.join(mode.capitalize() for mode in columns)} |\n|{' --- |' * (len(columns) + 1)}")
+def print_table(columns: dict[str, dict[str, float]]) -> None:
+    print(f"\n| | {' | '.join(name.capitalize() for name in columns)} |\n|{' --- |' * (len(columns) + 1)}")
     for title in next(iter(columns.values())):
         values = [column[title] for column in columns.values()]
         print(f"| {title} | {' | '.join(f'{value:.0f}' if value >= 100 else f'{value:.3g}' for value in values)} |")
+    print(flush=True)
+
+
+def main() -> None:
+    options = parse_arguments()
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    print_table({mode: measure(options, mode) for mode in options.mode or MODES})
 
 
 if __name__ == "__main__":

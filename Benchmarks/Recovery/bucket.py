@@ -59,6 +59,8 @@ class Bucket(http.server.ThreadingHTTPServer):
         self.traffic = Traffic()
         # The highest Raft index in any time mark that was uploaded. Time marks are readable in an encrypted store too.
         self.archived_index = 0
+        # The last WAL piece that was requested and not found. A warm replica polls the one after the end of the archive.
+        self.awaited_piece = ""
         # Called with the key of each object that is about to appear.
         self.before_publish: Callable[[str], None] = lambda key: None
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -148,6 +150,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             print(f"{time.time():.3f}", format % arguments, self.headers.get("range", ""), file=self.server.log)
 
     def respond(self, status: int, body: str = "", headers: dict[str, str] | None = None) -> None:
+        if status == 404 and ".wal.open/" in self.path:
+            self.server.awaited_piece = self.path
         self.send_response(status)
         for name, value in {"Content-Length": str(len(body)), **(headers or {})}.items():
             self.send_header(name, value)

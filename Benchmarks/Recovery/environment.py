@@ -28,14 +28,14 @@ class BenchmarkError(Exception):
     pass
 
 
-def wait_for(what: str, condition: Callable[[], object], timeout: float = 600) -> float:
+def wait_for(what: str, condition: Callable[[], object], timeout: float = 600, interval: float = 0.05) -> float:
     """Returns the seconds until the condition held. It does not hold while a server is unreachable or a field is absent."""
     began = time.monotonic()
     while time.monotonic() < began + timeout:
         with contextlib.suppress(OSError, LookupError, http.client.HTTPException):
             if condition():
                 return time.monotonic() - began
-        time.sleep(0.05)
+        time.sleep(interval)
     raise BenchmarkError(f"waited {timeout:.0f} s for {what}")
 
 

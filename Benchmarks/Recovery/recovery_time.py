@@ -26,12 +26,15 @@ class RecoveryTime:
         # How many writes back the recent point is.
         self.distance = min(10_000, self.entries // 5)
         self.deleted = base64.b64encode(DELETED_KEY.encode()).decode()
+        self.rate = RATE
         self.rows: dict[str, float] = {}
 
-    def measure(self, parts: Collection[str]) -> dict[str, float]:
+    def measure(self, parts: Collection[str]) -> None:
         environment = self.environment
+        # Only the cost of following depends on the rate.
+        self.rate = RATE if "following" in parts else 10 * RATE
         environment.start()
-        environment.apply()
+        environment.apply(suspend=True)
         environment.write(range(self.keys))
         environment.call("kv/put", key=self.deleted, value=self.deleted)
         snapshot_index = self.take_snapshot(has_replica=False)
@@ -55,37 +58,34 @@ class RecoveryTime:
             self.measure_following(archiving)
         if "replica" in parts:
             self.measure_warm("latest point", ["--to-end"], restart, cold_latest, allowance=3)
-            self.take_snapshot(has_replica=True)
+            self.take_snapshot(has_replica=True, restarts=False)
             self.write(2 * self.distance)
             self.wait_for_replica()
             self.measure_warm(f"{self.distance:,} writes back", self.recent_point(), restart, cold_recent, allowance=5)
-        return self.rows
 
-    def take_snapshot(self, has_replica: bool) -> int:
+    def take_snapshot(self, has_replica: bool, restarts: bool = True) -> int:
         """Takes a snapshot, suspends further ones, and returns its last entry."""
         environment = self.environment
         backup: dict[str, object] = {"archive": {}, "replica": {}} if has_replica else {"archive": {}}
-        environment.apply(**backup)
-        self.wait_for_upload()
-        environment.run(environment.program, "snapshot", CLUSTER, "--wait")
         environment.apply(**backup, suspend=True)
+        environment.run(environment.program, "snapshot", CLUSTER, "--wait")
         index = int(environment.call("maintenance/status")["raftIndex"])
-        self.restart_controller()
         if has_replica:
             self.wait_for_replica()
+        if restarts:
+            self.restart_controller()
         return index
 
     def restart_controller(self) -> None:
         """Drops the downloads and the heap of earlier steps."""
         self.environment.stop()
         self.environment.start()
-        self.wait_for_upload()
         wait_until_idle(self.environment)
 
     def write(self, count: int) -> None:
         generator = random.Random(4)
         for _ in range(10):
-            self.environment.write(generator.choices(range(self.keys), k=-(-count // 10)), rate=RATE)
+            self.environment.write(generator.choices(range(self.keys), k=-(-count // 10)), rate=self.rate)
             self.environment.call("kv/compaction", revision=self.environment.revision())
         self.wait_for_upload()
 
@@ -95,8 +95,20 @@ class RecoveryTime:
         self.environment.lag()
 
     def wait_for_replica(self) -> float:
-        revision = self.environment.revision()
-        return wait_for("the replica", lambda: self.environment.cluster()["status"]["replica"]["revision"] >= revision)
+        """Waits until it polls the end of the archive. Its revision in the status can be 30 s old."""
+        environment = self.environment
+        environment.bucket.awaited_piece = ""
+        timeline = f"{int(environment.call('maintenance/status')['header']['cluster_id']):x}"
+
+        def is_at_end() -> bool:
+            replica = environment.cluster()["status"]["backup"]["replica"]
+            if replica["phase"] == "Failed":
+                raise BenchmarkError(f"the replica has failed: {replica}")
+            newest = max((path.name[:33] for path in environment.store.glob(f"archive/*{timeline}-*/*.wal*")), default="")
+            parts = environment.bucket.awaited_piece.split("/")
+            return replica["phase"] == "Following" and timeline in parts[-3] and parts[-2] >= newest
+
+        return wait_for("the replica", is_at_end, interval=0.25)
 
     def recent_point(self) -> list[str]:
         return ["--to-revision", str(self.environment.revision() - self.distance)]
@@ -145,11 +157,19 @@ class RecoveryTime:
         added = cost.cpu_seconds - archiving.cpu_seconds
         self.rows["following, CPU s for 1,000 writes (at most 0.1)"] = 1000 * added / self.entries
         self.rows[f"following, writes archived a second, of {RATE:,} offered"] = self.entries / (cost.seconds - lag)
-        self.rows["following, from the last upload until the status shows it, s"] = lag
+        self.rows["following, from the last upload until it is replayed, s"] = lag
         self.rows["following, added heap, MB (at most 256)"] = (cost.heap - archiving.heap) / MB
 
     def measure_warm(self, title: str, target: list[str], restart: float, cold: float, allowance: int) -> None:
+        environment = self.environment
+        preview = environment.measure_request(f"warm preview, {title}", "restore", CLUSTER, *target, expected=3)
+        self.rows[f"replica, {title}, preview, s"] = preview.seconds
+        environment.run(environment.program, "restore", CLUSTER, "--cancel")
+        # A cluster in use always has writes that the replica lacks.
+        environment.write([0] * 100)
         seconds = self.restore(target)
+        if "/.replica" not in (environment.root / "command.log").read_text():
+            raise BenchmarkError(f"the restore did not use the replica: {title}")
         self.rows[f"replica, {title}, command to first write - restart, s (at most {allowance})"] = seconds - restart
         self.rows[f"replica, {title}, cold / warm, time (large: at least 10)"] = cold / seconds
 

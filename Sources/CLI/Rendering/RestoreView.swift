@@ -72,7 +72,9 @@ package enum RestoreView {
     }
 
     private static func source(_ report: RestoreResult, _ now: Timestamp) -> [(String, String)] {
-        let snapshot = report.artifact.map { DescribeView.artifact($0, now: now) } ?? []
+        let snapshot: [(String, String)] =
+            report.usesReplica
+            ? [("Source", "the warm replica")] : report.artifact.map { DescribeView.artifact($0, now: now) } ?? []
         // The snapshot's own revision is only where the replay begins. Earlier versions did not record the restored one.
         guard report.revision > 0 else { return snapshot }
         return [("Up to", self.recoveryPoint(report.revision, report.writtenBy))] + snapshot.filter { $0.0 != "Revision" }

@@ -98,6 +98,8 @@ public struct RestoreResult: Sendable, Hashable {
     public var writtenBy: Timestamp?
     /// When the restored revision was current, and what proves it: a sentence each.
     public var timing: [String] = []
+    /// Whether the data comes from the warm replica. The artifact is then read only if that data is lost.
+    package var usesReplica = false
     /// The highest revision the controller had seen before the loss; 0 when it had seen none.
     public var lastSeenRevision: Int64
     /// The revisions that may be lost, first and last; nil when none can be named.

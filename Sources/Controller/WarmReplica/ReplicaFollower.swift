@@ -89,6 +89,7 @@ final class ReplicaFollower: @unchecked Sendable {
             try self.takeUsers(from: snapshots, source)
             self.report(source)
             try self.compare()
+            try? self.database?.checkIfDue(at: self.clock.now())
             guard isAtEnd else { return .zero }
             self.failures = 0
             self.stuckAt = nil
@@ -97,6 +98,11 @@ final class ReplicaFollower: @unchecked Sendable {
             self.fail(error)
             return .seconds(1)
         }
+    }
+
+    func handOver(to handover: ReplicaHandover) {
+        if let database = self.database.take() { handover.offer(database) }
+        self.close()
     }
 
     func close() {

@@ -1,6 +1,6 @@
 internal import Backups
 package import Platform
-internal import Recovery
+package import Recovery
 package import Resources
 internal import Synchronization
 
@@ -52,12 +52,12 @@ package final class ReplicaWorkers: Sendable {
         self.workers.withLock { $0[directory] }?.state.withLock { $0.progress }
     }
 
-    /// Has the follower close its database, so that a restore can take it. This waits for the step that is running.
+    /// Has the follower hand its database over to a restore. This waits for the step that is running.
     ///
     /// A rebuild would compete with the restore for the disk, and be of the timeline that is ending. So the follower pauses
     /// until ``resume(_:)``, until the store has a snapshot of another timeline, or for a minute.
-    package func suspend(_ directory: String) async {
-        await self.workers.withLock { $0[directory] }?.suspend(until: self.clock.uptime() + .seconds(60))
+    package func suspend(_ directory: String, for handover: ReplicaHandover) async {
+        await self.workers.withLock { $0[directory] }?.suspend(until: self.clock.uptime() + .seconds(60), for: handover)
     }
 
     package func resume(_ directory: String) {
@@ -140,11 +140,11 @@ private final class ReplicaWorker: Sendable {
         return state.suspension.map { $0.timeline == state.newestTimeline && self.clock.uptime() < $0.until } ?? false
     }
 
-    func suspend(until end: Duration) async {
+    func suspend(until end: Duration, for handover: ReplicaHandover) async {
         self.state.withLock { $0.suspension = ($0.newestTimeline, end) }
         await self.queue.run {
             guard self.isSuspended else { return }
-            self.follower.close()
+            self.follower.handOver(to: handover)
             var progress = self.follower.progress
             progress.status.phase = .building
             progress.status.message = "a restore is using its database"

@@ -119,7 +119,7 @@ struct BuildOnceTests {
         let targets: [String: RestoreTarget] = ["alone": .revision(15), "time": .time(backups.now + .seconds(-25))]
         var request = RestoreRequest(from: [backups.path], to: "/out", target: targets[source] ?? .latest, bump: .by(0))
         let cold = try Restore.resolve(request, disk: disk)
-        request.base = RestoreBase(try Self.keep(.revision(15), from: backups.path, on: disk))
+        request.base = try Self.keep(.revision(15), from: backups.path, on: disk)
         request.sources = ["alone": [], "WAL": ["/b/wal"]][source] ?? [backups.path]
         let (report, cost) = try Self.run(request, on: disk)
         #expect(report.usesBuiltDatabase && report.revision == cold.revision && report.index == cold.index)
@@ -138,7 +138,7 @@ struct BuildOnceTests {
         if kind == "missing" { built.path = "/missing.db" }
         let before = try disk.contents(of: "/kept.db")
         var request = RestoreRequest(from: [backups.path], to: "/out", target: .revision(5))
-        request.base = RestoreBase(built)
+        request.base = built
         let report = try Restore.run(request, disk: disk)
         #expect(!report.usesBuiltDatabase && report.revision == 5)
         #expect(try disk.contents(of: "/kept.db") == before)
@@ -148,7 +148,7 @@ struct BuildOnceTests {
     func putBack() throws {
         let made = try Fabricated(seed: 1, steps: 30, applied: 0)
         var request = RestoreRequest(from: [made.path], to: "/out", target: .revision(1000))
-        request.base = RestoreBase(try Self.keep(.revision(3), from: made.path, on: made.disk))
+        request.base = try Self.keep(.revision(3), from: made.path, on: made.disk)
         #expect(#expect(throws: RecoveryError.self) { try Restore.run(request, disk: made.disk) }?.code == .unreachable)
         #expect(try Verify.run("/kept.db", disk: made.disk).isSound)
     }
@@ -158,7 +158,7 @@ struct BuildOnceTests {
         for operations in 0..<1000 {
             let made = try Fabricated(seed: 1, steps: 30, applied: 0)
             var request = RestoreRequest(from: [made.path], to: "/out")
-            request.base = RestoreBase(try Self.keep(.revision(3), from: made.path, on: made.disk))
+            request.base = try Self.keep(.revision(3), from: made.path, on: made.disk)
             made.disk.stop(after: made.disk.operationCount + operations)
             let isDone = (try? Restore.run(request, disk: made.disk)) != nil
             for state in made.disk.crashStates() {

@@ -65,7 +65,11 @@ struct ModelSites {
         #expect(play.holds("Hibernated") && play.holds("Ready") && play.status.hibernation?.raftIndex == 42)
         #expect(RetentionPause(play.cluster, play.status, play.input.observed) == .dormant)
         play.cluster.spec.hibernated = false
-        play.expect { $0.isSettled }
+        play.expect { waking in
+            let reasons = waking.status.conditions.map(\.reason)
+            #expect(!reasons.contains("QuorumLost"))
+            return waking.isSettled
+        }
         #expect(play.status.clusterID == id && play.status.hibernation == nil && !play.actionNames.contains("Retire"))
     }
 

@@ -69,6 +69,7 @@ extension Maker {
             (report.target, report.resolved) = (make.target(), make.text())
             (report.revision, report.timing) = (make.int(), make.list { $0.text() })
             report.writtenBy = make.maybe { $0.time() }
+            report.usesReplica = make.maybe { _ in true } ?? false
             return report
         }
         return restore

@@ -140,7 +140,14 @@ public struct CatalogReader {
         if let snapshot = path.snapshot, try !self.verify(snapshot, snapshots) { return true }
         // A listing knows the end of an open segment only from its time marks. If they are lost, it may reach further.
         let own = self.contents.segments.filter { $0.clusterID == path.clusterID && $0.after <= path.lastEntry }
-        let open = Dictionary(grouping: own, by: \.directory).compactMap { $0.value.max { $0.name < $1.name } }
+        var open = Dictionary(grouping: own, by: \.directory).compactMap { $0.value.max { $0.name < $1.name } }
+        // A bucket's copy takes many round trips. It adds nothing if its marks are intact, and the spool reaches as far.
+        if case .skip = snapshots, let last = path.segments.last, last.damage == nil, !SnapshotLocation.isInBucket(last.path) {
+            open.removeAll {
+                SnapshotLocation.isInBucket($0.path) && $0.damage == nil && !$0.lacksTimes && !$0.runs.isEmpty
+                    && $0.last <= last.last
+            }
+        }
         return try self.verify(path.segments + (path.isSnapshotAlone ? [] : open))
     }
 

@@ -410,6 +410,8 @@ struct ChosenBackups {
     /// Why a better path was not taken. The restore must then reach ``lastKnownEntry`` without it.
     var missingIdentity: RecoveryError?
     var snapshotState = SnapshotState.unverified
+    /// Segments that end before this entry are not read, because a warm replica has replayed them.
+    var firstNeededEntry: UInt64 = 0
 }
 
 extension RecoveryError {

@@ -39,22 +39,25 @@ struct DeletionSearch {
                 + "deletion after that is compacted and not archived. Give a time or revision at which it existed")
     }
 
-    /// Searches a warm replica for a single key, and then the entries of the newest part that the replica lacks.
+    /// Searches a warm replica, and then the entries of the newest part that the replica lacks.
     /// - Parameter copy: Where the replica is copied to if one of those entries may delete the key.
     /// - Returns: Nil unless the last deletion is within the replica's history.
     func find(in replica: ReplicaFiles, and part: HistoryPart, copy: String) throws -> Deletion? {
         guard let backups = part.backups, backups.path.gap == nil, backups.missingIdentity == nil,
             try part.checkPath(to: .latest) == nil,
-            let (stored, head, oldestRevision) = try replica.trace(of: self.keys.start, along: backups.path),
+            let (stored, head, oldestRevision) = try replica.trace(of: self.keys, along: backups.path),
             head == part.lastEntry || part.entries.map({ $0.lowerBound <= head + 1 && $0.upperBound == part.lastEntry }) == true
         else { return nil }
         var trace = stored
+        // The entries of the revisions that the replica lacks.
+        var entries: [Int64: UInt64] = [:]
         let log = LogSearch(part: part, keys: self.keys, isNeverLeased: self.isNeverLeased)
         if let last = try log.lastCandidate(isLeased: trace.isLeased, after: head, before: .max) {
             try part.writer.begin()
             defer { try? part.writer.abandon() }
-            guard replica.base(along: backups.path, at: copy).provider(nil, .index(head)) != nil else { return nil }
+            guard replica.database(for: .index(head), along: backups.path, at: copy) != nil else { return nil }
             _ = try Replay(database: copy, part: part).run(to: .index(last), watching: self.keys) { replayed in
+                entries[replayed.revision] = replayed.index
                 for event in replayed.events { trace.add(HistoryReader.Change(event)) }
             }
         }
@@ -62,6 +65,10 @@ struct DeletionSearch {
             found.revision >= max(self.earliest, trace.earliestDeletion)
         else { return nil }
         found.timeline = backups.path.clusterID
+        found.time = (entries[found.revision] ?? (try? replica.entry(making: found.revision))).flatMap {
+            // Earlier time marks were not read.
+            part.entries?.contains($0) == true ? EntryTimes(part.evidence.marks).time(of: $0)?.roundedUp : nil
+        }
         return found
     }
 

@@ -31,12 +31,18 @@ package struct HistoryInput: Sendable, Hashable {
     /// Whether to replay the WAL archive even where it has key lists.
     package var ignoresKeyLists = false
     /// A database to continue instead of a snapshot. With it, there need not be any sources or backups.
-    package var base: RestoreBase?
+    ///
+    /// The restore is planned as without it, but the snapshot is not read. If the database is beyond the goal, or the planned WAL
+    /// does not continue it, it stays where it is, and the restore starts from its other sources.
+    /// ``RestoreReport/usesBuiltDatabase`` tells which happened. A restore with backups also survives the loss of the database.
+    package var base: BuiltDatabase?
     /// The directory of a warm replica, which may be absent or in use by any process. If the replica has the target, a copy of
     /// it takes the place of the snapshot and of the WAL that it has replayed.
     package var replicaDirectory: String?
     /// Whether the replica's database is renamed instead of copied, if no follower has it open. That removes the replica.
     package var mayTakeReplica = false
+    /// Has the replica's open database, if its follower has given that up for this restore.
+    package var replicaHandover: ReplicaHandover?
     package var cancellation: Cancellation?
 
     package init(_ sources: [String] = [], backups: BackupSource? = nil) {

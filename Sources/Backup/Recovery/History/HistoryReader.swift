@@ -244,13 +244,15 @@ package final class HistoryReader {
 
     private func build(_ target: RestoreTarget, before deletion: Deletion?) throws(RecoveryError) -> BuiltState {
         let point = deletion.map { RestoreTarget.revision($0.revision - 1) } ?? target
-        guard let catalog else { return try StateBuilder.build(point, from: try self.open(nil), base: self.input.base) }
-        func read(_ snapshots: SnapshotReading, base: RestoreBase? = nil) throws(RecoveryError) -> BuiltState {
+        guard let catalog else {
+            return try StateBuilder.build(point, from: try self.open(nil)) { [base = self.input.base] _ in base }
+        }
+        func read(_ snapshots: SnapshotReading, base: BuiltDatabase? = nil) throws(RecoveryError) -> BuiltState {
             try catalog.read(
                 to: point, askedFor: target, preferring: deletion?.timeline, snapshots: snapshots, isListed: { _ in false }
             ) {
                 backups, point throws(RecoveryError) in
-                try StateBuilder.build(point, from: try self.open(backups), base: base)
+                try StateBuilder.build(point, from: try self.open(backups)) { _ in base }
             }
         }
         if let base = self.input.base {
@@ -281,9 +283,7 @@ package final class HistoryReader {
 
     /// Nil if the warm replica cannot answer. The search without it then reports any problem of the backups.
     private func searchReplica(_ search: DeletionSearch) -> Deletion? {
-        guard let catalog, let replica, !self.input.allowsDamagedLog, search.keys == KeyRange(key: search.keys.start) else {
-            return nil
-        }
+        guard let catalog, let replica, !self.input.allowsDamagedLog else { return nil }
         let target = RestoreTarget.beforeDelete("")
         return try? catalog.read(to: target, askedFor: target, preferring: nil, snapshots: .skip, isListed: { _ in false }) {
             backups, _ -> Deletion? in
@@ -297,6 +297,7 @@ package final class HistoryReader {
         _ point: RestoreTarget, askedFor target: RestoreTarget, preferring timeline: String?
     ) throws(RecoveryError) -> BuiltState? {
         if case .beforeDelete = point { return nil }
+        defer { self.input.replicaHandover?.close() }
         guard let catalog, let files = self.replica else { return nil }
         self.lastState = nil
         do throws(RecoveryError) {
@@ -304,11 +305,18 @@ package final class HistoryReader {
                 to: point, askedFor: target, preferring: timeline, snapshots: .skip, isListed: { _ in false }
             ) {
                 backups, point throws(RecoveryError) in
+                guard let first = files.firstNeededEntry(for: point, along: backups.path) else {
+                    throw RecoveryError(.refused, "", "the warm replica does not lead to the target")
+                }
+                var backups = backups
+                backups.firstNeededEntry = first
                 let (copy, part) = (self.replicaCopy, try self.open(backups))
                 try part.writer.begin()
                 defer { try? self.disk.remove(copy) }
-                return try StateBuilder.build(
-                    point, from: part, base: files.base(along: backups.path, at: copy, mayTake: self.input.mayTakeReplica))
+                return try StateBuilder.build(point, from: part) { [input = self.input, plan = backups.path] goal in
+                    try? input.replicaHandover?.advance(to: goal, in: part)
+                    return files.database(for: goal, along: plan, at: copy, mayTake: input.mayTakeReplica)
+                }
             }
         } catch {
             guard !error.isStoreAway else { throw error }
@@ -407,7 +415,12 @@ package final class HistoryReader {
             search.earliest = trace.earliestDeletion
         }
         self.lastState = nil
-        if period == nil, let found = self.searchReplica(search) { return found }
+        // A search within a period must also tell when the deletion was.
+        if let found = self.searchReplica(search),
+            period == nil || found.time != nil && period?.follows(revision: found.revision, time: found.time) == false
+        {
+            return found
+        }
         var found: Deletion?
         try self.forEachPart(in: period, newestFirst: true, isEnough: \.isComplete) { part throws(RecoveryError) in
             found = try search.run(in: part, lists: self.keyLists)

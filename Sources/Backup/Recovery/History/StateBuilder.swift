@@ -20,6 +20,9 @@ struct BuiltState {
 /// The base is read once, and checked in its copy. That check cannot be left to the result's: a replayed compaction would
 /// remove the evidence of a missing row. A ``BuiltDatabase`` is neither copied nor checked.
 struct StateBuilder {
+    /// Returns a database at or before the goal; nil if there is none. A replica prepares one by rewinding.
+    typealias BaseProvider = (ReplayGoal) -> BuiltDatabase?
+
     private var part: HistoryPart
     private var report: RestoreReport
     /// Whether the writer's database is still the unchanged image of the snapshot.
@@ -38,7 +41,7 @@ struct StateBuilder {
     /// If it fails, the partial copy is removed.
     /// - Parameter target: Not a deletion, which ``HistoryReader`` turns into a revision.
     static func build(
-        _ target: RestoreTarget, from part: HistoryPart, base: RestoreBase? = nil
+        _ target: RestoreTarget, from part: HistoryPart, base: BaseProvider? = nil
     ) throws(RecoveryError) -> BuiltState {
         var builder = StateBuilder(
             part: part, report: RestoreReport(target: target), isSnapshotPlaced: part.backups?.snapshotState == .placed)
@@ -49,7 +52,7 @@ struct StateBuilder {
         }
     }
 
-    private mutating func build(_ base: RestoreBase?) throws(RecoveryError) -> BuiltState {
+    private mutating func build(_ base: BaseProvider?) throws(RecoveryError) -> BuiltState {
         self.describeSources()
         try self.chooseGoal()
         let bases = try self.chooseBases(base)
@@ -94,9 +97,9 @@ struct StateBuilder {
     }
 
     /// The bases that may reach the goal, best first. A built database is preferred even to a newer one, which needs a copy.
-    private mutating func chooseBases(_ base: RestoreBase?) throws(RecoveryError) -> [ReplayBase] {
+    private mutating func chooseBases(_ base: BaseProvider?) throws(RecoveryError) -> [ReplayBase] {
         let goal = self.goal
-        self.offered = base?.provider(self.part.backups?.path.clusterID, goal)
+        self.offered = base?(goal)
         if let offered, let chosen = try self.part.add(offered, for: goal) { return [chosen] }
         guard self.part.backups?.snapshotState != .skipped else {
             throw RecoveryError(.refused, "", "no built database leads to the target")

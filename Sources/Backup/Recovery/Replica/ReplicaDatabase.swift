@@ -8,7 +8,8 @@ internal import Store
 /// A warm replica that is open for writing: a restore whose replay never ends, and which records how to undo it.
 ///
 /// Every call blocks. After an error it must be released, and opened again.
-package final class ReplicaDatabase {
+// Unchecked: it has one user at a time, the follower or the restore that it was handed to.
+package final class ReplicaDatabase: @unchecked Sendable {
     /// How long a reader may take to copy the database.
     private static let lockTimeout = Duration.seconds(600)
 
@@ -18,6 +19,10 @@ package final class ReplicaDatabase {
     private let staleRevokes: StaleRevokes
     private var term: UInt64 = 0
     private var hasChanges = false
+    /// Nil unless the last check passed, and nothing else has written to the file since.
+    private var check: ReplicaCheck?
+    /// When the last check ran, in seconds since the epoch, even if it failed.
+    private var checkedSeconds: Int64?
 
     /// Replaces the replica with a restore of the latest point.
     /// - Parameter disk: Reads the backups.
@@ -58,7 +63,9 @@ package final class ReplicaDatabase {
         let part = try HistoryPart(input, backups: nil, scratch: "\(files.scratch)/data", disk: files.disk, progress: nil)
         let replica = try ReplicaDatabase(files, part)
         replica.log.now = now
-        try files.withLock(timeout: Self.lockTimeout) {
+        replica.check = files.lastCheck
+        replica.checkedSeconds = replica.check?.seconds
+        try replica.writing {
             try replica.log.resume(at: replica.lastEntry, revision: replica.revision)
             // Finishes a compaction that was interrupted.
             try replica.replay.commit()
@@ -116,8 +123,15 @@ package final class ReplicaDatabase {
     /// - Throws: With the code `refused` if only a later snapshot can show what the members made of an entry.
     package func apply(_ entries: [RaftEntry]) throws {
         guard entries.last?.index ?? 0 > self.lastEntry else { return }
-        try self.files.withLock(timeout: Self.lockTimeout) {
-            for entry in entries where entry.index > self.lastEntry {
+        var rest = entries[...]
+        try self.apply { rest.popFirst() }
+    }
+
+    /// The same for the entries that `next` returns, until it returns nil.
+    func apply(next: () throws -> RaftEntry?) throws {
+        try self.writing {
+            while let entry = try next() {
+                guard entry.index > self.lastEntry else { continue }
                 guard entry.index == self.lastEntry + 1 else {
                     throw RecoveryError(.unreachable, "", "the WAL archive has a gap after entry \(self.lastEntry)")
                 }
@@ -140,8 +154,32 @@ package final class ReplicaDatabase {
     /// Makes what was applied durable, and visible to readers.
     package func commit() throws {
         guard self.hasChanges else { return }
-        try self.files.withLock(timeout: Self.lockTimeout) { try self.replay.commit() }
+        try self.writing { try self.replay.commit() }
         self.hasChanges = false
+    }
+
+    /// Checks all pages and rows, if that is due, so that a restore need not. After a failed check, each restore does its own.
+    package func checkIfDue(at now: Timestamp) throws {
+        if let checkedSeconds, (now.seconds - ReplicaCheck.interval...now.seconds).contains(checkedSeconds) { return }
+        self.checkedSeconds = now.seconds
+        self.check = self.files.fileVersion.map { ReplicaCheck(seconds: now.seconds, fileVersion: $0) }
+        do { try self.files.requireNoDamage(in: self.files.database) } catch { self.check = nil }
+        try self.files.withLock(timeout: Self.lockTimeout) { try self.files.store(self.check) }
+    }
+
+    /// Keeps readers out while `body` writes, and carries the last check over to the changed file.
+    private func writing(_ body: () throws -> Void) throws {
+        try self.files.withLock(timeout: Self.lockTimeout) {
+            let before = self.files.fileVersion
+            if let check = self.check, check.fileVersion != before {
+                self.check = nil
+                self.checkedSeconds = nil
+            }
+            try body()
+            guard self.check != nil, let after = self.files.fileVersion, after != before else { return }
+            self.check?.fileVersion = after
+            try? self.files.store(self.check)
+        }
     }
 
     /// Whether the committed file has a member's hash; nil if a compaction keeps them from being compared.
@@ -195,7 +233,7 @@ package final class ReplicaDatabase {
                 try self.replay.overwrite(key, with: new[key], in: bucket)
             }
         }
-        try self.files.withLock(timeout: Self.lockTimeout) {
+        try self.writing {
             try self.replay.commit()
             self.log.metadata.snapshot = snapshot.name
             self.log.metadata.snapshotEntry = snapshot.lastEntry

@@ -1,5 +1,6 @@
 package import Backups
 internal import Bolt
+internal import Domain
 internal import EtcdWire
 internal import Glibc
 package import Platform
@@ -39,11 +40,11 @@ package struct ReplicaFiles: Sendable {
         let copy = try self.copy(.revision(revision), within: 0...UInt64.max, to: "\(path).db") { history, _ in
             history.metadata.timeline == timeline
         }
-        guard let copy else { return nil }
+        guard let copy = copy?.database else { return nil }
         // The comparison saw neither the rewind nor any later damage, and the file is about to get a valid checksum.
         let summary = try DatabaseSummary.open(copy.path, disk: self.disk)
         guard summary.revision == revision, summary.compactRevision <= hash.compactRevision else { return nil }
-        try DatabaseSurvey.run(summary.file, disk: self.disk, needsTotals: false).findings.requireNoDamage()
+        try self.requireNoDamage(in: copy.path)
         let found = try KeyHash.totals(copy.path, at: revision, compactedTo: hash.compactRevision, disk: self.disk)
         guard found.hash == hash.hash else { return nil }
         _ = try SnapshotFileWriter(path: path, disk: self.disk).publish(copy.path, progress: nil)
@@ -52,41 +53,58 @@ package struct ReplicaFiles: Sendable {
 
     /// Offers a restore a copy that ends within its planned files, so that the result is the one that they would give. After
     /// any error it offers nothing, and the restore starts from its snapshot.
-    func base(along plan: RecoveryPath, at path: String, mayTake: Bool = false) -> RestoreBase {
-        let entries = (plan.snapshot?.lastEntry ?? 0)...plan.lastEntry
-        return RestoreBase { _, goal in
-            guard !plan.isSnapshotAlone else { return nil }
-            do {
-                let copy = try self.copy(goal, within: entries, to: path, mayTake: mayTake) {
-                    try $0.agrees(with: plan, head: $1)
-                }
-                guard let copy else { return nil }
-                // The file may have been damaged since it was last compared with the cluster.
-                let file = try DatabaseSummary.open(copy.path, disk: self.disk).file
-                try DatabaseSurvey.run(file, disk: self.disk, needsTotals: false).findings.requireNoDamage()
-                return copy
-            } catch {
-                return nil
+    func database(for goal: ReplayGoal, along plan: RecoveryPath, at path: String, mayTake: Bool = false) -> BuiltDatabase? {
+        guard !plan.isSnapshotAlone else { return nil }
+        do {
+            let copy = try self.copy(goal, within: (plan.snapshot?.lastEntry ?? 0)...plan.lastEntry, to: path, mayTake: mayTake)
+            {
+                try $0.agrees(with: plan, head: $1)
+            }
+            if copy?.isChecked == false { try self.requireNoDamage(in: path) }
+            return copy?.database
+        } catch {
+            return nil
+        }
+    }
+
+    /// An entry at or before the one from which the replica would be continued to a target. A restore needs no earlier WAL.
+    /// - Returns: Nil if the replica cannot stand in for the plan's snapshot.
+    func firstNeededEntry(for target: RestoreTarget, along plan: RecoveryPath) -> UInt64? {
+        try? self.read { history, head -> UInt64? in
+            guard try history.agrees(with: plan, head: head) else { return nil }
+            let last = min(head.index, plan.lastEntry)
+            switch target {
+            case .revision(let revision) where revision < head.revision:
+                return try history.entry(making: revision + 1).map { min(last, max($0, 1) - 1) }
+            case .time(let time):
+                // After a clock was set back, any segment may have the time mark that decides.
+                guard plan.backdated.isEmpty else { return 0 }
+                let earlier = plan.segments.prefix { !$0.lacksTimes && $0.times.map { $0.upperBound <= time } == true }
+                return min(last, earlier.last?.after ?? 0)
+            default: return last
             }
         }
     }
 
-    /// Follows the versions of one key, including those that were compacted within the replica's history. Nothing is copied.
+    /// Follows the versions of some keys, including those that were compacted within the replica's history. Nothing is copied.
     /// - Returns: Also the replica's last entry and its oldest revision. Nil if the replica does not agree with the plan.
-    func trace(of key: [UInt8], along plan: RecoveryPath) throws -> (DeletionTrace, lastEntry: UInt64, oldestRevision: Int64)? {
+    func trace(of keys: KeyRange, along plan: RecoveryPath) throws -> (DeletionTrace, lastEntry: UInt64, oldestRevision: Int64)?
+    {
         try self.read { history, head in
             guard try history.agrees(with: plan, head: head) else { return nil }
-            var versions: [Int64: HistoryReader.Change] = [:]
+            var versions: [Int64: [HistoryReader.Change]] = [:]
             func add(_ event: WatchEvent) {
                 var change = HistoryReader.Change(event)
                 change.event.kv.value = []
-                if change.revision <= head.revision { versions[change.revision] = change }
+                if change.revision <= head.revision { versions[change.revision, default: []].append(change) }
             }
             func follow() -> DeletionTrace {
-                versions.sorted { $0.key < $1.key }.reduce(into: DeletionTrace()) { $0.addStored($1.value) }
+                versions.sorted { $0.key < $1.key }.flatMap(\.value).reduce(into: DeletionTrace()) { $0.addStored($1) }
             }
-            try PastState(head, disk: self.disk).forEachVersion(in: KeyRange(key: key), add)
-            if follow().last?.revision ?? 0 <= head.compactRevision { try history.forEachCompactedVersion(of: key, add) }
+            try PastState(head, disk: self.disk).forEachVersion(in: keys, add)
+            if follow().last?.revision ?? 0 <= head.compactRevision {
+                try history.forEachCompactedVersion(in: keys, through: head.index, add)
+            }
             var trace = follow()
             // The follower may have passed the end of the plan.
             while let last = trace.last, try history.entry(making: last.revision) ?? 0 > plan.lastEntry {
@@ -96,6 +114,9 @@ package struct ReplicaFiles: Sendable {
             return (trace, min(head.index, plan.lastEntry), history.metadata.oldestRevision)
         }
     }
+
+    /// The entry that made a revision; nil if that is not within the history.
+    func entry(making revision: Int64) throws -> UInt64? { try self.read { history, _ in try history.entry(making: revision) } }
 
     /// Reads the replica while the follower cannot write. The summary's index is the replica's last entry.
     private func read<Value>(_ body: (UndoReader, DatabaseSummary) throws -> Value?) throws -> Value? {
@@ -129,11 +150,11 @@ package struct ReplicaFiles: Sendable {
 
     /// Copies the database, and rewinds the copy if it is beyond the goal or the entries.
     /// - Parameter entries: The last entry of the copy must be among them.
-    /// - Returns: Nil if the replica is absent, is not suitable, or has no such state.
+    /// - Returns: Also whether the follower has checked it recently. Nil if the replica is absent, is not suitable, or has no such state.
     private func copy(
         _ goal: ReplayGoal, within entries: ClosedRange<UInt64>, to path: String, mayTake: Bool = false,
         if isSuitable: (UndoReader, DatabaseSummary) throws -> Bool
-    ) throws -> BuiltDatabase? {
+    ) throws -> (database: BuiltDatabase, isChecked: Bool)? {
         try self.read { history, head in
             guard try isSuitable(history, head) else { return nil }
             let last = head.index
@@ -146,9 +167,10 @@ package struct ReplicaFiles: Sendable {
                 copy.endsBeforeNextRevision = target == next - 1
             }
             guard entries.contains(target), target >= min(last, history.metadata.oldestEntry) else { return nil }
+            let isChecked = self.lastCheck?.isRecent(at: SystemClock().now()) == true
             if try !mayTake || !self.take(to: path) { try self.copyImage(head.file, to: path) }
             if target < last { try history.rewind(path, to: target, disk: self.disk) }
-            return copy
+            return (copy, isChecked)
         }
     }
 
@@ -221,10 +243,12 @@ private struct UndoReader {
         return last ?? 0 <= snapshot.lastEntry && snapshot.lastEntry < next ?? .max
     }
 
-    func forEachCompactedVersion(of key: [UInt8], _ body: (WatchEvent) -> Void) throws {
+    /// - Parameter entry: The database's last. It still has the rows that later entries removed.
+    func forEachCompactedVersion(in keys: KeyRange, through entry: UInt64, _ body: (WatchEvent) -> Void) throws {
         for number in stride(from: self.metadata.firstChunk, to: self.metadata.nextChunk, by: 1) {
-            for record in try self.chunk(number).records where record.bucket == "key" {
-                guard let value = record.value, case var stored = try KeyValue(decoding: value), stored.key == key else {
+            for record in try self.chunk(number).records where record.bucket == "key" && record.entry <= entry {
+                guard let value = record.value, case var stored = try KeyValue(decoding: value), keys.contains(stored.key)
+                else {
                     continue
                 }
                 stored.modRevision = record.rowRevision
@@ -236,7 +260,10 @@ private struct UndoReader {
 
     /// Undoes every entry after `target` in a copy of the database.
     func rewind(_ path: String, to target: UInt64, disk: any Disk) throws(BoltError) {
-        let database = try BoltDatabase.open(path, disk: disk, options: .unsynced)
+        var options = BoltDatabase.Options.unsynced
+        // Otherwise the restore's next step would walk the whole tree again to find the free pages.
+        options.syncFreelist = true
+        let database = try BoltDatabase.open(path, disk: disk, options: options)
         defer { try? database.close() }
         var number = self.metadata.nextChunk
         var isDone = false

@@ -9,7 +9,7 @@ package import Platform
 /// let kept = try BuiltDatabase(path: file.path, timeline: report.clusterOfBackups).keep(at: "/data/staged.db", disk: disk)
 ///
 /// var request = RestoreRequest(from: [], to: "/data/member", cluster: cluster)
-/// request.base = RestoreBase(kept)
+/// request.base = kept
 /// try Restore.run(request, disk: disk)
 /// ```
 ///
@@ -51,31 +51,6 @@ package enum ReplayGoal: Sendable, Hashable {
     case revision(Int64)
     /// After this entry. The entries of an external cluster are its revisions.
     case index(UInt64)
-}
-
-/// Offers a restore a ``BuiltDatabase`` to start from instead of a snapshot; see ``HistoryInput/base``.
-///
-/// The restore is planned as without it, but the snapshot is not read. If the database is beyond the goal, or the planned WAL
-/// does not continue it, it stays where it is, and the restore starts from its other sources.
-/// ``RestoreReport/usesBuiltDatabase`` tells which happened. A restore with backups also survives the loss of the database.
-package final class RestoreBase: Sendable, Hashable {
-    /// Returns a database at or before the goal; nil if there is none. It may block, and is called for each plan that is tried.
-    /// The timeline is nil if the restore has no backups.
-    package typealias Provider = @Sendable (_ timeline: String?, _ goal: ReplayGoal) -> BuiltDatabase?
-
-    let provider: Provider
-
-    /// For an owner that prepares its database for the goal, as a replica does by rewinding.
-    package init(provider: @escaping Provider) {
-        self.provider = provider
-    }
-
-    package convenience init(_ database: BuiltDatabase) {
-        self.init { _, _ in database }
-    }
-
-    package static func == (left: RestoreBase, right: RestoreBase) -> Bool { left === right }
-    package func hash(into hasher: inout Hasher) { hasher.combine(ObjectIdentifier(self)) }
 }
 
 extension Disk {

@@ -46,9 +46,11 @@ struct RestoreEvidence {
     /// - Parameters:
     ///   - backups: Files of a backup store.
     ///   - summary: Of their snapshot, which is then not opened.
+    ///   - firstEntry: See ``ChosenBackups/firstNeededEntry``.
     /// - Throws: With ``RecoveryError/needsVerification``, if anything is wrong with segments that were only listed.
     init(
-        _ paths: [String], backups: RecoveryPath? = nil, summary: DatabaseSummary? = nil, disk: any Disk,
+        _ paths: [String], backups: RecoveryPath? = nil, summary: DatabaseSummary? = nil, from firstEntry: UInt64 = 0,
+        disk: any Disk,
         progress: ProgressReport?
     ) throws(RecoveryError) {
         if let summary {
@@ -66,7 +68,7 @@ struct RestoreEvidence {
         let others = try paths.map { path throws(RecoveryError) in try RecoverySource.open(path, disk: disk) }
         // A database without a log is matched with the members that the archive's entries name, so all of those are needed.
         let skipsSegments = others.allSatisfy { $0.log != nil }
-        var segments = (backups?.segments ?? [])[...]
+        var segments = (backups?.segments ?? []).drop { $0.last < firstEntry }
         while let directory = segments.first?.directory {
             var part = segments.prefix { $0.directory == directory }
             // A damaged segment may have all its entries, but the next one cannot be checked against its last checksum.

@@ -34,7 +34,9 @@ public enum SnapshotTrial {
         // A restore begins with the hash too.
         let start = uptime()
         try self.checkHash(manifest, path, disk, progress)
-        let report = try Restore.run(RestoreRequest(from: [path], to: scratch), disk: disk, progress: progress)
+        var request = RestoreRequest(from: [path], to: scratch)
+        request.skipsHashCheck = true
+        let report = try Restore.run(request, disk: disk, progress: progress)
         let duration = uptime() - start
         guard report.revision == manifest.contents.reached else {
             throw RecoveryError(

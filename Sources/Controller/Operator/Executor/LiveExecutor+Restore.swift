@@ -3,6 +3,7 @@ internal import ClusterState
 internal import Domain
 internal import Platform
 internal import Recovery
+internal import Resources
 internal import Runtimes
 internal import WarmReplica
 
@@ -15,16 +16,22 @@ extension LiveExecutor {
         let (disk, name) = (self.backupDisk(for: places, progress: Self.decoding(report)), "\(self.clock.now().nanoseconds).db")
         let staged = StagedData(places.cluster, disk: disk)
         // The replica's timeline ends with this restore, so its file need not be copied. It is, if the follower is busy.
-        let takesReplica =
-            question.stagesData && question.reusablePreview == nil
-            && self.replicas.progress(in: places.replicaDirectory) != nil
+        let replica = self.replicas.progress(in: places.replicaDirectory)?.status
+        let takesReplica = question.stagesData && question.reusablePreview == nil && replica != nil
+        let handover = ReplicaHandover()
         if takesReplica {
-            await self.listings.wait(atMost: .milliseconds(500)) { await self.replicas.suspend(places.replicaDirectory) }
+            // A comparison may be running. Waiting for it, about 2 s for each GiB, costs less than a copy and its sync.
+            await self.listings.wait(atMost: .milliseconds(500 + min(10_000, (replica?.sizeBytes ?? 0) >> 19))) {
+                await self.replicas.suspend(places.replicaDirectory, for: handover)
+            }
         }
         var hasTakenReplica = false
-        defer { if takesReplica, !hasTakenReplica { self.replicas.resume(places.replicaDirectory) } }
+        defer {
+            handover.close()
+            if takesReplica, !hasTakenReplica { self.replicas.resume(places.replicaDirectory) }
+        }
         do {
-            let built = try await self.build(question, places, staged, disk, report)
+            let built = try await self.build(question, places, staged, disk, handover, report)
             var resolved = built.resolved
             if !built.isAsPreviewed { try await self.addLostTimelines(to: &resolved, question, places, disk) }
             // A job that was cancelled must not replace what a later one has staged.
@@ -53,7 +60,8 @@ extension LiveExecutor {
     /// Builds the database in the work directory, or takes the one that the preview of this restore built. Cancelling the task
     /// ends the replay, which frees its disk space.
     private func build(
-        _ question: TargetQuery, _ places: ClusterPaths, _ staged: StagedData, _ disk: any Disk, _ report: @escaping Report
+        _ question: TargetQuery, _ places: ClusterPaths, _ staged: StagedData, _ disk: any Disk, _ handover: ReplicaHandover,
+        _ report: @escaping Report
     ) async throws -> RestoreBuilder.Built {
         let cancellation = Cancellation()
         return try await withTaskCancellationHandler {
@@ -63,7 +71,8 @@ extension LiveExecutor {
                 let downloads = question.stagesData ? self.disk as? BackupDisk : nil
                 defer { downloads?.discardDownloads() }
                 let builder = RestoreBuilder(
-                    places: places, staged: staged, disk: disk, progress: Self.progress(report), cancellation: cancellation)
+                    places: places, staged: staged, disk: disk, progress: Self.progress(report), cancellation: cancellation,
+                    handover: handover)
                 if let built = try builder.continuePreview(of: question) { return built }
                 // This build needs the space.
                 try staged.removePreviews()
@@ -141,7 +150,7 @@ extension LiveExecutor {
                 if logs?.matches(builder.fingerprints(of: survivors)) != true { logs = nil }
                 if logs == nil, !survivors.isEmpty, let path = try staged.path(of: name) {
                     var request = RestoreRequest(from: survivors, to: staged.workDirectory)
-                    request.base = RestoreBase(BuiltDatabase(path: path))
+                    request.base = BuiltDatabase(path: path)
                     let (file, report) = try Restore.materialize(request, disk: builder.disk, progress: builder.progress)
                     if try database.isSuperseded(by: report) {
                         try staged.keep(file.path, as: name, survivors: nil)

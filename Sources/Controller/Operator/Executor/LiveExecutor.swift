@@ -103,7 +103,13 @@ extension LiveObserver {
             }
         let continuesArchive = await self.followElection(&cluster, &observed)
         if observed.external?.election != nil { places = ClusterPaths(cluster) }
-        await self.observeSnapshots(places, &observed)
+        if cluster.status.operation?.type == .restore,
+            let known = self.listings(places.backups).listingBeforeRestore(at: places.backups, for: places.snapshotOwner)
+        {
+            observed.snapshots = known
+        } else {
+            await self.observeSnapshots(places, &observed)
+        }
         await self.storeHostFiles(of: cluster, &observed)
         observed.archive = await self.archive(of: cluster, places, observed, beganAt, continuesArchive: continuesArchive)
         if cluster.spec.backup?.archive != nil, !cluster.status.isStandby,

@@ -14,6 +14,7 @@ struct RestoreBuilder {
     let disk: any Disk
     let progress: ProgressReport?
     var cancellation: Cancellation?
+    var handover: ReplicaHandover?
 
     /// A request, and what describes its source if the catalog does not.
     private struct Sources {
@@ -52,7 +53,7 @@ struct RestoreBuilder {
         // A replay that fails leaves the file with later entries, so it must lose the name that the plan refers to.
         let base = try BuiltDatabase(path: path, timeline: preview.clusterID)
             .keep(at: "\(self.staged.workDirectory).preview", disk: self.disk)
-        var built = try self.build(question, from: RestoreBase(base))
+        var built = try self.build(question, from: base)
         guard !built.resolved.isSnapshotRead else { return built }
         let added = built.resolved.sources.filter { !$0.hasPrefix(base.path) && !preview.sources.contains($0) }
         built.resolved.sources = preview.sources + added
@@ -62,7 +63,7 @@ struct RestoreBuilder {
     }
 
     /// - Parameter base: Is used instead of a snapshot, if it is on the path to the target.
-    func build(_ question: TargetQuery, from base: RestoreBase? = nil) throws -> Built {
+    func build(_ question: TargetQuery, from base: BuiltDatabase? = nil) throws -> Built {
         // Taken first, so that a write during the build counts as a change.
         let fingerprints = self.fingerprints(of: question.survivors)
         var sources = try self.sources(of: question)
@@ -73,6 +74,9 @@ struct RestoreBuilder {
         {
             sources.request.replicaDirectory = self.places.replicaDirectory
             sources.request.mayTakeReplica = question.stagesData
+            sources.request.replicaHandover = self.handover
+        } else {
+            self.handover?.close()
         }
         sources.request.allowsDamagedLog = question.allowsDamagedLog
         sources.request.timeline = question.timeline

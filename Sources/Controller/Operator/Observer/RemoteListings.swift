@@ -110,6 +110,19 @@ package final class RemoteListings: Sendable {
         return self.take(key)
     }
 
+    /// A bucket's last listing, if it is recent, shows no problem, and its owner has changed only as during a restore. Listing
+    /// again after each of those changes would prolong the outage.
+    func listingBeforeRestore(at place: BackupLocation, for owner: SnapshotOwner) -> SnapshotListing? {
+        let (seen, changes) = self.state.withLock { ($0.seen[Key(path: place.path, uid: owner.uid)], $0.changes[place.path]) }
+        guard place.isInBucket, let seen, !seen.isOut, seen.error == nil, seen.snapshots?.conflict == nil,
+            seen.listedChanges == changes ?? 0, let askedAt = seen.askedAt, self.clock.uptime() - askedAt.uptime < self.lifetime
+        else { return nil }
+        var earlier = owner
+        earlier.clusterID = seen.owner.clusterID
+        earlier.succession = seen.owner.succession
+        return earlier == seen.owner ? seen.snapshots : nil
+    }
+
     /// - Returns: How long to wait for the answer; nil if the store is not to be asked now.
     private func begin(_ key: Key, _ owner: SnapshotOwner, lifetime: Duration) -> Duration? {
         let (time, uptime) = (self.clock.now(), self.clock.uptime())

@@ -8,6 +8,12 @@ extension RuleContext {
     func disruption(of member: MemberView) -> MemberDisruption? {
         guard !member.isHealthy, !member.isLost else { return nil }
         if member.name == self.jobs.defragmentingMember, member.isRunning || member.isUnmanaged { return .defragmenting }
+        // A cluster that wakes from hibernation starts its members in this turn.
+        if self.input.cluster.status.hibernation != nil, !self.status.isDormant, self.operation == nil,
+            member.previous?.state == .stopped, member.process?.data == .present, !member.isUnreachable
+        {
+            return .restarting
+        }
         guard let previous = member.previous, let process = member.process, process.ending == nil,
             member.refusal == nil || member.isLoginUnavailable, member.isRunning || self.runtime.reschedulesMembers
         else { return nil }
@@ -20,13 +26,15 @@ extension RuleContext {
         return (.zero..<deadline).contains(self.now - (previous.unhealthySince ?? self.now)) ? .restarting : nil
     }
 
-    /// The member that is out of service on purpose, if the cluster lacks only that member to serve.
+    /// A member that is out of service on purpose, if the cluster lacks only such members to serve.
     var memberHoldingUpQuorum: (name: String, disruption: MemberDisruption)? {
         guard !self.view.isServing else { return nil }
         let voters = self.view.voters
         for member in voters {
             guard let disruption = self.disruption(of: member) else { continue }
-            let available = voters.count { $0.response != nil || $0.name == member.name }
+            let available = voters.count {
+                $0.response != nil || $0.name == member.name || self.disruption(of: $0) == .restarting
+            }
             if available >= ClusterView.quorum(of: voters.count) { return (member.name, disruption) }
         }
         return nil

@@ -102,6 +102,9 @@ extension RestoreResult: Fielded {
         list.field(
             "writtenBy", &self.writtenBy, .timestamp, "The recovery point: that revision was written at or before this time.")
         list.field("timing", &self.timing, .list(of: .text), "When that revision was written, and the evidence for it.")
+        list.field(
+            "usesReplica", &self.usesReplica, .bool, "Whether the data comes from the warm replica instead of the snapshot.",
+            isOmitted: !self.usesReplica)
         list.field("lastSeenRevision", &self.lastSeenRevision, .integer, "The highest revision observed before the loss.")
         list.field("possiblyLost", &self.possiblyLost, .revisions, "The revisions that may be lost.")
         list.field("summary", &self.summary, .text, "A description of what is restored and what may be lost.")

@@ -2,13 +2,13 @@ import Backups
 import Bolt
 import Domain
 import Platform
-import Recovery
 import Resources
 import Runtimes
 import Testing
 
 @testable import ClusterState
 @testable import Operator
+@testable import Recovery
 
 @Suite("The controller restores from the warm replica")
 struct WarmRestoreTests {
@@ -45,6 +45,55 @@ struct WarmRestoreTests {
         #expect(report.revision == revision && report.usesBuiltDatabase == !isDamaged)
         #expect(isDamaged || report.parts.first?.file == "/restored.part/replica")
         #expect(try host.local.list("/restored") == ["member"])
+    }
+
+    @Test("A replica that is handed over applies what it lacks, and needs no other replay", arguments: [nil, 1] as [Int64?])
+    func handover(writesBack: Int64?) async throws {
+        let world = try BackupFaultWorld(seed: 0)
+        world.addReplica()
+        world.stored.cluster.spec.backup?.retention = Retention(keepLast: 10)
+        world.startController()
+        defer { world.killController() }
+        try await world.run(for: .seconds(120))
+        let behind = world.host.local.afterCrash(.everything)
+        try await world.changeLeasesAndUsers(1...3)
+        let latest = try world.content(at: .latest, replica: nil).content.revision
+        let (host, paths, disk) = try world.openStore()
+        try host.local.makeDirectory("/replica")
+        for name in ["db", "history"] {
+            let bytes: [UInt8] = try behind.contents(of: "\(world.replicaDirectory)/\(name)")
+            try host.local.replace("/replica/\(name)", with: bytes)
+        }
+        let (files, now) = (ReplicaFiles("/replica", disk: disk), SystemClock().now())
+        let database = try ReplicaDatabase.open(files, releases: [], now: now)
+        try #require(database.revision < latest - 1)
+
+        try database.checkIfDue(at: now)
+        let check = try #require(files.lastCheck)
+        #expect(check.isRecent(at: now) && !check.isRecent(at: now + .seconds(901)))
+        let otherWriter = try host.local.open(files.database, .readWrite)
+        try otherWriter.write(try otherWriter.read(at: 0, count: 1), at: 0)
+        try otherWriter.close()
+        #expect(files.lastCheck == nil)
+        try database.apply { nil }
+        #expect(files.lastCheck == nil)
+        try database.checkIfDue(at: now)
+        #expect(files.lastCheck != nil)
+
+        let target = writesBack.map { RestoreTarget.revision(latest - $0) } ?? .latest
+        var request = RestoreRequest(from: [paths.backups.path], to: "/cold", target: target)
+        let cold = try Restore.materialize(request, disk: disk).report
+        request.dataDirectory = "/warm"
+        request.input.replicaDirectory = files.directory
+        request.input.mayTakeReplica = true
+        request.input.replicaHandover = ReplicaHandover()
+        request.input.replicaHandover?.offer(database)
+        let (file, warm) = try Restore.materialize(request, disk: disk)
+        #expect(warm.usesBuiltDatabase && warm.parts.count == 1 && !files.exists)
+        #expect(warm.revision == cold.revision && warm.index == cold.index)
+        let facts = try DatabaseSurvey.run(file, disk: disk)
+        try facts.findings.requireNoDamage()
+        #expect(facts.hashKV == cold.hashKV)
     }
 
     @Test("A preview leaves the replica, and a restore takes it unless it is in use", arguments: [false, true])

@@ -166,7 +166,7 @@ extension RestoreRules {
         let fingerprint = restore.isAutomatic ? nil : self.fingerprint(of: restore.spec.source, named: name)
         self.beginOperation(choice, for: restore, fingerprint: fingerprint)
         // The object says no more than "stopping" before the operation is stored: a crash in between begins it again.
-        self.report(.stopping, artifact: choice.resolved.snapshot?.artifact)
+        self.report(.stopping, source: choice.resolved)
         return self.wait("The restore \(name) is starting.", for: .milliseconds(10))
     }
 

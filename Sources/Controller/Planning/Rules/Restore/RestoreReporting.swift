@@ -42,7 +42,8 @@ extension RestoreRules {
         var report = self.restoration(of: choice, for: restore).report(artifact: choice.resolved.snapshot?.artifact, nil)
         if restore.spec.source.isUndo { report.summary += self.silenceNote }
         if choice.resolved.usesSurvivors { report.summary += " The surviving members' WALs were read for this plan." }
-        if choice.resolved.usesReplica { report.summary += " The data comes from the warm replica, so no snapshot was read." }
+        report.usesReplica = choice.resolved.usesReplica
+        if report.usesReplica { report.summary += " The data comes from the warm replica, so no snapshot was read." }
         report.summary += self.usersNote(of: choice) + self.quotaNote(of: choice) + self.copiesNote(on: choice)
         report.summary += self.promotionNote
         let unreachable = self.view.members.filter(\.isUnreachable).map(\.name)
@@ -76,13 +77,15 @@ extension RestoreRules {
     /// Writes to the restore that asked how far it is.
     /// - Parameters:
     ///   - restored: What was restored, once that is known.
-    ///   - artifact: The snapshot, when the restore begins.
-    mutating func report(_ phase: RestorePhase, _ restored: RestoredData? = nil, artifact: SnapshotArtifact? = nil) {
+    ///   - source: What the data was built from, when the restore begins.
+    mutating func report(_ phase: RestorePhase, _ restored: RestoredData? = nil, source: ResolvedTarget? = nil) {
         guard let restoration = self.restoration,
             var restore = self.openRestores.first(where: { $0.metadata.name == restoration.request })
         else { return }
         if restore.status.startedAt == nil { restore.status.startedAt = self.now }
-        restore.status.report = restoration.report(artifact: artifact ?? restore.status.report?.artifact, restored)
+        var report = restoration.report(artifact: source?.snapshot?.artifact ?? restore.status.report?.artifact, restored)
+        report.usesReplica = source?.usesReplica ?? restore.status.report?.usesReplica ?? false
+        restore.status.report = report
         let failure = self.memory.sortedFailures.last { self.now - $0.last < .seconds(60) }
         self.write(
             restore, phase, failure.map { "\($0.action): \($0.message); it will be retried" } ?? self.operation?.intent ?? "")
