@@ -32,7 +32,7 @@ class RecoveryTime:
     def measure(self, parts: Collection[str]) -> None:
         environment = self.environment
         # Only the cost of following depends on the rate.
-        self.rate = RATE if "following" in parts else 10 * RATE
+        self.rate = RATE if "following" in parts or "replica" in parts else 10 * RATE
         environment.start()
         environment.apply(suspend=True)
         environment.write(range(self.keys))

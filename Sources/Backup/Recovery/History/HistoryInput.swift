@@ -32,8 +32,8 @@ package struct HistoryInput: Sendable, Hashable {
     package var ignoresKeyLists = false
     /// A database to continue instead of a snapshot. With it, there need not be any sources or backups.
     ///
-    /// The restore is planned as without it, but the snapshot is not read. If the database is beyond the goal, or the planned WAL
-    /// does not continue it, it stays where it is, and the restore starts from its other sources.
+    /// The restore is planned as without it, but the snapshot is not read. If the database is beyond the goal, or the planned
+    /// WAL does not continue it, it stays where it is, and the restore starts from its other sources.
     /// ``RestoreReport/usesBuiltDatabase`` tells which happened. A restore with backups also survives the loss of the database.
     package var base: BuiltDatabase?
     /// The directory of a warm replica, which may be absent or in use by any process. If the replica has the target, a copy of

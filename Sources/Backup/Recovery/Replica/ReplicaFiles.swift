@@ -150,7 +150,8 @@ package struct ReplicaFiles: Sendable {
 
     /// Copies the database, and rewinds the copy if it is beyond the goal or the entries.
     /// - Parameter entries: The last entry of the copy must be among them.
-    /// - Returns: Also whether the follower has checked it recently. Nil if the replica is absent, is not suitable, or has no such state.
+    /// - Returns: Also whether the follower has checked it recently. Nil if the replica is absent, is not suitable, or has
+    ///   no such state.
     private func copy(
         _ goal: ReplayGoal, within entries: ClosedRange<UInt64>, to path: String, mayTake: Bool = false,
         if isSuitable: (UndoReader, DatabaseSummary) throws -> Bool

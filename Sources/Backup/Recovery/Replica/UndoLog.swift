@@ -70,6 +70,9 @@ final class UndoLog {
         self.endChunk()
         try self.update { transaction throws(BoltError) in
             try self.trim(transaction)
+            // Otherwise the last leaf is copied each time that it grows. A chunk's key has 8 bytes.
+            let bytes = self.pending.reduce(0) { $0 + 8 + $1.count }
+            try transaction.createBucketIfMissing(UndoChunk.bucket).expectedAppendBytes = bytes
             for chunk in self.pending {
                 try transaction.put(ClusterIdentity.bigEndian(self.metadata.nextChunk), chunk, in: UndoChunk.bucket)
                 self.metadata.nextChunk += 1

@@ -56,7 +56,8 @@ struct WarmRestoreTests {
         defer { world.killController() }
         try await world.run(for: .seconds(120))
         let behind = world.host.local.afterCrash(.everything)
-        try await world.changeLeasesAndUsers(1...3)
+        try await world.changeLeasesAndUsers(1...2)
+        try await world.run(for: .seconds(45))
         let latest = try world.content(at: .latest, replica: nil).content.revision
         let (host, paths, disk) = try world.openStore()
         try host.local.makeDirectory("/replica")
