@@ -12,6 +12,8 @@ public struct DecisionInput: Sendable {
     public var jobs: [JobKind: Job]
     /// Whether the decision is part of a plan, which leaves scheduled verifications out.
     var isPlan = false
+    /// What the delay of a ``BackupSchedule`` is derived from; nil for no delay.
+    var scheduleKey: String?
     public var now: Timestamp
     /// The rules of the time zones that the spec names, by name.
     public var zones: [String: ZoneRules]

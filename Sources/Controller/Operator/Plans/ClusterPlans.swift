@@ -74,7 +74,8 @@ public struct ClusterPlans: Sendable {
         memory.follow(now: now, uptime: self.clock.uptime())
         return DecisionInput(
             cluster: cluster, requests: requests, observed: try await self.observe(cluster), memory: memory, now: now,
-            zones: cluster.spec.zones(self.zones))
+            zones: cluster.spec.zones(self.zones)
+        ).spreadingSchedules()
     }
 
     /// What the reconciler would see once it has freed what no cluster uses.

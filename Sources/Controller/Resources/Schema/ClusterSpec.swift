@@ -273,7 +273,8 @@ extension BackupSpec: Fielded {
             "On Kubernetes, other namespaces that may restore these backups.", isOmitted: self.sharedWith.isEmpty)
         list.field(
             "schedule", &self.schedule, .cron,
-            "The snapshot schedule, as five cron fields. If omitted, snapshots are taken only on request.")
+            "The snapshot schedule, as five cron fields. Runs start after a fixed delay of under 5 minutes, which differs "
+                + "between clusters. If omitted, snapshots are taken only on request.")
         list.field("timeZone", &self.timeZone, .timeZone, "The IANA time zone of the schedule. The default is UTC.")
         list.field("suspend", &self.suspend, .bool, "While true, no scheduled snapshots are taken.")
         list.field("archive", &self.archive, .object, "Enables the WAL archive, for point-in-time recovery.")

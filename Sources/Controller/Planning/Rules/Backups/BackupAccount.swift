@@ -291,11 +291,11 @@ extension RuleContext {
         guard let backup = self.spec.backup, !backup.suspend, !self.spec.paused, !self.status.isDormant,
             let rules = backup.timeZone.map({ self.input.zones[$0] }) ?? .utc
         else { return nil }
-        let cron = backup.schedule.flatMap { try? Cron($0) }
-        let following = { (time: Timestamp) in cron.flatMap { $0.next(after: time, in: rules) } }
+        let schedule = self.input.schedule(backup.schedule)
+        let following = { (time: Timestamp) in schedule?.nextStart(after: time, in: rules) }
         // The first one is due at once.
         guard let last = self.status.backup.lastScheduledTime, !self.lacksBase else {
-            return cron != nil || self.lacksBase ? (self.now, following) : nil
+            return schedule != nil || self.lacksBase ? (self.now, following) : nil
         }
         return following(last).map { (max($0, self.now), following) }
     }

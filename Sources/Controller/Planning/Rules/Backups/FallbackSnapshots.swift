@@ -61,7 +61,7 @@ extension RuleContext {
         var due = self.input.requests.snapshots.filter { !$0.isScheduled }.compactMap(\.metadata.creationTimestamp)
         if let last = times.max(), !backup.suspend {
             let rules = if let zone = backup.timeZone { self.input.zones[zone] } else { ZoneRules?.some(.utc) }
-            if let rules, let next = backup.schedule.flatMap({ try? Cron($0) })?.next(after: last, in: rules) {
+            if let rules, let next = self.input.schedule(backup.schedule)?.nextStart(after: last, in: rules) {
                 due.append(next)
             }
             due += self.status.backup.divergences.map(\.foundAt)

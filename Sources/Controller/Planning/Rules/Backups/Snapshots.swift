@@ -194,19 +194,20 @@ extension BackupRules {
         }
         // Runs are named by their second.
         if self.needsSnapshot, self.now - anchor >= .seconds(hasSucceeded == true ? 1 : 60) { return (self.now, 0) }
-        guard let cron = schedule.flatMap({ try? Cron($0) }) else { return nil }
+        guard let schedule = self.input.schedule(schedule) else { return nil }
+        let (cron, latest) = (schedule.cron, self.now - schedule.delay)
         var due: Timestamp?
         var missed: Int64 = -1
         var next = cron.next(after: anchor, in: rules)
-        while let run = next, run <= self.now {
+        while let run = next, run <= latest {
             missed += 1
             // A dense schedule misses too many runs in months to count each.
             let isCounted = missed < 10_000
-            let last = isCounted ? run : cron.previous(before: self.now + .nanoseconds(1), in: rules) ?? run
+            let last = isCounted ? run : cron.previous(before: latest + .nanoseconds(1), in: rules) ?? run
             due = last
             next = cron.next(after: last, in: rules)
         }
-        self.state.backup.nextScheduledTime = next
+        self.state.backup.nextScheduledTime = next.map { $0 + schedule.delay }
         return due.map { ($0, missed) }
     }
 }

@@ -171,7 +171,7 @@ extension BackupRules {
             known.underWay = self.order(newest, inCopy: copy)
             return
         }
-        guard let cron = try? Cron(spec.schedule),
+        guard let schedule = self.input.schedule(spec.schedule),
             let rules = self.zone(self.spec.backup?.timeZone, of: "spec.backup", toDo: "ProveSnapshot")
         else {
             known.nextScheduledTime = nil
@@ -179,7 +179,7 @@ extension BackupRules {
         }
         // A cluster whose snapshots were never proven has one proven soon.
         let anchor = known.lastScheduledTime ?? self.cluster.metadata.creationTimestamp ?? self.now
-        known.nextScheduledTime = cron.next(after: anchor, in: rules)
+        known.nextScheduledTime = schedule.nextStart(after: anchor, in: rules)
         guard anchor > self.now || known.nextScheduledTime.map({ $0 <= self.now }) ?? false else {
             if let name = known.snapshotToRetry(at: self.now) {
                 known.underWay = self.order(snapshots.first { $0.name == name } ?? newest, inCopy: copy)
@@ -191,7 +191,7 @@ extension BackupRules {
         known.underWay = self.order(chosen, inCopy: copy)
         known.runs &+= 1
         known.lastScheduledTime = self.now
-        known.nextScheduledTime = cron.next(after: self.now, in: rules)
+        known.nextScheduledTime = schedule.nextStart(after: self.now, in: rules)
     }
 
     /// The newest while nothing is known of it. Else the one that was proven longest ago, those that never were first, so that
