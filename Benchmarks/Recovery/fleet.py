@@ -20,7 +20,7 @@ from environment import BenchmarkError, Environment, wait_for
 from meter import Cost, heap_bytes, measure
 
 MIB = 1 << 20
-# The controller counts a cluster as idle after a minute without changes.
+# The controller observes a cluster less often after a minute without changes.
 SETTLING_SECONDS = 70
 # A put of 450 bytes, about the size of a Lease.
 PUT = json.dumps({"key": "bGVhc2U=", "value": "bGVh" * 150}).encode()
@@ -45,7 +45,9 @@ class Fleet(Environment):
     def manifest(self, name: str) -> str:
         runtime = {"process": {"dataDirectory": str(self.members / name)}}
         spec = {"replicas": 1, "tls": {}, "runtime": runtime, "backup": self.backup_spec(schedule="@daily", archive={})}
-        return json.dumps({"apiVersion": "quorate.dev/v1alpha1", "kind": "EtcdCluster", "metadata": {"name": name}, "spec": spec})
+        return json.dumps(
+            {"apiVersion": "quorate.dev/v1alpha1", "kind": "EtcdCluster", "metadata": {"name": name}, "spec": spec}
+        )
 
     def connect(self, name: str) -> http.client.HTTPSConnection:
         folder = self.root / f"{name}-client"
@@ -92,7 +94,7 @@ def measure_fleet(fleet: Fleet, count: int, seconds: int) -> dict[str, float]:
     fleet.run(fleet.program, "apply", "-f", "-", input="\n---\n".join(map(fleet.manifest, names)))
     wait_for("the clusters and their backups", fleet.is_ready)
     members = [fleet.connect(name) for name in names]
-    write(members, 10)
+    write(members, SETTLING_SECONDS)
     with measure("writing", fleet.pid, fleet.bucket, []) as cost:
         write(members, seconds)
     result = rows("One write a second", cost)
@@ -112,7 +114,7 @@ def measure_fleet(fleet: Fleet, count: int, seconds: int) -> dict[str, float]:
 def run(program: str, count: int, seconds: int) -> dict[str, float]:
     print(f"{count} clusters, {program}", flush=True)
     with tempfile.TemporaryDirectory(prefix="quorate-fleet-", ignore_cleanup_errors=True) as root:
-        with contextlib.closing(Fleet(os.path.abspath(program), Path(root).resolve(), False, verbose=True)) as fleet:
+        with contextlib.closing(Fleet(os.path.abspath(program), Path(root).resolve(), False, verbose=False)) as fleet:
             try:
                 return measure_fleet(fleet, count, seconds)
             except BenchmarkError as error:

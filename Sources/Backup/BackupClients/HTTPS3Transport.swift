@@ -43,8 +43,9 @@ struct HTTPS3Transport: S3Transport {
                 $0.httpVersion = .http1Only
                 // Stores close idle connections, and a request on such a connection is lost.
                 $0.connectionPool.idleTimeout = .seconds(5)
-                // A restore reads many files at a time, and uploads of the WAL must not wait behind it.
-                $0.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 64
+                // Buckets share a host, so a request must never wait for a connection: hung buckets could hold them all. Each
+                // request blocks a thread, which limits their number.
+                $0.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 16_384
                 $0.proxy = key.proxy?.configuration
                 $0.tlsConfiguration = tls
             }

@@ -13,6 +13,10 @@ public struct ObjectReader: Sendable {
 
     public func get<Object: StoredObject>(_ type: Object.Type, key: String) async throws(ObjectStoreError) -> Object? {
         guard let stored = try await self.read(key) else { return nil }
+        return try Self.decode(stored, key: key) as Object
+    }
+
+    static func decode<Object: StoredObject>(_ stored: KeyValue, key: String) throws(ObjectStoreError) -> Object {
         do {
             return try Object(stored: stored.value, modRevision: stored.modRevision)
         } catch {

@@ -15,6 +15,7 @@ internal import Synchronization
 /// result.
 public final class ClusterReconciler: Sendable {
     private let objects: ObjectStore
+    private let clusters: DecodingCache<EtcdCluster>
     private let executor: any ActionExecutor
     private let clock: any WallClock
     private let requests: RequestSource
@@ -49,6 +50,7 @@ public final class ClusterReconciler: Sendable {
             IdleClusters(monitor: $0, clock: clock, wake: onJobCompletion)
         }
         self.objects = objects
+        self.clusters = DecodingCache(objects.reader)
         self.events = EventRecorder(objects: objects)
         self.problems = ProblemLog(log)
         self.executor = executor
@@ -68,7 +70,7 @@ public final class ClusterReconciler: Sendable {
         _ namespace: String, _ name: String, onStatus: (EtcdCluster, [String: MetricsHistory]) -> Void = { _, _ in }
     ) async throws -> Duration? {
         let key = ObjectKey.key(plural: EtcdCluster.plural, namespace: namespace, name: name)
-        guard var cluster = try await self.objects.get(EtcdCluster.self, key: key) else {
+        guard var cluster = try await self.clusters.get(key) else {
             self.memories.withLock { $0[key] = nil }
             self.problems.forget(key)
             self.jobs.cancel(Set(JobKind.allCases), of: key)
@@ -97,9 +99,10 @@ public final class ClusterReconciler: Sendable {
         let now = self.time(&memory)
         let input = DecisionInput(
             cluster: cluster, requests: requests, observed: observed, memory: memory, jobs: jobs, now: now,
-            zones: cluster.spec.zones(self.zones))
+            zones: cluster.spec.zones(self.zones)
+        ).spreadingSchedules()
         var decision = decide(input)
-        if self.idle?.record(input, decision) == true { decision.requeueAfter = IdleClusters.interval }
+        if let pause = self.idle?.record(input, decision) { decision.requeueAfter = pause }
         self.jobs.cancel(decision.cancelledJobs, of: key)
         cluster.status = decision.status
         onStatus(cluster, decision.memory.metrics)
@@ -215,7 +218,8 @@ public final class ClusterReconciler: Sendable {
     }
 
     private func startJob(_ action: Action, as kind: JobKind, on cluster: EtcdCluster) {
-        self.jobs.start(action, as: kind, on: cluster) { [executor, mayAct] progress in
+        self.jobs.start(action, as: kind, on: cluster, probe: self.executor.storeProbe(for: action, on: cluster)) {
+            [executor, mayAct] progress in
             func failure(_ message: String) -> Result<Outcome, ActionError> {
                 .failure(ActionError(action: action.description, reason: "Other", message: message))
             }

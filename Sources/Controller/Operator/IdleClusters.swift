@@ -6,22 +6,37 @@ internal import Platform
 internal import Resources
 internal import Synchronization
 
-/// Lets a healthy cluster that takes no writes be reconciled rarely.
+/// Lets a healthy cluster that takes few or no writes be reconciled rarely.
 ///
-/// Between its turns, only the status of each member is polled, as often as turns would. Any difference, a timeout or a
-/// broken connection starts a turn at once. Changes that no member shows, as in the backup store, wait for the next turn.
+/// Between its turns, only the status of each member is polled, as often as turns would. A timeout, a broken connection, or
+/// any difference other than a steady trickle of writes starts a turn at once.
+/// Changes that no member shows, as in the backup store, wait for the next turn.
 final class IdleClusters: Sendable {
-    /// How long nothing must have changed before a cluster counts as idle.
+    /// How long nothing but keys must have changed before a cluster counts as idle.
     static let settlingTime = Duration.seconds(60)
     /// The time between the turns of an idle cluster.
     static let interval = Duration.seconds(20)
+    /// The same if it takes writes. At this interval, metrics are scraped and the status is stored as often as ever.
+    static let writingInterval = MetricsPoller.interval
 
     /// What must stay the same.
-    struct Baseline: Equatable {
+    struct Baseline {
         var uid: String
         var generation: Int64
         /// By client URL.
         var statuses: [String: StatusResponse]
+        /// False if writes need turns, which pass them on to backup copies and the warm replica.
+        var allowsWrites = true
+
+        func matches(_ status: StatusResponse, at endpoint: String) -> Bool {
+            self.allowsWrites
+                ? self.statuses[endpoint]?.withoutProgress == status.withoutProgress : self.statuses[endpoint] == status
+        }
+
+        func matches(_ other: Baseline) -> Bool {
+            self.uid == other.uid && self.generation == other.generation && self.statuses.count == other.statuses.count
+                && other.statuses.allSatisfy { self.matches($0.value, at: $0.key) }
+        }
     }
 
     /// The I/O for idle clusters.
@@ -32,17 +47,24 @@ final class IdleClusters: Sendable {
         ) -> (@Sendable () -> Void)?
         /// Tells the WAL archive that nothing after `index` was committed at `time`, which advances the recovery point.
         /// - Returns: Whether the archive has no new problem.
-        func confirmCommit(_ index: UInt64, at time: Timestamp, of key: String) async -> Bool
+        func confirmCommit(_ index: UInt64, at time: Timestamp, of key: String) -> Bool
     }
 
     private struct Entry {
-        let baseline: Baseline
+        /// Of the last turn.
+        var baseline: Baseline
         /// The uptime of the first turn with this baseline. It also tells the events of earlier entries apart.
         let since: Duration
         /// Empty until the cluster has settled.
         var stops: [@Sendable () -> Void] = []
         /// When each member that has responded in this round was asked.
         var round: [String: Timestamp] = [:]
+        /// Each member's last polled commit index, and whether that had advanced.
+        var polled: [String: (index: UInt64, isAdvancing: Bool)] = [:]
+        /// Whether a poll has asked for a turn since the last one.
+        var isWoken = false
+        /// The uptime of the last turn.
+        var turnAt = Duration.zero
     }
 
     private let monitor: any Monitor
@@ -58,31 +80,47 @@ final class IdleClusters: Sendable {
     }
 
     /// Records a turn. The turns of one cluster do not overlap.
-    /// - Returns: Whether the next one can wait for ``interval``.
-    func record(_ input: DecisionInput, _ decision: Decision) -> Bool {
-        guard self.record(Baseline(input, decision), of: input.cluster) else { return false }
+    /// - Returns: How long the next one can wait; nil if no longer than usual.
+    func record(_ input: DecisionInput, _ decision: Decision) -> Duration? {
+        let last = self.entries.withLock { $0[input.cluster.storeKey] }
+        guard self.record(Baseline(input, decision), of: input.cluster) else { return nil }
+        // A busy cluster is woken by every poll, so looking ahead would be wasted.
+        let afterNextPoll = DecisionBuilder.steadyInterval * 1.25
+        if let last, last.isWoken, self.clock.uptime() - last.turnAt < afterNextPoll { return afterNextPoll }
+        let interval = last?.polled.values.contains(where: \.isAdvancing) == true ? Self.writingInterval : Self.interval
         // Decisions are pure, so one for a later time shows whether a schedule or a deadline is due by then.
         var later = input
         later.cluster.status = decision.status
         later.memory = decision.memory
-        later.now = input.now + Self.interval
-        return decide(later).changesNothing(in: decision.status)
+        later.now = input.now + interval
+        // The polls check the archive's lag.
+        later.observed.archive?.lacksSince = input.now + interval
+        return decide(later).changesNothing(in: decision.status) ? interval : nil
     }
 
     /// - Parameter baseline: Nil if the cluster is unhealthy or has work to do.
     /// - Returns: Whether its members are being polled.
     func record(_ baseline: Baseline?, of cluster: EtcdCluster) -> Bool {
         let (key, uptime) = (cluster.storeKey, self.clock.uptime())
-        guard let entry = self.entries.withLock({ $0[key] }), entry.baseline == baseline else {
+        guard let entry = self.entries.withLock({ $0[key] }), let baseline, entry.baseline.matches(baseline) else {
             self.forget(key)
             self.entries.withLock { $0[key] = baseline.map { Entry(baseline: $0, since: uptime) } }
             return false
         }
+        let isCurrent = self.entries.withLock { entries in
+            entries[key]?.baseline = baseline
+            entries[key]?.isWoken = false
+            entries[key]?.turnAt = uptime
+            return entries[key] != nil
+        }
+        guard isCurrent else { return false }
         guard entry.stops.isEmpty, uptime - entry.since >= Self.settlingTime else { return !entry.stops.isEmpty }
         let (since, hasArchive) = (entry.since, cluster.spec.backup?.archive != nil)
-        let stops = entry.baseline.statuses.compactMap { endpoint, expected in
+        let stops = baseline.statuses.keys.compactMap { endpoint in
             self.monitor.pollStatus(at: endpoint, of: cluster) { event in
-                guard case .status(expected, let requestedAt) = event else { return self.interrupt(key, since) }
+                guard case .status(let status, let requestedAt) = event, self.receive(status, from: endpoint, key, since) else {
+                    return self.interrupt(key, since)
+                }
                 if hasArchive { self.confirm(endpoint, requestedAt, key, since) }
             }
         }
@@ -106,6 +144,24 @@ final class IdleClusters: Sendable {
         self.wake(key)
     }
 
+    /// Starts a turn if a member's progress needs one. So do writes that begin, and writes that stop, as when a disk hangs.
+    /// - Returns: Whether the polling continues.
+    private func receive(_ status: StatusResponse, from endpoint: String, _ key: String, _ since: Duration) -> Bool {
+        let wakes = self.entries.withLock { entries -> Bool? in
+            guard let entry = entries[key], entry.since == since, let seen = entry.baseline.statuses[endpoint],
+                entry.baseline.matches(status, at: endpoint)
+            else { return nil }
+            let last = entry.polled[endpoint] ?? (index: seen.raftIndex, isAdvancing: false)
+            let isAdvancing = status.raftIndex > last.index
+            entries[key]?.polled[endpoint] = (status.raftIndex, isAdvancing)
+            guard !entry.isWoken, isAdvancing != last.isAdvancing || status.needsTurn(after: seen) else { return false }
+            entries[key]?.isWoken = true
+            return true
+        }
+        if wakes == true { self.wake(key) }
+        return wakes != nil
+    }
+
     /// Waits for all members: a leader that is cut off does not know yet what its successor has committed.
     private func confirm(_ endpoint: String, _ requestedAt: ContinuousClock.Instant, _ key: String, _ since: Duration) {
         let time = self.clock.now() - requestedAt.duration(to: .now)
@@ -116,9 +172,9 @@ final class IdleClusters: Sendable {
             entries[key]?.round = [:]
             return entry
         }
-        guard let earliest = complete?.round.values.min(), let index = complete?.baseline.statuses.values.map(\.raftIndex).max()
+        guard let earliest = complete?.round.values.min(), let index = complete?.polled.values.map(\.index).max()
         else { return }
-        Task { if await !self.monitor.confirmCommit(index, at: earliest, of: key) { self.interrupt(key, since) } }
+        if !self.monitor.confirmCommit(index, at: earliest, of: key) { self.interrupt(key, since) }
     }
 }
 
@@ -127,14 +183,37 @@ extension IdleClusters.Baseline {
     fileprivate init?(_ input: DecisionInput, _ decision: Decision) {
         let (cluster, status) = (input.cluster, decision.status)
         guard cluster.mode.runsMembers, status.phase == .running, status.operation == nil, status.blocked.isEmpty,
+            input.jobs.isEmpty,
             input.observed.storeTrouble == nil, input.observed.comparison?.verdict ?? .same == .same,
             decision.changesNothing(in: cluster.status)
         else { return nil }
         self.init(uid: cluster.metadata.uid, generation: cluster.metadata.generation, statuses: [:])
+        self.allowsWrites = input.observed.copies.isEmpty && input.observed.replica == nil
         for member in status.members {
             guard let response = input.observed.probes.first(where: { $0.name == member.name })?.status else { return nil }
             self.statuses[member.endpoint] = response
         }
+    }
+}
+
+extension StatusResponse {
+    /// Without what every write changes.
+    fileprivate var withoutProgress: StatusResponse {
+        var status = self
+        status.header.revision = 0
+        status.raftIndex = 0
+        status.raftAppliedIndex = 0
+        status.dbSize = 0
+        status.dbSizeInUse = 0
+        return status
+    }
+
+    /// Whether more has happened than a few small writes. An entry without a revision may have changed members or users, or
+    /// be stuck unapplied. A counter that went back wraps around, and so counts as a large step.
+    fileprivate func needsTurn(after old: StatusResponse) -> Bool {
+        let entries = self.raftIndex &- old.raftIndex
+        return entries >= 256 || entries != UInt64(truncatingIfNeeded: self.header.revision &- old.header.revision)
+            || (self.dbSize &- old.dbSize).magnitude >= 1 << 20
     }
 }
 

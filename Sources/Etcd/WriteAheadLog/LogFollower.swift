@@ -64,6 +64,13 @@ public struct LogFollower {
         return records
     }
 
+    /// Whether a poll would return nothing, judged by one small read: preallocated space still follows the last record. A
+    /// writer truncates that space before it begins another segment.
+    package func isUnchanged() -> Bool {
+        guard self.isAtEnd, let bytes = try? self.bytes(Frame.headerBytes) else { return false }
+        return bytes.count == Frame.headerBytes && bytes.isZero(0..<bytes.count)
+    }
+
     /// After a poll that returned nothing, throws if it stopped at damage and not at an unfinished write. That takes a read of
     /// the whole segment, but only if something follows the last record.
     package mutating func verifyTail() throws(WALError) {

@@ -27,7 +27,7 @@ struct IdleClustersTests {
             return { self.polls.withLock { $0.removeValue(forKey: endpoint) }?(.ended) }
         }
 
-        func confirmCommit(_ index: UInt64, at time: Timestamp, of key: String) async -> Bool {
+        func confirmCommit(_ index: UInt64, at time: Timestamp, of key: String) -> Bool {
             let isHealthy = self.isArchiveHealthy.withLock { $0 }
             self.confirmations.withLock { $0.append(time) }
             return isHealthy
@@ -49,7 +49,7 @@ struct IdleClustersTests {
     /// Runs a turn, and lets as much time pass as the reconciler would. Returns whether that was the long interval.
     private func turn(_ play: inout Play) -> Bool {
         let input = play.input
-        let isIdle = self.idle.record(input, play.step())
+        let isIdle = self.idle.record(input, play.step()) == IdleClusters.interval
         if isIdle { play.now = input.now + IdleClusters.interval }
         self.clock.advance(by: play.now - input.now)
         return isIdle
@@ -70,6 +70,45 @@ struct IdleClustersTests {
         self.monitor.send(isBroken ? .ended : .status(status, requestedAt: .now), from: member.endpoint)
         #expect(self.wakes == 1 && self.polls == 0)
         #expect(!self.turn(&play))
+    }
+
+    @Test(
+        "A trickle of writes needs no turns, but its end, a burst and an entry without a revision do",
+        arguments: [(0, 0), (300, 300), (2, 1)])
+    func writes(entries: Int, revisions: Int) {
+        let cluster = Play().cluster
+        var status = StatusResponse()
+        func turn() -> Bool { self.idle.record(.init(uid: "", generation: 1, statuses: ["a": status]), of: cluster) }
+        func poll(entries: Int, revisions: Int) {
+            status.raftIndex += UInt64(entries)
+            status.header.revision += Int64(revisions)
+            self.monitor.send(.status(status, requestedAt: .now), from: "a")
+        }
+        #expect(!turn())
+        self.clock.advance(by: IdleClusters.settlingTime)
+        #expect(turn())
+        poll(entries: 2, revisions: 2)
+        #expect(self.wakes == 1 && turn())
+        for _ in 0..<7 { poll(entries: 2, revisions: 2) }
+        #expect(self.wakes == 1)
+        poll(entries: entries, revisions: revisions)
+        #expect(self.wakes == 2 && self.polls == 1)
+    }
+
+    @Test("Writes that wait for their upload do not keep a cluster from being observed rarely")
+    func pendingUpload() throws {
+        var play = Play { spec in
+            spec.backup = BackupSpec()
+            spec.backup?.archive = ArchiveSpec()
+        }
+        #expect(self.settle(&play))
+        play.model.put()
+        var input = play.input
+        let now = input.now
+        try #require(input.observed.archive != nil)
+        input.observed.archive?.position.index -= 1
+        input.observed.archive?.lacksSince = now
+        #expect(self.idle.record(input, decide(input)) != nil)
     }
 
     @Test("A spec change ends the polling")

@@ -44,7 +44,7 @@ struct JobRunnerTests {
     @Test("Verifications run one at a time, and waiting in the queue is no stall")
     func queue() async {
         let runner = self.runner(starting: 3, .verification)
-        self.clock.advance(by: .seconds(3600))
+        self.clock.advance(by: .seconds(9))
         let queued = runner.poll(Self.cluster(1)).running[.verification]
         #expect(self.executor.count == 1 && queued?.isQueued == true && queued?.idleTime == .zero)
         await self.executor.run(0)
@@ -62,6 +62,33 @@ struct JobRunnerTests {
         #expect(self.executor.count == 8)
         self.clock.advance(by: .seconds(10))
         #expect(runner.poll(Self.cluster(8)).running[.snapshot]?.isQueued == false)
+    }
+
+    @Test("Twenty hung stores delay a healthy cluster's job by seconds", arguments: [JobKind.snapshot, .verification])
+    func hungStores(kind: JobKind) async throws {
+        let runner = self.runner(starting: 0, kind)
+        for number in 0...20 {
+            let probe: StoreProbe = { [clock] in if number < 20 { try? await clock.sleep(for: .seconds(3600)) } }
+            runner.start(.discardStagedData, as: kind, on: Self.cluster(number), probe: probe) { _ in .success(.done) }
+        }
+        let limit = self.executor.count
+        self.clock.advance(by: JobSlots.probeTimeout)
+        #expect(runner.poll(Self.cluster(20)).running[kind]?.isQueued == true)
+        self.clock.advance(by: JobSlots.probeTimeout)
+        try await waitUntil("the healthy job runs") { runner.poll(Self.cluster(20)).running[kind]?.isQueued == false }
+        #expect(self.executor.count == limit + 1)
+        try await self.clock.waitForSleepers(20)
+        self.clock.advance(by: .seconds(3600))
+    }
+
+    @Test("Namespaces take turns")
+    func namespaces() async {
+        let runner = self.runner(starting: 5, .verification)
+        var other = Self.cluster(0)
+        other.metadata.namespace = "other"
+        runner.start(.discardStagedData, as: .verification, on: other) { _ in .success(.done) }
+        await self.executor.run(0)
+        #expect(runner.poll(other).running[.verification]?.isQueued == false)
     }
 
     @Test("The result of a cancelled job, or of an earlier cluster of the same name, is dropped")

@@ -113,6 +113,18 @@ public final class LogArchiver {
         return progress
     }
 
+    /// A round that only marks the time, and closes a segment that is old enough.
+    /// - Returns: Nil if there may be entries to copy, which takes ``round(following:commit:now:)``.
+    func idleRound(following log: String, commit: Commit?, now: Timestamp) throws(ArchiveError) -> Progress? {
+        guard let archive, self.spooled != nil, self.source == log, self.isLog(of: commit?.member),
+            max(self.entries.commit, commit?.index ?? 0) <= archive.position.index, self.follower?.isUnchanged() == true
+        else { return nil }
+        var progress = try ArchiveError.wrapping { try self.append([], to: archive, commit, now) }
+        progress.isAtEndOfLog = true
+        self.spooled = archive.spooled(now)
+        return progress
+    }
+
     /// Removes what no kept snapshot needs: of the archives of the cluster that is followed, and of those of its earlier lives.
     /// For a caller that does everything on one thread. ``LogArchives`` runs retention beside the archiver instead.
     /// - Returns: The last entry of the oldest kept snapshot of the cluster, and when it is first proven to have been there;

@@ -31,6 +31,7 @@ actor ArchiveSender {
     private let buckets: (any BackupStores)?
     private let disk: any Disk
     private let thread: WorkerThread
+    private let limiter: StartupLimiter?
     private var mirror: ArchiveMirror?
     private lazy var readBack = ArchiveReadBack(storePath: self.route.store.path, spool: self.route.root, disk: self.disk)
     /// When the next read-back is due, by the clock's uptime.
@@ -38,7 +39,11 @@ actor ArchiveSender {
 
     nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe self.thread.asUnownedSerialExecutor() }
 
-    init(_ route: LogArchives.Source.Route, in buckets: (any BackupStores)?, disk: any Disk, on thread: WorkerThread) {
+    init(
+        _ route: LogArchives.Source.Route, in buckets: (any BackupStores)?, disk: any Disk, on thread: WorkerThread,
+        limiter: StartupLimiter? = nil
+    ) {
+        self.limiter = limiter
         self.route = route
         self.buckets = buckets
         self.disk = disk
@@ -57,6 +62,19 @@ actor ArchiveSender {
             news.append("the end of the WAL archive in \(self.route.store.path) has changed, and is compared with the spool")
         }
         return news.allSatisfy { $0 == nil } ? nil : news.compactMap(\.self).joined(separator: "; ")
+    }
+
+    /// Sleeps until the next turn may have work.
+    nonisolated func waitForWork(from follower: LogArchiveFollower, _ clock: any WallClock) async {
+        if let end = await follower.steadyEnd, let delay = await self.timeUntilDue(end, clock) {
+            await follower.uploadDue.wait(atMost: max(delay, .milliseconds(100)), clock)
+        } else {
+            try? await clock.sleep(for: await follower.sendingPause)
+        }
+    }
+
+    private func timeUntilDue(_ end: Spooled, _ clock: any WallClock) -> Duration? {
+        self.mirror?.timeUntilDue(end, now: clock.now()).map { min($0, self.readBackDue - clock.uptime()) }
     }
 
     /// Reads the store back if that is due, and tells the follower the result.
@@ -134,11 +152,18 @@ actor ArchiveSender {
             let news = (try? result.get())?.news ?? []
             return news.isEmpty ? nil : news.joined(separator: "; ")
         case .prepare(let clusterID, let canGoOn):
-            if canGoOn, !(await self.isAnswered(clock)) {
+            let limiter = isLast ? nil : self.limiter
+            let isAnswered = canGoOn || limiter != nil ? await self.isAnswered(clock) : false
+            if canGoOn, !isAnswered {
                 await follower.goOn()
                 return nil
             }
-            let result = await self.prepare(clusterID, now: clock.now())
+            guard isLast || !Task.isCancelled else { return nil }
+            // A store that does not respond would only keep the others waiting.
+            let result =
+                if isAnswered, let limiter { await limiter.run { await self.prepare(clusterID, now: clock.now()) } } else {
+                    await self.prepare(clusterID, now: clock.now())
+                }
             await follower.prepare(with: result, canGoOn: canGoOn, at: clock.now())
             return (try? result.get()) ?? nil
         }
@@ -161,13 +186,17 @@ actor ArchiveSender {
         // By now another may have opened what would be changed here.
         guard !Task.isCancelled else { return .failure(ArchiveError("archiving has stopped")) }
         self.mirror = nil
+        defer { self.mirror?.files.releaseBytes() }
         return Result { () throws(ArchiveError) in try self.opened().prepare(clusterID, now: now) }
     }
 
     private func send(_ spooled: Spooled, isLast: Bool, now: Timestamp) -> Result<Delivery, ArchiveError> {
         do throws(ArchiveError) {
             let mirror = try self.opened()
-            defer { self.readBack.expect(mirror.takeUploaded()) }
+            defer {
+                self.readBack.expect(mirror.takeUploaded())
+                mirror.files.releaseBytes()
+            }
             var delivery = Delivery(sent: try mirror.upload(spooled, isLast: isLast, now: now))
             delivery.end = mirror.end
             delivery.safe = mirror.safe

@@ -72,6 +72,11 @@ actor HousekeepingWorker {
         let housekeeper: ArchiveHousekeeper
         do throws(ArchiveError) { housekeeper = try self.opened().housekeeper } catch { return Report(failure: error) }
         var report = Report()
+        let mark = housekeeper.findings?.mark
+        defer {
+            self.store?.files.releaseBytes()
+            if housekeeper.findings?.mark != mark { self.disk.releasePieces(at: self.route.store.path) }
+        }
         // Neither step depends on the success of the other.
         do throws(ArchiveError) {
             try housekeeper.check(end, kept: self.holds.isHeld(self.route.store.path) ? nil : kept, now: now)

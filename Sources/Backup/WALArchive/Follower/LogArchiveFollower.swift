@@ -31,6 +31,36 @@ actor LogArchiveFollower {
     /// The spool's size when this round began; nil if it cannot be read.
     private var usage: SpoolUsage?
 
+    /// How many rounds in a row may skip the checks of the spool and of the member's WAL directory.
+    private static let maxIdleRounds = 16
+    private var idleRounds = 0
+    /// What housekeeping was last woken for.
+    private var housekeepingTrigger: HousekeepingTrigger?
+    /// The newest result of polling the members, until a round takes it.
+    private let polledCommit = Mutex<LogArchiver.Commit?>(nil)
+    /// The state after the last ``step(_:)``. Read by other threads.
+    private let published = Mutex<(archive: ArchiveObservation, maxLag: Duration)?>(nil)
+    let uploadDue = Wakeup()
+    let housekeepingDue = Wakeup()
+    let watchDue = Wakeup()
+
+    /// A change of any of these gives the uploader work.
+    private struct UploadTrigger: Equatable {
+        var location: ArchiveLocation?
+        var segment: String?
+        var isSent: Bool
+        var mayWait: Bool
+    }
+
+    /// A change of any of these gives housekeeping work.
+    private struct HousekeepingTrigger: Equatable {
+        /// Its index counts only up to the oldest kept snapshot, whose time mark housekeeping looks up.
+        var end: ArchiveEnd
+        var kept: KeptSnapshots?
+        var lostSegment: UInt64?
+        var newestKeyList: String?
+    }
+
     nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe self.thread.asUnownedSerialExecutor() }
 
     init(
@@ -80,12 +110,89 @@ actor LogArchiveFollower {
     func redirect(to source: LogArchives.Source) -> ArchiveObservation? {
         if source.watched?.timelineID != self.source.watched?.timelineID { self.external.beginTimeline() }
         self.source = source
-        return self.observation
+        return self.publish()
     }
 
-    func confirmCommit(_ index: UInt64, at time: Timestamp) -> ArchiveObservation? {
-        if let commit = self.source.commit, commit.index == index, commit.time < time { self.source.commit?.time = time }
-        return self.observation
+    /// Passes a polled commit index to the next round, without waking the thread.
+    /// - Returns: The archive's last known state; nil if there is none, or it lags by more than `maxLag`.
+    nonisolated func confirmCommit(_ index: UInt64, at time: Timestamp) -> ArchiveObservation? {
+        self.polledCommit.withLock { $0 = LogArchiver.Commit(index: index, at: time) }
+        guard let (archive, maxLag) = self.published.withLock({ $0 }) else { return nil }
+        let lag = time - (archive.lacksSince ?? archive.completeUntil ?? archive.openedAt)
+        return archive.position.index >= index || lag <= maxLag ? archive : nil
+    }
+
+    @discardableResult
+    private func publish() -> ArchiveObservation? {
+        let state = self.observation.map { (archive: $0, maxLag: self.source.maxLag) }
+        self.published.withLock { $0 = state }
+        return state?.archive
+    }
+
+    /// Runs a round, and wakes the tasks that it has made work for.
+    /// - Returns: How long to wait before the next step.
+    func step(_ clock: any WallClock) async -> Duration {
+        if let polled = self.polledCommit.withLock({ $0.take() }), let commit = self.source.commit,
+            polled.index >= commit.index, polled.time > commit.time
+        {
+            self.source.commit = LogArchiver.Commit(index: polled.index, at: polled.time, by: commit.member)
+        }
+        let before = self.uploadTrigger
+        let idlePause = self.idleRound(clock)
+        self.idleRounds = idlePause == nil ? 0 : self.idleRounds + 1
+        let pause = if let idlePause { idlePause } else { await self.round(clock) }
+        self.publish()
+        if self.uploadTrigger != before { self.uploadDue.signal() }
+        if self.comparison.isWatchDue(newestEntry: self.spool.observation?.position.index ?? 0) { self.watchDue.signal() }
+        self.wakeHousekeeping()
+        return pause
+    }
+
+    /// Whether the next round may read megabytes: the spool's open segment, or the member's WAL up to the archive's end.
+    var isOpening: Bool { self.source.watched == nil && (self.spool.observation == nil || self.spool.mayHaveMoreRecords) }
+
+    /// - Returns: How long to wait before the next round; nil if a full one is needed.
+    private func idleRound(_ clock: any WallClock) -> Duration? {
+        guard self.idleRounds < Self.maxIdleRounds, self.isSteady else { return nil }
+        self.now = clock.now()
+        do throws(ArchiveError) {
+            let progress = try self.archiver.idleRound(following: self.source.log, commit: self.source.commit, now: self.now)
+            guard let progress else { return nil }
+            _ = self.finishRound(progress)
+        } catch {
+            return self.failRound(error)
+        }
+        // Idle archives run at the same instants, so that one timer wakes all of them.
+        let uptime = clock.uptime()
+        return max(.milliseconds(1), self.pause * (Int(uptime / self.pause) + 1) - uptime)
+    }
+
+    /// Whether a member's WAL is being copied to the spool, with nothing in the way.
+    private var isSteady: Bool {
+        !self.isClosed && self.source.watched == nil && self.upload.phase == .uploading && !self.isPaused
+            && self.archiver.spooled != nil
+    }
+
+    private var uploadTrigger: UploadTrigger {
+        let end = self.archiver.spooled
+        return UploadTrigger(
+            location: end?.location, segment: end?.segment, isSent: end.map(self.upload.hasUploaded) ?? false,
+            mayWait: self.isSteady)
+    }
+
+    /// The end of the spool, if the uploader may sleep until that is due or ``uploadDue`` is signalled.
+    var steadyEnd: Spooled? { self.isSteady && self.retryDelay == .zero ? self.archiver.spooled : nil }
+
+    private func wakeHousekeeping() {
+        let trigger = self.housekeepingTask.map { end, kept in
+            var end = end
+            end.index = min(end.index, kept?.oldest[end.location.clusterID] ?? 0)
+            return HousekeepingTrigger(
+                end: end, kept: kept, lostSegment: self.upload.lostSegment, newestKeyList: self.keyLists?.finished.last?.segment
+            )
+        }
+        if trigger != self.housekeepingTrigger { self.housekeepingDue.signal() }
+        self.housekeepingTrigger = trigger
     }
 
     /// Copies what is new, from a member's WAL or from an external cluster.
@@ -276,6 +383,7 @@ actor LogArchiveFollower {
     func recentKeyLists(through revision: Int64) -> [KeyList]? {
         guard let keyLists, let spooled = self.spool.spooled else { return [] }
         if keyLists.revision ?? 0 >= revision { return self.marks(of: spooled.segment).map(keyLists.recentLists) ?? [] }
+        self.watchDue.signal()
         // A comparison that has begun again skips the revisions up to its start.
         return self.comparison.covers(revision) ? nil : []
     }

@@ -22,11 +22,15 @@ public final class LogArchives: Sendable {
     private let state = Mutex(State())
     /// By their name and the archive's directory. An executor lives as long as the program.
     private let threads = Mutex<[[String]: WorkerThread]>([:])
+    /// Separate, so that opening a spool does not wait behind downloads, nor a download behind housekeeping.
+    private let limiters = (preparation: StartupLimiter(limit: 8), rounds: StartupLimiter(), housekeeping: StartupLimiter())
 
     /// How long a turn waits for a follower, whose thread may be blocked on the backup store.
     private static let timeout: Duration = .milliseconds(250)
-    /// How long a reader waits for the watch stream, which is read once a second.
+    /// How long a reader waits for the watch stream.
     private static let keyListTimeout: Duration = .seconds(5)
+    /// How long the watch stream and housekeeping wait if nothing wakes them.
+    private static let idleInterval: Duration = .seconds(20)
 
     private struct State {
         var leads = false
@@ -37,8 +41,6 @@ public final class LogArchives: Sendable {
         var route: Source.Route
         var follower: LogArchiveFollower
         let latest = LatestObservation()
-        /// Separate, so that a pending confirmation does not keep a new source from the follower.
-        let confirmed = LatestObservation()
         var tasks: [Task<Void, Never>]
         /// The uploader, and which of the tasks runs it.
         var sending: (sender: ArchiveSender, task: Task<Void, Never>)
@@ -234,7 +236,8 @@ public final class LogArchives: Sendable {
                 source, disk: self.disk, on: self.thread(named: "archives", for: source.root), clock: self.clock,
                 connector: connector)
             let sender = ArchiveSender(
-                route, in: self.buckets, disk: self.disk, on: self.thread(named: "archives.send", for: source.root))
+                route, in: self.buckets, disk: self.disk, on: self.thread(named: "archives.send", for: source.root),
+                limiter: self.limiters.preparation)
             // One that was let go may still be changing what is here.
             let settled = Task { await sender.settle() }
             let worker = HousekeepingWorker(
@@ -248,12 +251,12 @@ public final class LogArchives: Sendable {
             }
             let tasks = [
                 sending,
-                Task { [clock] in
+                Task { [clock, limiters] in
                     await settled.value
-                    await Self.copy(follower, clock)
+                    await Self.copy(follower, limiters.rounds, clock)
                 },
                 Task { [clock] in await Self.listen(follower, connector, clock) },
-                Task { [clock, tell] in await Self.housekeep(follower, worker, clock, tell) },
+                Task { [clock, tell, limiters] in await Self.housekeep(follower, worker, limiters.housekeeping, clock, tell) },
             ]
             state.followed[key] = Following(
                 route: route, follower: follower, tasks: tasks, sending: (sender, sending), log: tell)
@@ -265,15 +268,13 @@ public final class LogArchives: Sendable {
         }
     }
 
-    /// Notes that the commit index that was last passed to ``follow(_:_:_:)`` was still the newest at a later time.
-    /// - Returns: Whether the archive reaches that index, and has no problem that is new since then.
-    package func confirmCommit(_ index: UInt64, at time: Timestamp, of key: String) async -> Bool {
-        guard let following = self.state.withLock({ $0.followed[key] }) else { return false }
+    /// Notes the cluster's commit index at a later time, under the leader that was last passed to ``follow(_:_:_:)``.
+    /// - Returns: Whether the archive keeps up, and has no problem that is new since then.
+    package func confirmCommit(_ index: UInt64, at time: Timestamp, of key: String) -> Bool {
+        guard let following = self.state.withLock({ $0.followed[key] }),
+            let archive = following.follower.confirmCommit(index, at: time)
+        else { return false }
         let known = following.latest.value
-        let archive = await following.confirmed.refresh(within: Self.timeout, self.clock) { [follower = following.follower] in
-            await follower.confirmCommit(index, at: time)
-        }
-        guard let archive, archive.position.index >= index else { return false }
         return archive.failure == nil && archive.loss == known?.loss && archive.disagreement == known?.disagreement
             && archive.storeChanges == known?.storeChanges
     }
@@ -292,29 +293,36 @@ public final class LogArchives: Sendable {
     ) async {
         while !Task.isCancelled {
             if let news = await sender.turn(with: follower, clock) { tell(news) }
-            try? await clock.sleep(for: await follower.sendingPause)
+            await sender.waitForWork(from: follower, clock)
         }
     }
 
     private static func housekeep(
-        _ follower: LogArchiveFollower, _ worker: HousekeepingWorker, _ clock: any WallClock,
+        _ follower: LogArchiveFollower, _ worker: HousekeepingWorker, _ limiter: StartupLimiter, _ clock: any WallClock,
         _ tell: @escaping @Sendable (String) -> Void
     ) async {
+        var isFirst = true
         while !Task.isCancelled {
-            for news in await worker.turn(with: follower, clock).news { tell(news) }
+            await follower.housekeepingDue.wait(atMost: Self.idleInterval, clock)
+            let report =
+                isFirst
+                ? await limiter.run { await worker.turn(with: follower, clock) } : await worker.turn(with: follower, clock)
+            isFirst = isFirst && report.findings == nil
+            for news in report.news { tell(news) }
             try? await clock.sleep(for: await worker.pause)
         }
     }
 
-    private static func copy(_ follower: LogArchiveFollower, _ clock: any WallClock) async {
-        while !Task.isCancelled {
-            let pause = await follower.round(clock)
-            try? await clock.sleep(for: pause)
+    private static func copy(_ follower: LogArchiveFollower, _ limiter: StartupLimiter, _ clock: any WallClock) async {
+        while !Task.isCancelled, await follower.isOpening {
+            try? await clock.sleep(for: await limiter.run { await follower.step(clock) })
         }
+        while !Task.isCancelled { try? await clock.sleep(for: await follower.step(clock)) }
     }
 
     /// Reads the watch stream in strides: each receives what happened since the last one in few responses, and then ends. A
-    /// stream that stays open costs a response for every write, and many times what the archive costs.
+    /// stream that stays open costs a response for every write, and many times what the archive costs. A stride costs a TLS
+    /// handshake, so it waits until enough entries have gathered, or a reader needs them.
     private static func listen(
         _ follower: LogArchiveFollower, _ connector: any EtcdConnector, _ clock: any WallClock
     ) async {
@@ -333,6 +341,7 @@ public final class LogArchives: Sendable {
                 }
             }
             try? await clock.sleep(for: Backoff(base: .seconds(1), cap: .seconds(30)).longestDelay(after: max(1, failures)))
+            if failures == 0 { await follower.watchDue.wait(atMost: Self.idleInterval, clock) }
         }
     }
 

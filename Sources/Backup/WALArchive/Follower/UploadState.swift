@@ -23,7 +23,7 @@ struct UploadState {
     private(set) var stored: ArchiveEnd?
     /// The lag and the failures that the status shows.
     var status: SentArchiveState
-    private var lostSegment: UInt64?
+    private(set) var lostSegment: UInt64?
 
     init(store: String, spool: String) {
         self.status = SentArchiveState(bucket: store, spool: spool)

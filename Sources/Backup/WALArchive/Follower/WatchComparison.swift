@@ -14,6 +14,8 @@ struct WatchComparison {
 
     /// How many watches are skipped while the WAL is idle. They never stop, since a member that reports nothing new may lag.
     private static let idleSkips = 30
+    /// How many new entries are worth a watch before its regular time. They stay in memory until then.
+    private static let batchSize: UInt64 = 64
 
     private(set) var state = State.catchingUp
     private var agreement = WatchAgreement()
@@ -43,6 +45,12 @@ struct WatchComparison {
     mutating func reset() {
         self.agreement = WatchAgreement()
         self.state = .catchingUp
+    }
+
+    /// Whether the next watch should start before its regular time.
+    func isWatchDue(newestEntry: UInt64) -> Bool {
+        guard case .comparing = self.state else { return self.state == .needsRevision }
+        return newestEntry > self.lastWatch.index && newestEntry - self.lastWatch.index >= Self.batchSize
     }
 
     /// - Returns: The revision to watch from, 0 to read the current revision first, or nil to do nothing now.

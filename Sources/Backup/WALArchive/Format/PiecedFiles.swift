@@ -55,6 +55,16 @@ public final class PiecedFiles: BackupFiles {
     /// Makes the next reader read every piece from the store again, as verification must.
     package func forgetPieces() { self.chains.withLock { $0 = [] } }
 
+    /// Frees the bytes of the segment that was read last. Otherwise each store would hold up to a segment for good. A small
+    /// one is kept, because an idle cluster's can have thousands of pieces.
+    package func releaseBytes() {
+        self.chains.withLock { chains in
+            for index in chains.indices where chains[index].links.last?.log.upperBound ?? 0 > 64 << 10 {
+                chains[index].dropBytes()
+            }
+        }
+    }
+
     // MARK: Reading
 
     public var uri: String { self.files.uri }
@@ -290,5 +300,13 @@ extension PiecedFiles: VersionHistory {
 
     package func versionListingFailure(of name: String) -> String? {
         (self.files as? any VersionHistory)?.versionListingFailure(of: name)
+    }
+}
+
+extension Disk {
+    /// See ``PiecedFiles/releaseBytes()``. Does nothing unless the path is in a bucket.
+    package func releasePieces(at path: String) {
+        guard SnapshotLocation.isInBucket(path), let found = try? (self as? BackupDisk)?.stores.files(at: path) else { return }
+        (found.files as? PiecedFiles)?.releaseBytes()
     }
 }

@@ -86,6 +86,8 @@ public final class ArchiveMirror {
     private var sent: Sent?
     /// Since when an entry waits.
     private var waitsSince: Timestamp?
+    /// Whether the last upload sent closed segments, of which more may be waiting.
+    private var mayHaveBacklog = false
     /// For ``send(_:isLast:now:)`` and ``retain(_:)``.
     private lazy var housekeeper = self.makeHousekeeper()
 
@@ -181,8 +183,22 @@ public final class ArchiveMirror {
                 try self.send(spooled, to: archive, &budget, now)
             }
             try self.sendOthers(&budget, now)
+            self.mayHaveBacklog = budget < Self.budget
             return self.sent
         }
+    }
+
+    /// How long nothing is due, unless the spool begins a segment or gets a first entry that the store lacks; nil if unknown.
+    func timeUntilDue(_ spooled: Spooled, now: Timestamp) -> Duration? {
+        guard let sent, let archive = self.liveArchive, self.live == spooled.location, archive.segment == spooled.segment,
+            !self.mayHaveBacklog, self.whole.isEmpty
+        else { return nil }
+        let untilMark = self.settings.quiet - (now - archive.usedAt)
+        guard spooled.position.index > sent.position.index else {
+            // After a day without writes, time marks are rarer than `quiet`.
+            return untilMark > .zero ? min(untilMark, self.settings.quiet) : LogArchiver.Settings().heartbeat
+        }
+        return self.waitsSince.map { min(self.settings.lag - (now - $0), self.settings.lag, untilMark) }
     }
 
     private func isDue(_ spooled: Spooled, _ archive: SentArchive, _ now: Timestamp) -> Bool {

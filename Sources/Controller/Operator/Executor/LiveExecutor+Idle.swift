@@ -14,7 +14,7 @@ extension LiveExecutor: IdleClusters.Monitor {
             timeout: Self.probeTimeout / 4, onEvent: onEvent)
     }
 
-    func confirmCommit(_ index: UInt64, at time: Timestamp, of key: String) async -> Bool {
-        await self.archives.confirmCommit(index, at: time, of: key)
+    func confirmCommit(_ index: UInt64, at time: Timestamp, of key: String) -> Bool {
+        self.archives.confirmCommit(index, at: time, of: key)
     }
 }

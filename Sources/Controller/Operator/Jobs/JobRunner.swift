@@ -1,3 +1,4 @@
+internal import Backups
 internal import ClusterState
 internal import Platform
 internal import Resources
@@ -23,10 +24,10 @@ final class JobRunner: Sendable {
         let uid: String
         let kind: JobKind
         let work: Work
+        let probe: StoreProbe?
         var job: Job
         var meter: ProgressMeter
-        /// An uptime.
-        var lastActivity: Duration
+        var claim: JobSlots.Claim
         /// Nil while the job is queued.
         var handle: (any JobHandle)?
         var result: Result<Outcome, ActionError>?
@@ -36,13 +37,8 @@ final class JobRunner: Sendable {
         /// Oldest first.
         var entries: [Entry] = []
         var lastNumber = 0
+        var slots: [JobKind: JobSlots] = [:]
     }
-
-    /// How many jobs of a kind run at once, over all clusters. Snapshots buffer their uploads in memory, and a verification
-    /// needs disk space for a whole restore.
-    private static let limits: [JobKind: Int] = [.snapshot: 8, .verification: 1]
-    /// A snapshot that has been idle for this long no longer counts toward the limit, so a hung store delays no other.
-    private static let idleLimit: Duration = .seconds(10)
 
     private let executor: any JobExecutor
     private let clock: any WallClock
@@ -55,15 +51,18 @@ final class JobRunner: Sendable {
         self.onCompletion = onCompletion
     }
 
-    func start(_ action: Action, as kind: JobKind, on cluster: EtcdCluster, _ work: @escaping Work) {
+    func start(_ action: Action, as kind: JobKind, on cluster: EtcdCluster, probe: StoreProbe? = nil, _ work: @escaping Work) {
         let (job, now) = (Job(action, startedAt: self.clock.now()), self.clock.uptime())
+        var claim = JobSlots.Claim(
+            namespace: cluster.metadata.namespace, lastActivity: now, idleLimit: .seconds(10), canProbe: probe != nil)
+        // Some steps of a verification report no progress. They get a second for each 8 MiB.
+        if case .proveSnapshot(let manifest, _, _) = action { claim.idleLimit += .seconds(max(0, manifest.sizeBytes >> 23)) }
         self.state.withLock { state in
             state.lastNumber += 1
             state.entries.append(
                 Entry(
                     number: state.lastNumber, key: cluster.storeKey, uid: cluster.metadata.uid, kind: kind, work: work,
-                    job: job,
-                    meter: ProgressMeter(start: now), lastActivity: now))
+                    probe: probe, job: job, meter: ProgressMeter(start: now), claim: claim))
         }
         self.launchQueued()
     }
@@ -71,6 +70,7 @@ final class JobRunner: Sendable {
     /// Returns the cluster's running jobs, and removes and returns those that have ended.
     func poll(_ cluster: EtcdCluster) -> (running: [JobKind: Job], completed: [Completion]) {
         let key = cluster.storeKey
+        guard self.hasJobs(key) else { return ([:], []) }
         // An earlier cluster of the same name may have left some.
         self.cancel { $0.key == key && $0.uid != cluster.metadata.uid }
         let now = self.clock.uptime()
@@ -82,7 +82,7 @@ final class JobRunner: Sendable {
         for entry in own where entry.result == nil {
             var job = entry.job
             job.isQueued = entry.handle == nil
-            job.idleTime = job.isQueued ? .zero : now - entry.lastActivity
+            job.idleTime = job.isQueued ? .zero : now - entry.claim.lastActivity
             // The last report before a stall says where the job is stuck.
             if job.idleTime >= ProgressMeter.interval { job.sample = entry.meter.latest }
             running[entry.kind] = job
@@ -91,7 +91,11 @@ final class JobRunner: Sendable {
     }
 
     func cancel(_ kinds: Set<JobKind>, of key: String) {
-        self.cancel { $0.key == key && kinds.contains($0.kind) }
+        if !kinds.isEmpty { self.cancel { $0.key == key && kinds.contains($0.kind) } }
+    }
+
+    private func hasJobs(_ key: String) -> Bool {
+        self.state.withLock { state in state.entries.indices.contains { state.entries[$0].key == key } }
     }
 
     /// Cancels every job, and gives each `grace` to clean up. A job that cannot be abandoned is waited for.
@@ -122,27 +126,40 @@ final class JobRunner: Sendable {
     private func launchQueued() {
         let now = self.clock.uptime()
         self.state.withLock { state in
-            var active: [JobKind: Int] = [:]
-            for entry in state.entries where entry.handle != nil && entry.result == nil {
-                if entry.kind != .snapshot || now - entry.lastActivity < Self.idleLimit { active[entry.kind, default: 0] += 1 }
-            }
-            for index in state.entries.indices where state.entries[index].handle == nil {
-                let entry = state.entries[index]
-                guard active[entry.kind, default: 0] < Self.limits[entry.kind, default: .max] else { continue }
-                active[entry.kind, default: 0] += 1
-                state.entries[index].lastActivity = now
-                state.entries[index].handle = self.executor.launch(entry.job.action) {
-                    [number = entry.number, work = entry.work] in
-                    self.finish(number, await work { self.report($0, of: number) })
+            for kind in JobKind.allCases {
+                let indices = state.entries.indices.filter { state.entries[$0].kind == kind && state.entries[$0].result == nil }
+                var claims = indices.map { state.entries[$0].claim }
+                guard claims.contains(where: { !$0.isRunning }) else { continue }
+                let (started, probed) = state.slots[kind, default: JobSlots(for: kind)].assign(&claims, now: now)
+                for (index, claim) in zip(indices, claims) { state.entries[index].claim = claim }
+                for position in probed { self.probe(state.entries[indices[position]], at: now) }
+                for position in started {
+                    let entry = state.entries[indices[position]]
+                    state.entries[indices[position]].handle = self.executor.launch(entry.job.action) {
+                        [number = entry.number, work = entry.work] in
+                        self.finish(number, await work { self.report($0, of: number) })
+                    }
                 }
             }
+        }
+    }
+
+    private func probe(_ entry: Entry, at start: Duration) {
+        Task { [number = entry.number, probe = entry.probe] in
+            await probe?()
+            let isSlow = self.clock.uptime() - start >= JobSlots.probeTimeout
+            self.update(number) { entry in
+                entry.claim.isProbePending = false
+                entry.claim.isStoreSlow = isSlow
+            }
+            self.launchQueued()
         }
     }
 
     private func report(_ progress: ActionProgress, of number: Int) {
         let now = self.clock.uptime()
         self.update(number) { entry in
-            entry.lastActivity = now
+            entry.claim.lastActivity = now
             entry.job.progress = progress
             if let sample = entry.meter.report(progress, at: now) { entry.job.sample = sample }
         }

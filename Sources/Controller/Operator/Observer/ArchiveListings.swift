@@ -4,6 +4,7 @@ internal import Platform
 internal import Recovery
 internal import Runtimes
 internal import Synchronization
+internal import WALArchive
 
 /// The listings of clusters' WAL archives in their backup stores, for the catalog that `decide` uses.
 ///
@@ -58,6 +59,7 @@ final class ArchiveListings: Sendable {
     private let disk: any Disk
     private let clock: any WallClock
     private let startedAt: Duration
+    private let limiter = StartupLimiter()
     /// By the cluster's uid.
     private let entries = Mutex<[String: Entry]>([:])
 
@@ -81,6 +83,7 @@ final class ArchiveListings: Sendable {
             root: places.archives, snapshots: snapshots.map(\.name), clusterID: places.timelineID, loss: archive?.loss,
             storeChanges: archive?.storeChanges ?? 0)
         let (uid, now, disk) = (places.cluster.uid, self.clock.uptime(), self.disk)
+        let isFirst = self.entries.withLock { $0[uid] == nil }
         let isDue = self.entries.withLock { entries in
             if let entry = entries[uid] {
                 let lifetime = entry.listing.failure == nil ? Self.lifetime : Self.backoff.longestDelay(after: entry.failures)
@@ -98,6 +101,7 @@ final class ArchiveListings: Sendable {
             let work: @Sendable () async -> Void = {
                 // The spool is left out: the conditions are about what survives the loss of this host.
                 let reader = try? await blocking {
+                    defer { disk.releasePieces(at: key.root) }
                     var source = places.backupSource(snapshots, current: key.clusterID)
                     source.archiveRoots = [key.root]
                     // A segment that does not match its manifest is read, as far as that needs no identity.
@@ -119,7 +123,8 @@ final class ArchiveListings: Sendable {
                     entries[uid]?.unmerged = nil
                 }
             }
-            if waits { await work() } else { await within(RemoteListings.timeout, self.clock, work) }
+            let limited: @Sendable () async -> Void = { await self.limiter.run(work) }
+            if waits { await work() } else { await within(RemoteListings.timeout, self.clock, isFirst ? limited : work) }
         }
         return self.listing(of: uid, damaged: damaged, currentFor: key)
     }
