@@ -113,13 +113,15 @@ def measure_fleet(fleet: Fleet, count: int, seconds: int) -> dict[str, float]:
 
 def run(program: str, count: int, seconds: int) -> dict[str, float]:
     print(f"{count} clusters, {program}", flush=True)
-    with tempfile.TemporaryDirectory(prefix="quorate-fleet-", ignore_cleanup_errors=True) as root:
-        with contextlib.closing(Fleet(os.path.abspath(program), Path(root).resolve(), False, verbose=False)) as fleet:
-            try:
-                return measure_fleet(fleet, count, seconds)
-            except BenchmarkError as error:
-                log = (fleet.root / "controller.log").read_text().splitlines()[-10:]
-                sys.exit("\n".join([f"fleet benchmark: {error}", "The controller's last log lines:", *log]))
+    with (
+        tempfile.TemporaryDirectory(prefix="quorate-fleet-", ignore_cleanup_errors=True) as root,
+        contextlib.closing(Fleet(os.path.abspath(program), Path(root).resolve(), False, verbose=False)) as fleet,
+    ):
+        try:
+            return measure_fleet(fleet, count, seconds)
+        except BenchmarkError as error:
+            log = (fleet.root / "controller.log").read_text().splitlines()[-10:]
+            sys.exit("\n".join([f"fleet benchmark: {error}", "The controller's last log lines:", *log]))
 
 
 def ratios(first: dict[str, float], second: dict[str, float]) -> dict[str, float]:

@@ -101,6 +101,7 @@ struct IdleClustersTests {
             spec.backup = BackupSpec()
             spec.backup?.archive = ArchiveSpec()
         }
+        play.model.walBytes = 0
         #expect(self.settle(&play))
         play.model.put()
         var input = play.input
