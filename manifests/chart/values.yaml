@@ -31,8 +31,15 @@ extraEnvFrom: []
 extraVolumes: []
 extraVolumeMounts: []
 
-# The namespaces to manage; all when empty. With only the release's own, the operator gets no cluster-wide rights.
+# The namespaces to manage; all when empty. The operator gets a RoleBinding in each, so create them first. With only the
+# release's own, it gets no cluster-wide rights.
 watchNamespaces: []
+# Grants access to all namespaces despite watchNamespaces, for namespaces that are created and deleted between upgrades.
+clusterWideRBAC: false
+# How many clusters are reconciled at once, and the limit of requests per second to the API server. When null, the defaults of
+# quorate run --workers and --kube-api-qps apply.
+workers: null
+kubeAPIQPS: null
 # Backup stores and paths that a namespace may use besides its own, such as staging=s3://backups/production.
 allowedLocations: []
 # Where clusters may send backup heartbeats, such as https://ping.example.com.
@@ -46,7 +53,7 @@ backupVolume:
   storageClass: ""
   accessMode: ReadWriteOnce
 
-# The CRDs, and the roles that let view and edit use them. helm uninstall keeps the CRDs, and with them all clusters.
+# The CRDs, and the roles that let view, edit and admin use them. helm uninstall keeps both, and with them all clusters.
 # They are skipped if another release owns them.
 crds:
   install: true

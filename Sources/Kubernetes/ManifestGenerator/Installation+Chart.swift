@@ -51,13 +51,32 @@ extension Installation {
         "{{- range .Values.\(value) }}\n        - {{ printf \"\(flag)=%s\" . | quote }}\n{{- end }}\n"
     }
 
+    /// A flag that is given if its value is set.
+    private static func argument(_ value: String, flag: String) -> String {
+        "{{- with .Values.\(value) }}\n        - \(flag)={{ int . }}\n{{- end }}\n"
+    }
+
     private static func joined(_ documents: [String]) -> String { documents.map { "---\n\($0)" }.joined() }
 
     private static var chartDefinitions: String {
-        let definitions = CustomResourceDefinitions.ofKubernetes.map {
-            $0.document.replacing("\nmetadata:\n", with: "\nmetadata:\n\(self.keep)", maxReplacements: 1)
+        // The roles are kept with the CRDs, because the tenants of other releases need them.
+        let documents = CustomResourceDefinitions.ofKubernetes.map(\.document) + [self.viewRole, self.editRole]
+        let definitions = documents.map {
+            $0.replacing("\nmetadata:\n", with: "\nmetadata:\n\(self.keep)", maxReplacements: 1)
         }
-        return self.when("include \"quorate.ownsCRDs\" .", self.joined(definitions + [self.viewRole, self.editRole]))
+        return self.when("include \"quorate.ownsCRDs\" .", self.joined(definitions))
+    }
+
+    private static var chartRights: String {
+        let own = self.releaseNamespace
+        let name = "{{ include \"quorate.clusterRole\" $ }}"
+        let roles = self.watchedRights(own, name: name, namespaces: "{{ toJson .Values.watchNamespaces }}")
+        let binding = self.watchedBinding("{{ $.Release.Namespace }}", name: name, in: "{{ quote . }}")
+        let bindings = "{{- range include \"quorate.boundNamespaces\" . | fromJsonArray }}\n---\n\(binding){{- end }}\n"
+        let shared = self.when(
+            "include \"quorate.usesRoleBindings\" .", self.joined(roles) + bindings,
+            otherwise: self.joined(self.clusterRights(own, name: name)))
+        return self.when(self.isNamespaced, self.joined(self.namespaceRights(own)), otherwise: shared)
     }
 
     private static var chartOperator: String {
@@ -72,7 +91,10 @@ extension Installation {
                 self.isNamespaced, Workload.ownNamespaceOnly, otherwise: self.each("watchNamespaces", flag: "--watch-namespace")
             )
             + self.each("allowedLocations", flag: "--allow-location")
-            + self.each("allowedHeartbeats", flag: "--allow-heartbeat") + self.appending("extraArgs", indent: 8)
+            + self.each("allowedHeartbeats", flag: "--allow-heartbeat")
+        workload.arguments +=
+            self.argument("workers", flag: "--workers") + self.argument("kubeAPIQPS", flag: "--kube-api-qps")
+            + self.appending("extraArgs", indent: 8)
         // OpenShift assigns the user, and refuses any other.
         workload.user = self.when("not (.Capabilities.APIVersions.Has \"security.openshift.io/v1\")", Workload.user)
         workload.resources = "          {{- toYaml .Values.resources | nindent 10 }}\n"
@@ -92,13 +114,11 @@ extension Installation {
         workload.environment = self.appending("extraEnv", indent: 8)
         workload.volumes = self.appending("extraVolumes", indent: 6)
         workload.volumeMounts = self.appending("extraVolumeMounts", indent: 8)
-        let clusterRights = self.clusterRights(own, name: "{{ include \"quorate.clusterRole\" . }}")
         // The values of an older release, which `helm upgrade --reuse-values` keeps, have no `serviceAccount`.
         let annotations = self.when(
             ".Values.serviceAccount", self.optional("annotations", from: "serviceAccount.annotations", indent: 2))
         return self.joined([self.account(own) + annotations])
-            + self.when(
-                self.isNamespaced, self.joined(self.namespaceRights(own)), otherwise: self.joined(clusterRights))
+            + self.chartRights
             + self.when(".Values.backupVolume.enabled", self.joined([workload.claim]))
             + self.joined([workload.service, workload.deployment])
     }

@@ -73,6 +73,34 @@ public enum Installation {
         ]
     }
 
+    /// The permissions of an operator for some namespaces, except the bindings in those namespaces.
+    ///
+    /// The ClusterRoleBinding keeps the name and the role that it has in `clusterRights`, because an upgrade cannot change a
+    /// binding's role.
+    /// - Parameter namespaces: A YAML list.
+    static func watchedRights(_ own: String, name: String, namespaces: String) -> [String] {
+        let namespaceRule = """
+            # To tell a deleted namespace from a missing RoleBinding.
+            - apiGroups: [""]
+              resources: [namespaces]
+              resourceNames: \(namespaces)
+              verbs: [get]
+
+            """
+        return [
+            self.role("ClusterRole", name, nil, self.lookRules + namespaceRule),
+            self.binding("ClusterRoleBinding", to: "ClusterRole", name, nil, account: own),
+            self.role("ClusterRole", "\(name):watched", nil, self.workRules),
+            self.role("Role", "quorate-own", own, self.ownRules + self.stateRules),
+            self.binding("RoleBinding", to: "Role", "quorate-own", own, account: own),
+        ]
+    }
+
+    /// Lets the operator of `watchedRights` manage one namespace.
+    static func watchedBinding(_ own: String, name: String, in namespace: String) -> String {
+        self.binding("RoleBinding", to: "ClusterRole", "\(name):watched", namespace, account: own)
+    }
+
     static func namespaceRights(_ own: String?) -> [String] {
         [
             self.role("Role", "quorate", own, self.workRules + self.ownRules),
@@ -130,6 +158,19 @@ public enum Installation {
         - apiGroups: [coordination.k8s.io]
           resources: [leases]
           verbs: [get, create, update]
+
+        """
+
+    /// The part of `workRules` that the operator needs in its own namespace, even if it manages no clusters there.
+    private static let stateRules = """
+        # The operator's state and keys.
+        - apiGroups: [""]
+          resources: [secrets]
+          verbs: [get, create, patch]
+        # It reads its own pod, and labels it while it leads.
+        - apiGroups: [""]
+          resources: [pods]
+          verbs: [get, patch]
 
         """
 

@@ -61,6 +61,18 @@ struct ChartTests {
         #expect(strategy?["rollingUpdate"]?["maxUnavailable"]?.int.map { Int($0) } == maxUnavailable)
     }
 
+    @Test func workersAndRequestRateBecomeFlags() async throws {
+        let deployment = try await self.render(["workers=16", "kubeAPIQPS=80"]).first { $0["kind"] == "Deployment" }
+        let arguments = try #require(deployment?["spec"]?["template"]?["spec"]?["containers"]?[0]?["args"]?.sequence)
+        #expect(arguments.suffix(2).compactMap(\.string) == ["--workers=16", "--kube-api-qps=80"])
+    }
+
+    @Test func eachWatchedNamespaceHasOneBinding() async throws {
+        let bindings = try await self.render(["watchNamespaces={shop,no,shop}"]).filter { $0["kind"] == "RoleBinding" }
+        let namespaces = bindings.compactMap { $0["metadata"]?["namespace"]?.string }
+        #expect(namespaces.sorted() == ["a", "no", "shop"])
+    }
+
     @Test func releasesShareNoObject() async throws {
         var names: [[String?]] = []
         for namespace in ["quorate-system", "view"] {
@@ -74,7 +86,7 @@ struct ChartTests {
     }
 
     /// Kubernetes would drop the field of the second, and the empty selector would admit every pod.
-    @Test(arguments: ["networkPolicy.enable=true", "networkPolicy.clients[0].podSelector.app=web"])
+    @Test(arguments: ["networkPolicy.enable=true", "networkPolicy.clients[0].podSelector.app=web", "workers=0"])
     func mistakesAreRefused(value: String) async throws {
         let output = try await self.helm([value])
         #expect(output.status != 0 && output.text.contains("schema"))

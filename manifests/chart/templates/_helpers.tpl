@@ -27,3 +27,23 @@ quorate{{ if ne .Release.Namespace "quorate-system" }}-operator-{{ .Release.Name
 {{- if and .Values.backupVolume.enabled (ne .Values.backupVolume.accessMode "ReadWriteMany") }}true{{ end }}
 {{- range .Values.extraVolumes }}{{ if .persistentVolumeClaim }}true{{ end }}{{ end }}
 {{- end }}
+
+{{/* Not empty if the operator gets its permissions from a RoleBinding in each watched namespace. */}}
+{{- define "quorate.usesRoleBindings" -}}
+{{- $isConfined := eq (join "," .Values.watchNamespaces) .Release.Namespace }}
+{{- if and .Values.watchNamespaces (not $isConfined) (not .Values.clusterWideRBAC) }}true{{ end }}
+{{- end }}
+
+{{/*
+The watched namespaces that can hold a RoleBinding, as a JSON list, so that one deleted namespace does not block upgrades.
+Under `helm template`, `lookup` finds nothing, and all are included.
+*/}}
+{{- define "quorate.boundNamespaces" -}}
+{{- $phases := dict }}
+{{- range (lookup "v1" "Namespace" "" "").items }}{{ $_ := set $phases .metadata.name .status.phase }}{{ end }}
+{{- $bound := list }}
+{{- range uniq .Values.watchNamespaces }}
+{{- if or (empty $phases) (eq . $.Release.Namespace) (eq (get $phases .) "Active") }}{{ $bound = append $bound . }}{{ end }}
+{{- end }}
+{{- toJson $bound }}
+{{- end }}

@@ -4104,6 +4104,8 @@ spec:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
+  annotations:
+    helm.sh/resource-policy: keep
   name: quorate-view
   labels:
     app.kubernetes.io/name: quorate
@@ -4120,6 +4122,8 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
+  annotations:
+    helm.sh/resource-policy: keep
   name: quorate-edit
   labels:
     app.kubernetes.io/name: quorate

@@ -65,11 +65,138 @@ subjects:
   name: quorate
   namespace: {{ .Release.Namespace }}
 {{- else }}
+{{- if include "quorate.usesRoleBindings" . }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: {{ include "quorate.clusterRole" . }}
+  name: {{ include "quorate.clusterRole" $ }}
+  labels:
+    app.kubernetes.io/name: quorate
+rules:
+# Cordons and lost nodes, to act sooner.
+- apiGroups: [""]
+  resources: [nodes]
+  verbs: [list, watch]
+# What storage classes do with volumes, to say it in time.
+- apiGroups: [storage.k8s.io]
+  resources: [storageclasses]
+  verbs: [list, watch]
+# Which nodes a member's volume is bound to. The volumes of a drill's copy get the reclaim policy Delete.
+- apiGroups: [""]
+  resources: [persistentvolumes]
+  verbs: [get, patch]
+# To tell a deleted namespace from a missing RoleBinding.
+- apiGroups: [""]
+  resources: [namespaces]
+  resourceNames: {{ toJson .Values.watchNamespaces }}
+  verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: {{ include "quorate.clusterRole" $ }}
+  labels:
+    app.kubernetes.io/name: quorate
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: {{ include "quorate.clusterRole" $ }}
+subjects:
+- kind: ServiceAccount
+  name: quorate
+  namespace: {{ .Release.Namespace }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ include "quorate.clusterRole" $ }}:watched
+  labels:
+    app.kubernetes.io/name: quorate
+rules:
+# What people ask for, and what came of it. Schedules and commands make such objects, and old ones are removed.
+- apiGroups: [quorate.dev]
+  resources: [etcdclusters, etcdsnapshots, etcdrestores, etcddrills]
+  verbs: [get, list, watch, create, patch, delete]
+- apiGroups: [quorate.dev]
+  resources: [etcdclusters/status, etcdsnapshots/status, etcdrestores/status, etcddrills/status]
+  verbs: [patch]
+# Members, their data, their names, and what holds back drains.
+- apiGroups: [""]
+  resources: [pods, persistentvolumeclaims, services]
+  verbs: [get, list, watch, create, patch, delete]
+- apiGroups: [policy]
+  resources: [poddisruptionbudgets]
+  verbs: [get, list, watch, create, patch, delete]
+# Certificates. Neither list nor watch: either would read every Secret. OpenShift asks for delete where a Secret has an
+# owner with which it goes.
+- apiGroups: [""]
+  resources: [secrets]
+  verbs: [get, create, patch, delete]
+- apiGroups: [""]
+  resources: [events]
+  verbs: [create, patch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: quorate-own
+  namespace: {{ .Release.Namespace }}
+  labels:
+    app.kubernetes.io/name: quorate
+rules:
+# One controller acts at a time.
+- apiGroups: [coordination.k8s.io]
+  resources: [leases]
+  verbs: [get, create, update]
+# The operator's state and keys.
+- apiGroups: [""]
+  resources: [secrets]
+  verbs: [get, create, patch]
+# It reads its own pod, and labels it while it leads.
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [get, patch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: quorate-own
+  namespace: {{ .Release.Namespace }}
+  labels:
+    app.kubernetes.io/name: quorate
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: quorate-own
+subjects:
+- kind: ServiceAccount
+  name: quorate
+  namespace: {{ .Release.Namespace }}
+{{- range include "quorate.boundNamespaces" . | fromJsonArray }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ include "quorate.clusterRole" $ }}:watched
+  namespace: {{ quote . }}
+  labels:
+    app.kubernetes.io/name: quorate
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: {{ include "quorate.clusterRole" $ }}:watched
+subjects:
+- kind: ServiceAccount
+  name: quorate
+  namespace: {{ $.Release.Namespace }}
+{{- end }}
+{{- else }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ include "quorate.clusterRole" $ }}
   labels:
     app.kubernetes.io/name: quorate
 rules:
@@ -111,13 +238,13 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: {{ include "quorate.clusterRole" . }}
+  name: {{ include "quorate.clusterRole" $ }}
   labels:
     app.kubernetes.io/name: quorate
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: {{ include "quorate.clusterRole" . }}
+  name: {{ include "quorate.clusterRole" $ }}
 subjects:
 - kind: ServiceAccount
   name: quorate
@@ -151,6 +278,7 @@ subjects:
 - kind: ServiceAccount
   name: quorate
   namespace: {{ .Release.Namespace }}
+{{- end }}
 {{- end }}
 {{- if .Values.backupVolume.enabled }}
 ---
@@ -276,6 +404,12 @@ spec:
 {{- end }}
 {{- range .Values.allowedHeartbeats }}
         - {{ printf "--allow-heartbeat=%s" . | quote }}
+{{- end }}
+{{- with .Values.workers }}
+        - --workers={{ int . }}
+{{- end }}
+{{- with .Values.kubeAPIQPS }}
+        - --kube-api-qps={{ int . }}
 {{- end }}
 {{- with .Values.extraArgs }}
 {{- toYaml . | nindent 8 }}

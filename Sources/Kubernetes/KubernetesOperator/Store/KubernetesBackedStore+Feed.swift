@@ -35,24 +35,45 @@ extension KubernetesBackedStore {
             if case .object = KubernetesObjects.place(of: key) { self.state.withLock { _ = $0.ghosts.insert(key) } }
             try await self.write(key, value)
         }
-        for type in KubernetesObjects.types { try await self.load(type) }
+        if self.selected.isEmpty { try await self.loadObjects(in: nil) }
+        for namespace in self.selected.sorted() {
+            do { try await self.loadObjects(in: namespace) } catch let error as KubernetesError where error.code == .forbidden {
+                // One tenant's missing RoleBinding must not stop the others.
+                self.log.error("namespace \(namespace) is not managed until helm upgrade creates its RoleBinding: \(error)")
+                self.state.withLock { _ = $0.forbidden.insert(namespace) }
+            }
+        }
     }
 
     /// Follows all changes in Kubernetes, and sends events there, until the task is cancelled.
     package func follow() async {
-        let scope = self.state.withLock { $0.scope }
-        await withTaskGroup { group in
-            for type in KubernetesObjects.types {
-                let reflector = Reflector(self.client, type.served, namespace: scope, clock: self.clock) { words in
-                    self.log.info("Kubernetes: \(words)")
-                }
-                group.addTask { await reflector.run { await self.receive($0, of: type) } }
-            }
+        await withTaskGroup(of: Void.self) { group in
+            if self.selected.isEmpty { group.addTask { await self.follow(in: nil) } }
+            for namespace in self.selected { group.addTask { await self.follow(in: namespace) } }
             while (try? await self.clock.sleep(for: Self.pause)) != nil {
                 await self.mend()
                 await self.refreshConditions()
             }
             group.cancelAll()
+        }
+    }
+
+    /// - Parameter namespace: One of ``selected``, which are watched separately because RoleBindings allow nothing else.
+    private func follow(in namespace: String?) async {
+        if let namespace, self.state.withLock({ $0.forbidden.contains(namespace) }) {
+            // Watches start in any order, but clusters must be known before the requests that name them.
+            repeat {
+                guard (try? await self.clock.sleep(for: .seconds(5))) != nil else { return }
+            } while (try? await self.loadObjects(in: namespace)) == nil
+        }
+        let scope = namespace ?? self.state.withLock { $0.scope }
+        await withTaskGroup(of: Void.self) { group in
+            for type in KubernetesObjects.types {
+                let reflector = Reflector(self.client, type.served, namespace: scope, clock: self.clock) { words in
+                    self.log.info("Kubernetes: \(words)")
+                }
+                group.addTask { await reflector.run { await self.receive($0, of: type, in: namespace) } }
+            }
         }
     }
 
@@ -94,8 +115,12 @@ extension KubernetesBackedStore {
         return owner
     }
 
-    private func load(_ type: any AdmittedResource.Type) async throws {
-        await self.receive(.listed(try await self.list(type)), of: type)
+    private func loadObjects(in namespace: String?) async throws {
+        for type in KubernetesObjects.types { try await self.load(type, in: namespace) }
+    }
+
+    private func load(_ type: any AdmittedResource.Type, in namespace: String?) async throws {
+        await self.receive(.listed(try await self.list(type, in: namespace)), of: type, in: namespace)
         // One object that cannot be settled does not hold up the others.
         for key in self.state.withLock({ $0.behind.sorted() }) {
             do throws(EtcdError) {
@@ -104,8 +129,8 @@ extension KubernetesBackedStore {
         }
     }
 
-    private func list(_ type: any AdmittedResource.Type) async throws -> [Node] {
-        let scope = self.state.withLock { $0.scope }
+    private func list(_ type: any AdmittedResource.Type, in namespace: String?) async throws -> [Node] {
+        let scope = namespace ?? self.state.withLock { $0.scope }
         do { return try await self.client.list(type.served, scope).items } catch {
             switch error.code {
             case .forbidden where scope == nil:
@@ -126,7 +151,8 @@ extension KubernetesBackedStore {
     // MARK: Changes
 
     /// Takes in what the watch tells. What fails is tried again by ``mend()``.
-    func receive(_ change: Reflector.Change, of type: any AdmittedResource.Type) async {
+    /// - Parameter namespace: The only one that a list covers; nil for all.
+    func receive(_ change: Reflector.Change, of type: any AdmittedResource.Type, in namespace: String? = nil) async {
         switch change {
         case .changed(let document): await self.receive(document, of: type, isGone: false)
         case .deleted(let document): await self.receive(document, of: type, isGone: true)
@@ -136,7 +162,8 @@ extension KubernetesBackedStore {
                 listed.insert(Self.key(document, type))
                 await self.receive(document, of: type, isGone: false, isListed: true)
             }
-            let rows = (try? await self.rows(ObjectKey.prefix(plural: type.plural))) ?? []
+            let prefix = namespace.map { ObjectKey.prefix(plural: type.plural, namespace: $0) }
+            let rows = (try? await self.rows(prefix ?? ObjectKey.prefix(plural: type.plural))) ?? []
             for row in rows {
                 let key = String(decoding: row.key, as: UTF8.self)
                 guard !listed.contains(key), !self.state.withLock({ $0.ghosts.contains(key) }) else { continue }
@@ -155,7 +182,6 @@ extension KubernetesBackedStore {
     private func receive(
         _ document: Node, of type: any AdmittedResource.Type, isGone: Bool, isListed: Bool = false
     ) async {
-        guard self.isSelected(document["metadata"]?["namespace"]?.string ?? "") else { return }
         let key = Self.key(document, type)
         await self.turns.hold([key]) {
             let isNews = self.state.withLock { state -> Bool? in

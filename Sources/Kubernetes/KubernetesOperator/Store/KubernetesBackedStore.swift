@@ -43,6 +43,8 @@ package final class KubernetesBackedStore: Sendable {
         var outdatedConditions: [String] = []
         /// The key of the cluster that an object names and that does not exist, by the object's key.
         var missingClusters: [String: String] = [:]
+        /// The selected namespaces that could not be listed at the start of this term.
+        var forbidden: Set<String> = []
     }
 
     /// What became of a write in Kubernetes.
@@ -60,7 +62,7 @@ package final class KubernetesBackedStore: Sendable {
     let store: any StoreClient
     let namespace: String
     private let watched: String?
-    /// The namespaces whose objects count, among all that are watched; empty for all of them.
+    /// The namespaces of `--watch-namespace`; empty for all.
     let selected: Set<String>
     /// Nil where every namespace may name any location.
     let policy: LocationPolicy?

@@ -1,0 +1,37 @@
+import KubernetesClient
+import TestSupport
+import Testing
+import YAML
+
+@Suite("A namespace whose RoleBinding is gone")
+struct RoleBoundConnectionTests {
+    /// Every request in `shop` is forbidden, and reading the namespace itself gets `status`.
+    private func client(namespaceStatus status: Int) -> KubernetesClient {
+        KubernetesClient(
+            RoleBoundConnection(Server(namespaceStatus: status), namespaces: ["shop"]), clock: TestClock.skippingSleeps())
+    }
+
+    private struct Server: KubernetesConnection {
+        var namespaceStatus: Int
+
+        func send(_ request: KubernetesRequest) -> KubernetesResponse {
+            KubernetesResponse(status: request.path == "/api/v1/namespaces/shop" ? self.namespaceStatus : 403, body: [])
+        }
+
+        func stream(_ request: KubernetesRequest, onLine: @escaping @Sendable ([UInt8]) async -> Void) {}
+    }
+
+    @Test func objectsAreGoneWithTheNamespace() async throws {
+        let client = self.client(namespaceStatus: 404)
+        #expect(try await client.get(.pod, "shop", "a") == nil)
+        #expect(try await client.list(.disruptionBudget, "shop").items.isEmpty)
+        try await client.delete(.claim, "shop", "a", uid: "1")
+    }
+
+    @Test(arguments: [200, 403, 500])
+    func nothingIsGoneOtherwise(status: Int) async {
+        let client = self.client(namespaceStatus: status)
+        await #expect(throws: KubernetesError.self) { try await client.get(.pod, "shop", "a") }
+        await #expect(throws: KubernetesError.self) { try await client.list(.pod, "shop") }
+    }
+}
