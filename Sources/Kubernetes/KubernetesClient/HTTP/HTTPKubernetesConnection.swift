@@ -155,8 +155,8 @@ private enum KubernetesHTTPClients {
             let client = HTTPClient.make(connectTimeout: .seconds(10), retriesConnection: false, followsRedirects: false) {
                 // Over HTTP/2 all watches would hang on one connection.
                 $0.httpVersion = .http1Only
-                // Each watch holds one.
-                $0.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 256
+                // Each watch holds one, and each watched namespace has eight watches. At the limit, the Lease would be lost.
+                $0.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 16384
                 $0.connectionPool.idleTimeout = .seconds(30)
                 $0.proxy = access.proxy?.configuration
                 if key.count == 2 { $0.dnsOverride = [key[0]: key[1]] }
