@@ -53,8 +53,9 @@ package final class OperatorDeployment: Sendable {
         _ place: OperatorSettings, dataDirectory: String, keyFile: String, disk: RealDisk, clock: SystemClock, log: Logger
     ) async throws -> OperatorDeployment {
         let (access, isInPod) = try place.kubeconfig.access(disk: disk)
+        let connection = RoleBoundConnection(HTTPKubernetesConnection(access), namespaces: place.selected)
         let client = KubernetesClient(
-            HTTPKubernetesConnection(access), requestsPerSecond: place.requestsPerSecond, clock: clock)
+            connection, requestsPerSecond: place.requestsPerSecond, clock: clock)
         let namespace = place.namespace ?? (isInPod ? access.namespace : OperatorLocation.standardNamespace)
         log.info("the state is kept in Kubernetes", metadata: ["server": "\(access.server)", "namespace": "\(namespace)"])
         while true {
@@ -108,6 +109,7 @@ package final class OperatorDeployment: Sendable {
         var own = PodIdentity(
             namespace: self.namespace, image: image ?? "quorate:\(Version.number)", watched: self.place.namespace,
             scratch: "\(absolutePath(dataDirectory))/outgoing", resolver: String(decoding: resolver, as: UTF8.self))
+        own.selected = self.place.selected
         own.isImageKnown = image != nil
         own.pullPolicy = self.pod?.pullPolicy
         own.pullSecrets = self.pod?.pullSecrets ?? []
