@@ -109,6 +109,7 @@ extension EndToEnd {
             } | kubectl --as edit -n shop apply -f -
             await -n shop etcd{snapshot,restore,drill}/gate --for=jsonpath='{.status.observedGeneration}'=1
             await -n shop etcd{snapshot,restore,drill}/gate --for=condition=Ready=False
+            await -n shop es/gate --for=jsonpath='{.status.conditions[?(@.type=="Ready")].reason}'=ClusterNotFound
             """#
 
         /// The running operator starts to manage a namespace when it gets its RoleBinding.
