@@ -122,7 +122,8 @@ struct UndeleteWriter: Sendable {
         var attempt = 1
         while true {
             do throws(EtcdError) { return try await call() } catch {
-                guard [.unavailable, .deadlineExceeded].contains(error.code), attempt < Self.attempts, !Task.isCancelled else {
+                let isTransient = [.unavailable, .deadlineExceeded].contains(error.code) || error.isStreamReset
+                guard isTransient, attempt < Self.attempts, !Task.isCancelled else {
                     throw error
                 }
                 attempt += 1
