@@ -108,7 +108,9 @@ final class CallHandler: ChannelDuplexHandler, @unchecked Sendable {
         guard !self.isFinished else { return }
         var failure = failure
         if self.request != nil { failure.error.isUnsent = true }
-        if failure.isConnectionLost, let route = self.transport.route { failure.error.message += " (\(route))" }
+        if failure.isConnectionLost, let proxy = self.transport.proxy {
+            failure.error.message += " (through the proxy \(proxy))"
+        }
         // The frames that are being read may have closed the stream already, and resetting it then would end the connection.
         if let stream = self.context?.channel { stream.eventLoop.execute { stream.close(promise: nil) } }
         self.finish(.failure(failure))

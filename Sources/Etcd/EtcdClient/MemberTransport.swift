@@ -4,6 +4,7 @@ internal import EtcdWire
 internal import NIOCore
 internal import NIOHTTP2
 internal import NIOPosix
+internal import Platform
 
 /// One HTTP/2 connection to one member. It is never reopened.
 ///
@@ -27,8 +28,8 @@ final class MemberTransport: @unchecked Sendable {
     /// The interval before the last ping, and ``readCount`` when it was sent.
     private var lastPing: (interval: Duration, readCount: Int)?
     private var goAway: GoAway?
-    /// The part that a proxy has in this connection, for error messages.
-    private(set) var route: String?
+    /// The proxy that this connection goes through, for error messages.
+    private(set) var proxy: HTTPProxy?
     /// Why no more calls are sent; nil while they are. Calls that were sent may still succeed.
     private(set) var closeReason: CallFailure?
 
@@ -96,9 +97,14 @@ final class MemberTransport: @unchecked Sendable {
     }
 
     private func connect() {
-        let connected = self.dialer.connect(to: self.endpoint, on: self.eventLoop) { self.route = $0 }
-        // Handlers are added last, because the bootstrap may try several addresses of a name.
-        connected.flatMapThrowing { try self.configure($0) }.whenFailure { self.close(self.failure(for: $0)) }
+        do {
+            let (connected, proxy) = try self.dialer.connect(to: self.endpoint, on: self.eventLoop)
+            self.proxy = proxy
+            // Handlers are added last, because the bootstrap may try several addresses of a name.
+            connected.flatMapThrowing { try self.configure($0) }.whenFailure { self.close(self.failure(for: $0)) }
+        } catch {
+            self.close(self.failure(for: error))
+        }
     }
 
     private func configure(_ channel: any Channel) throws {
@@ -142,7 +148,7 @@ final class MemberTransport: @unchecked Sendable {
     }
 
     private func schedulePing() {
-        let interval = self.dialer.pingInterval(for: self.endpoint)
+        let interval = self.pingTimeout == nil ? self.dialer.keepalive.time : self.dialer.pingInterval(for: self.endpoint)
         self.nextPing = self.eventLoop.scheduleTask(in: TimeAmount(interval)) {
             guard !self.isClosed else { return }
             self.schedulePing()
@@ -156,9 +162,14 @@ final class MemberTransport: @unchecked Sendable {
         // etcd closes a connection for pings without a call, and for pings that it reads in a burst after a stall.
         guard !self.calls.isEmpty, self.goAway?.isTooManyPings != true, self.lastPing?.readCount != readCount else { return }
         self.lastPing = (interval, readCount)
+        guard let pingTimeout else {
+            // A call with a deadline needs only traffic, for load balancers. Empty SETTINGS are acknowledged like a ping, but
+            // --grpc-keepalive-min-time does not limit them, so they cannot abort a long defragmentation.
+            self.channel?.writeAndFlush(HTTP2Frame(streamID: .rootStream, payload: .settings(.settings([]))), promise: nil)
+            return
+        }
         self.channel?.writeAndFlush(
             HTTP2Frame(streamID: .rootStream, payload: .ping(HTTP2PingData(), ack: false)), promise: nil)
-        guard let pingTimeout else { return }
         self.eventLoop.scheduleTask(in: TimeAmount(pingTimeout)) {
             guard self.readCount == readCount else { return }
             self.close(CallFailure(connectionTo: self.endpoint, .unavailable, "it did not respond to a keepalive ping"))
@@ -184,7 +195,6 @@ final class MemberTransport: @unchecked Sendable {
         self.onClosing.take()?()
     }
 
-    /// Calls fail first, because closing TLS waits for the member.
     private func close(_ failure: CallFailure) {
         guard !self.isClosed else { return }
         self.isClosed = true

@@ -1,4 +1,3 @@
-internal import HTTPClients
 internal import Platform
 internal import YAML
 

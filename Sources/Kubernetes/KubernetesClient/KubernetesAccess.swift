@@ -1,4 +1,3 @@
-internal import HTTPClients
 public import Platform
 
 /// Where the API server is, and who we are there.

@@ -13,7 +13,7 @@ struct DialerTests {
         return GRPCConnector(.init(), dialer: Dialer { _ in proxy })
     }
 
-    @Test("An endpoint without a direct route is reached through the proxy")
+    @Test("An endpoint is reached through its proxy")
     func tunnel() async throws {
         let (proxy, dead) = (try await ScriptedServer(proxyStatus: 200), try DeadPort())
         defer { proxy.stop() }
@@ -26,30 +26,32 @@ struct DialerTests {
         await connector.close()
     }
 
-    @Test("A proxy that only admits the bucket does not cut off a member")
-    func bucketProxy() async throws {
-        let (proxy, member, dead) = (try await ScriptedServer(proxyStatus: 403), try await ScriptedServer(), try DeadPort())
+    @Test("A proxy's refusal is reported as the proxy's, and the member is not tried directly")
+    func refusal() async throws {
+        let (proxy, member) = (try await ScriptedServer(proxyStatus: 403), try await ScriptedServer())
         defer { for server in [proxy, member] { server.stop() } }
         let connector = try self.connector(through: proxy)
-        let stopped = connector.connect(to: [dead.url], timeout: hangTimeout)
-        let note = "the proxy \(proxy.url.dropFirst("http://".count)) failed too: it responded with HTTP status 403"
-        await expectError(.unavailable, "\(dead.url): Connection refused (\(note))") { _ = try await stopped.status() }
-
-        let call = Task { try await connector.connect(to: [member.url], timeout: hangTimeout).status() }
-        try await member.frame(.data).succeed()
-        _ = try await call.value
-        // The host is now known to need no proxy.
-        await expectError(.unavailable, "\(dead.url): Connection refused") { _ = try await stopped.status() }
+        let route = "through the proxy \(proxy.url.dropFirst("http://".count))"
+        await expectError(.unavailable, "\(member.url): the proxy failed: it responded with HTTP status 403 (\(route))") {
+            _ = try await connector.connect(to: [member.url], timeout: hangTimeout).status()
+        }
+        #expect(member.frames.all.isEmpty)
         await connector.close()
-        withExtendedLifetime(dead) {}
     }
 
-    @Test func environment() throws {
-        let endpoint = try Endpoint("http://etcd.example:2379")
-        func proxy(_ variables: [String: String]) -> String? { Dialer.proxy(for: endpoint) { variables[$0] }?.description }
-        #expect(proxy(["https_proxy": "http://proxy:3128"]) == "proxy:3128")
-        #expect(proxy(["HTTPS_PROXY": "http://proxy:3128", "NO_PROXY": ".example"]) == nil)
-        for unusable in ["", "socks5://proxy", "ftp://proxy"] { #expect(proxy(["HTTPS_PROXY": unusable]) == nil) }
+    @Test("Only QUORATE_ETCD_PROXY selects a proxy", arguments: ["http", "https"])
+    func environment(scheme: String) throws {
+        let endpoint = try Endpoint("\(scheme)://etcd.example:2379")
+        func proxy(_ variables: [String: String]) throws -> String? {
+            try Dialer.proxy(for: endpoint) { variables[$0] }?.description
+        }
+        #expect(try proxy(["HTTPS_PROXY": "http://proxy:3128"]) == nil)
+        #expect(try proxy(["QUORATE_ETCD_PROXY": "", "https_proxy": "http://proxy:3128"]) == nil)
+        #expect(try proxy(["QUORATE_ETCD_PROXY": "http://proxy:3128"]) == "proxy:3128")
+        #expect(try proxy(["QUORATE_ETCD_PROXY": "http://proxy:3128", "NO_PROXY": ".example"]) == nil)
+        for unusable in ["socks5://proxy", "ftp://proxy"] {
+            #expect(throws: (any Error).self) { try proxy(["QUORATE_ETCD_PROXY": unusable]) }
+        }
     }
 
     @Test func socketURLs() throws {

@@ -131,11 +131,13 @@ struct ScriptedFrameTests {
         }
     }
 
-    @Test("A long call sends pings, and a late acknowledgement does not end it")
+    @Test("A long call keeps its connection busy without pings, which a server may limit")
     func longCall() async throws {
         try await self.withServer(pingInterval: .milliseconds(20), pingTimeout: .zero) { server, connection, _ in
             let call = Task { try await connection.defragment() }
-            for number in 1...3 { try await server.frame(.ping, number).acknowledgePing() }
+            // The first two belong to the handshake.
+            #expect(try await server.frame(.settings, 7).payload.readableBytes == 0)
+            #expect(!server.frames.all.contains { $0.kind == .ping })
             try await server.frame(.data).succeed()
             _ = try await call.value
             #expect(try await server.firstHeaders().first(name: "user-agent")?.hasPrefix("quorate/") == true)

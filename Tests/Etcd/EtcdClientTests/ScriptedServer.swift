@@ -29,8 +29,6 @@ final class ScriptedServer: Sendable {
             self.send(.goAway, Array(buffer: ByteBuffer(integer: last)) + [0, 0, 0, code] + Array(text.utf8))
         }
 
-        func acknowledgePing() { self.send(.ping, flags: 1, Array(buffer: self.payload)) }
-
         /// Leaves the input open, so that unread bytes cause no TCP reset.
         func close() { self.channel.close(mode: .output, promise: nil) }
 
