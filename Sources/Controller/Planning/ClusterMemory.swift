@@ -179,7 +179,11 @@ public struct ClusterMemory: Sendable, Hashable {
             self.verificationResult = VerificationResult(request: request, result: result)
             return
         }
-        let before = self.failures[action.retryID]
+        var before = self.failures[action.retryID]
+        // Waiting for a pod is no failed start. The number of those decides which engine is tried next.
+        if action.id.kind == .start, before?.reason == ActionError.tooEarly, error.reason != ActionError.tooEarly {
+            before?.count = 0
+        }
         self.failures[action.retryID] = Failure(
             reason: error.reason, message: error.message, first: before?.first ?? now, last: now,
             count: (before?.count ?? 0) + 1)

@@ -21,6 +21,13 @@ extension RuleContext {
         }
     }
 
+    /// A member whose pod runs is started without waiting for the others: the quorum may depend on it.
+    private func waitsForPods(_ action: Action) -> Bool {
+        let pending = self.pendingPods(of: action)
+        if case .start(let members) = action, pending.count < members.count { return false }
+        return !pending.isEmpty
+    }
+
     /// Whether earlier attempts allow the action now.
     func isDue(_ action: Action) -> Bool {
         self.memory.history[action].map { !$0.isSuspended && self.nextAttempt(after: $0) <= self.now } ?? true
@@ -44,12 +51,12 @@ extension RuleContext {
     mutating func retryDelay(of action: Action) -> RuleResult? {
         let (entry, failure) = (self.memory.history[action], self.memory.failures[action.retryID])
         if let entry, entry.isSuspended { return self.reportSuspension(of: action, entry) }
-        if let failure, !self.pendingPods(of: action).isEmpty {
+        if let failure, self.waitsForPods(action) {
             self.block(action.retryKey, failure.message, until: "the pod is running", since: failure.first, isTransient: true)
             return self.wait(until: failure.last + Self.pendingPodPause, "\(action.description) waits: \(failure.message).")
         }
         if let failure, failure.isTooEarly(at: self.now) {
-            let outcome = action.id.kind == .provision ? "it succeeds" : "etcd accepts it"
+            let outcome = action.id.kind == .provision || action.id.kind == .start ? "it succeeds" : "etcd accepts it"
             self.block(
                 action.retryKey, failure.message, until: "\(outcome); it is retried twice a second", since: failure.first,
                 isTransient: true)
