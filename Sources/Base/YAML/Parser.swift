@@ -36,7 +36,7 @@ extension Node {
                 var reader = try unsafe EventReader(unsafe: buffer)
                 while try builder.handle(reader.next()) {}
             } catch {
-                builder.stop(error)
+                builder.stop(UnusualSpaces(in: text).annotate(error))
             }
             return builder.documents
         }

@@ -156,13 +156,17 @@ public enum Manifest {
         var result = ManifestReading()
         var places: [[String]: Int] = [:]
         let documents = Node.read(yaml: bytes).flatMap(self.items)
+        let spaces = UnusualSpaces(in: bytes)
         let foreign = skipsForeign ? ForeignDocuments.indices(in: documents, of: bytes) : []
         for (index, document) in documents.enumerated() {
             var errors = document.errors.map { SpecError(file: file, $0) }
             var reading = Reading(file: file, origin: .file)
             let resource = document.root.flatMap { $0.isNull ? nil : self.resource($0, &reading) }
             if let root = document.root, let knowsZone { self.refuseZones(root, &reading, unless: knowsZone) }
-            errors += reading.errors
+            for var error in reading.errors {
+                error.message += spaces.hint(line: error.line)
+                errors.append(error)
+            }
             guard !foreign.contains(index) else {
                 result.foreign += errors.inOrder
                 continue
