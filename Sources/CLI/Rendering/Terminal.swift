@@ -48,7 +48,8 @@ package struct Terminal: Sendable, Hashable {
         var result = String.UnicodeScalarView()
         var rest = text.unicodeScalars[...]
         while let scalar = rest.popFirst() {
-            let isColor = scalar == "\u{1B}" && Style.codes.contains { rest.starts(with: "[\($0)m".unicodeScalars) }
+            let isColor = scalar == "\u{1B}" && rest.starts(with: Style.tag.unicodeScalars)
+            if isColor { rest = rest.dropFirst(Style.tag.unicodeScalars.count) }
             if scalar.properties.generalCategory != .control || scalar == "\n" || scalar == "\t" || isColor {
                 result.append(scalar)
             } else {

@@ -39,7 +39,7 @@ struct RenderingTests {
             x y
             longer   z
             """)
-        #expect(table.lines(style: Style(isColoured: true))[2] == "longer   \u{1B}[31mz\u{1B}[0m")
+        #expect(Terminal.escaped(table.lines(style: Style(isColoured: true))[2]) == "longer   \u{1B}[31mz\u{1B}[0m")
         #expect(table.lines(width: 5) == ["A", "x y", "long…"])
         #expect(table.lines(indent: 2, width: 12).allSatisfy { $0.count <= 12 })
     }
