@@ -37,6 +37,8 @@ enum KubectlAliases {
 
     /// Parts such words as `-oyaml`, which the parser takes for several options.
     static func parted(_ arguments: [String]) -> [String] {
+        // The parser's own help command cannot be given a flag.
+        if ShortHelp.isBypassed(by: arguments) { return arguments.filter { $0 != "--all" } }
         let arguments = arguments.first == "member" ? arguments : self.withWaitAsFlag(arguments)
         if arguments.first == "apply" {
             // kubectl's `--dry-run` has an optional value.

@@ -107,6 +107,7 @@ package enum Entry {
             // Help and the version are errors to the parser too, and end well; what else it finds is a wrong command line.
             let code = Quorate.exitCode(for: error)
             let text = code == .validationFailure ? UsageError.text(of: error, in: arguments) : Quorate.fullMessage(for: error)
+            if code.isSuccess, ShortHelp.replaces(text), !ShortHelp.isBypassed(by: arguments) { return (.done, ShortHelp.text) }
             let status: CommandStatus = code.isSuccess ? .done : code == .validationFailure ? .usage : .failed
             return (status, text.isEmpty ? "" : "\(text)\n")
         }

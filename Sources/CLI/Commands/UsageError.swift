@@ -23,7 +23,8 @@ enum UsageError {
             guard let next = commands.first(where: { $0._commandName == word }) else {
                 let known = path == "quorate" ? KubectlAliases.commands[word] : nil
                 let near = known ?? OneTimeRequests.nearest(word, in: commands.map { $0._commandName })
-                let remedy = near.map { "did you mean \($0)?" } ?? "\(path) --help lists the commands."
+                let listing = path == "quorate" ? "help --all" : "--help"
+                let remedy = near.map { "did you mean \($0)?" } ?? "\(path) \(listing) lists the commands."
                 return "Error: There is no command \(quoted(word)); \(remedy)"
             }
             (command, path) = (next, "\(path) \(word)")

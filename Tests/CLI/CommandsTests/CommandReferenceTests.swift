@@ -32,9 +32,10 @@ struct CommandReferenceTests {
             try file.close()
         }
         #expect(TemporaryDirectory.readText(path) == wanted, "run again with UPDATE=1")
+        #expect(wanted.split(separator: "\n").filter { $0.hasPrefix("|") && $0.count > 700 }.isEmpty)
     }
 
-    private static func section(_ command: HelpTree) -> String {
+    static func section(_ command: HelpTree) -> String {
         let configuration = command.type.configuration
         var lines = ["", "### quorate \(command.path)", "", configuration.abstract]
         for paragraph in configuration.discussion.split(separator: "\n\n") {
@@ -47,17 +48,24 @@ struct CommandReferenceTests {
                 lines += ["", Self.escaped(String(paragraph))]
             }
         }
-        let own = command.arguments.filter {
-            Self.shared.isDisjoint(with: $0.names) && !$0.help.hasPrefix("The namespace. The")
-        }
+        let own = command.arguments.filter { !Self.isShared($0) }
+        var blocks: [String] = []
         if !own.isEmpty { lines += ["", "| Argument | Meaning |", "| --- | --- |"] }
         for argument in own {
             let usage = [argument.names.joined(separator: ", "), argument.valueName?.uppercased() ?? ""].filter { !$0.isEmpty }
-            let row = ["`\(usage.joined(separator: " "))`", Self.escaped(argument.help)]
+            // A table cell cannot hold several lines.
+            let isBlock = argument.discussion.contains("\n")
+            if isBlock { blocks += ["", "```text", argument.discussion, "```"] }
+            let help = argument.summary + (isBlock || argument.discussion.isEmpty ? "" : " \(argument.discussion)")
+            let row = ["`\(usage.joined(separator: " "))`", Self.escaped(help)]
             lines.append(
                 "| \(row.map { $0.replacing("|", with: "\\|").replacing("\n", with: " ") }.joined(separator: " | ")) |")
         }
-        return lines.joined(separator: "\n") + "\n"
+        return (lines + blocks).joined(separator: "\n") + "\n"
+    }
+
+    static func isShared(_ argument: HelpTree.Argument) -> Bool {
+        !Self.shared.isDisjoint(with: argument.names) || argument.abstract.hasPrefix("The namespace. The")
     }
 
     private static func escaped(_ text: String) -> String { text.replacing("*", with: "\\*").replacing("<", with: "&lt;") }

@@ -60,10 +60,10 @@ struct CommandRulesTests {
         }
     }
 
-    @Test("Whatever asks for confirmation or shows a plan is approved with --approve")
+    @Test("Whatever asks for confirmation or shows a plan is approved with --approve or -y")
     func approval() {
-        for command in Self.commands where !command.options.isDisjoint(with: ["--yes", "--plan"]) {
-            #expect(command.options.contains("--approve"), "\(command.path)")
+        for command in Self.commands where !command.options.isDisjoint(with: ["--approve", "--yes", "--plan"]) {
+            #expect(command.options.isSuperset(of: ["--approve", "-y", "--yes"]), "\(command.path)")
         }
     }
 
@@ -76,6 +76,7 @@ struct CommandRulesTests {
     func waiting(line: String) throws {
         let (waits, returns) = (try Self.parse("\(line) --wait"), try Self.parse("\(line) --no-wait"))
         #expect(waits != returns)
+        #expect(try Self.parse("\(line) --wait --no-wait") == returns)
         #expect(try Self.parse("\(line) --wait=true") == waits && Self.parse("\(line) --wait false") == returns)
     }
 

@@ -10,7 +10,17 @@ struct HelpTree {
         var names: [String]
         /// Nil for a flag.
         var valueName: String?
-        var help: String
+        var abstract: String
+        var discussion: String
+        var values: [String]
+        var defaultValue: String?
+
+        /// The abstract with the allowed values and the default, as `--help` shows them.
+        var summary: String {
+            let values = self.values.isEmpty ? nil : "values: \(self.values.joined(separator: ", "))"
+            let notes = [values, self.defaultValue.map { "default: \($0)" }].compactMap(\.self)
+            return self.abstract + (notes.isEmpty ? "" : " (\(notes.joined(separator: "; ")))")
+        }
     }
 
     /// As in `objects undo`.
@@ -38,7 +48,9 @@ struct HelpTree {
                     ($0["kind"] == "long" ? "--" : "-") + ($0["name"]?.string ?? "")
                 },
                 valueName: argument["kind"] == "flag" ? nil : argument["valueName"]?.string,
-                help: [argument["abstract"], argument["discussion"]].compactMap { $0?.string }.joined(separator: " "))
+                abstract: argument["abstract"]?.string ?? "", discussion: argument["discussion"]?.string ?? "",
+                values: (argument["allValues"]?.sequence ?? []).compactMap(\.string),
+                defaultValue: argument["defaultValue"]?.string.flatMap { $0.isEmpty ? nil : $0 })
         }
         return [HelpTree(path: path.joined(separator: " "), type: type, arguments: arguments)]
     }

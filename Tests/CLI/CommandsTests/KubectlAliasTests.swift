@@ -141,7 +141,7 @@ struct KubectlAliasTests {
         arguments: [
             (["gett", "ec"], #"There is no command "gett"; did you mean get?"#),
             (["host", "tokn"], #"There is no command "tokn"; did you mean token?"#),
-            (["frobnicate"], #"There is no command "frobnicate"; quorate --help lists the commands."#),
+            (["frobnicate"], #"There is no command "frobnicate"; quorate help --all lists the commands."#),
             (["get", "clustr"], #"There is no kind "clustr"; did you mean cluster?"#),
             (["get", "ec", "--wach"], "Unknown option '--wach'. Did you mean '--watch'?"),
             (["get", "ec", "-o", "jsn"], "The value 'jsn' is invalid for '-o <format>': did you mean json?"),

@@ -149,6 +149,8 @@ extension ArgumentHelp {
     fileprivate static var kubernetes: Self { "Connect to the operator in Kubernetes, as the user of your kubeconfig." }
 
     fileprivate static var operatorNamespace: Self {
-        Self("With --kubernetes: the namespace that the operator runs in.", valueName: "name")
+        Self(
+            "With --kubernetes: the namespace that the operator runs in. The default is \(OperatorLocation.standardNamespace).",
+            valueName: "name")
     }
 }

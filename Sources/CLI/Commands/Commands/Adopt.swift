@@ -58,11 +58,11 @@ struct Adopt: ControllerCommand {
                 + "members on this host.", valueName: "urls"))
     var endpoints: [String] = []
 
-    @Flag(name: .long, help: "Store the spec, which starts the adoption.")
+    @Flag(name: .approveOrYes, help: "Store the spec, which starts the adoption.")
     var approve = false
 
-    @Flag(inversion: .prefixedNo, help: "With --approve: wait until the adoption is complete.")
-    var wait = false
+    @Flag(exclusivity: .chooseLast, help: "With --approve: wait until the adoption is complete.")
+    var waiting = WaitFlag.noWait
 
     @Flag(name: .long, help: "Keep the existing processes and their data in place.")
     var inPlace = false
@@ -101,7 +101,7 @@ struct Adopt: ControllerCommand {
         guard !self.inPlace || self.place.engine == nil else {
             throw ValidationError("--in-place keeps the existing etcd processes, so it cannot be combined with --engine.")
         }
-        guard !self.wait || !self.keepLastMember else {
+        guard self.waiting == .noWait || !self.keepLastMember else {
             throw ValidationError("With --keep-last-member the adoption ends only at --finish: remove --wait.")
         }
         guard !self.approve || self.output == nil else {
@@ -204,7 +204,7 @@ struct Adopt: ControllerCommand {
         }
         context.note(Self.outlook(self.name))
         if request.keepsLastMember { context.note("Once the clients have moved:    quorate adopt \(self.name) --finish\n") }
-        if self.wait { try await context.waitUntilReady(self.name, timeout: nil) }
+        if self.waiting == .wait { try await context.waitUntilReady(self.name, timeout: nil) }
     }
 
     private func wish(in context: Context) throws(CommandError) -> AdoptionRequest {

@@ -35,8 +35,8 @@ struct Apply: ControllerCommand {
             "How long to wait for each cluster, and for the deletion of an object with the same name.", valueName: "time"))
     var timeout = Timeout(seconds: 600)
 
-    @Flag(inversion: .prefixedNo, help: "Wait until each cluster is ready.")
-    var wait = false
+    @Flag(exclusivity: .chooseLast, help: "Wait until each cluster is ready.")
+    var waiting = WaitFlag.noWait
 
     enum DryRun: String, CaseIterable, ExpressibleByArgument {
         case none, client, server
@@ -72,7 +72,7 @@ struct Apply: ControllerCommand {
             }
         }
         if worst != .done { throw CommandError.quietly(worst) }
-        guard self.wait, self.dryRun == .none else { return }
+        guard self.waiting == .wait, self.dryRun == .none else { return }
         for cluster in objects where cluster is EtcdCluster {
             var context = context
             context.client.namespace = cluster.metadata.namespace

@@ -105,8 +105,8 @@ struct RotateAuthority: ControllerCommand {
     @Argument(help: .cluster, completion: .names(.clusters), transform: clusterName)
     var name: String
 
-    @Flag(inversion: .prefixedNo, help: "Wait until the members use certificates of the new CA.")
-    var wait = false
+    @Flag(exclusivity: .chooseLast, help: "Wait until the members use certificates of the new CA.")
+    var waiting = WaitFlag.noWait
 
     @OptionGroup var server: ServerOptions
 
@@ -120,7 +120,7 @@ struct RotateAuthority: ControllerCommand {
         context.print(
             "\(cluster.reference): the CA \(signer.id) is being replaced, one member at a time; to watch it:  "
                 + "quorate describe ec \(self.name)")
-        guard self.wait else { return }
+        guard self.waiting == .wait else { return }
         let rotated = try await context.wait(for: cluster, "Rotating", timeout: nil) { seen in
             guard seen.signingAuthority?.id != signer.id else { return "the members are made to trust the new CA" }
             let pending = seen.status.blocked.first { $0.action == ActionID.Kind.changeAuthority.rawValue }

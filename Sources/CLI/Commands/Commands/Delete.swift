@@ -51,8 +51,8 @@ struct Delete: ControllerCommand {
     @Flag(name: .long, help: "Stop the new members even if they cannot leave the adopted cluster, which may cost its quorum.")
     var abandonAdoption = false
 
-    @Flag(inversion: .prefixedNo, help: "Wait until the object is deleted.")
-    var wait = true
+    @Flag(exclusivity: .chooseLast, help: "Wait until the object is deleted.")
+    var waiting = WaitFlag.wait
 
     @Option(name: .long, help: ArgumentHelp("How long to wait, such as 60s or 10m.", valueName: "time"))
     var timeout = Timeout(seconds: 600)
@@ -136,9 +136,9 @@ struct Delete: ControllerCommand {
         }
         // Without finalizers an object goes at once.
         let isGone = object.metadata.finalizers.isEmpty
-        if isGone || !self.wait { context.print("\(object.reference) \(isGone ? "deleted" : "is being deleted")") }
+        if isGone || self.waiting == .noWait { context.print("\(object.reference) \(isGone ? "deleted" : "is being deleted")") }
         if self.yes, let file { context.note("\(file)\n") }
-        return isGone || !self.wait ? nil : PendingDeletion(of: object, in: context)
+        return isGone || self.waiting == .noWait ? nil : PendingDeletion(of: object, in: context)
     }
 
     private func awaitEnd(of departures: [PendingDeletion], in context: Context) async throws {

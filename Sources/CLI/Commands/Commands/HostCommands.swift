@@ -86,8 +86,8 @@ struct Drain: ControllerCommand {
     @Option(name: .long, help: ArgumentHelp("How long to wait, such as 90s or 10m. 0 does not wait.", valueName: "time"))
     var timeout = Timeout(seconds: 600)
 
-    @Flag(inversion: .prefixedNo, help: "Wait until the host has no members.")
-    var wait = true
+    @Flag(exclusivity: .chooseLast, help: "Wait until the host has no members.")
+    var waiting = WaitFlag.wait
 
     @OptionGroup var server: ServerOptions
 
@@ -114,11 +114,13 @@ struct Drain: ControllerCommand {
                     if reported.insert(line).inserted { context.note("\(line). It continues when: \(blocked.unblockedWhen)\n") }
                 }
             }
-            guard self.wait, context.clock.uptime() < deadline else { break }
+            guard self.waiting == .wait, context.clock.uptime() < deadline else { break }
             try await context.clock.sleep(for: .seconds(1))
             host = try await context.client.get(EtcdHost.self, self.name)
         }
-        guard self.wait, self.timeout.duration > .zero else { return context.print("\(host.reference) is being drained") }
+        guard self.waiting == .wait, self.timeout.duration > .zero else {
+            return context.print("\(host.reference) is being drained")
+        }
         let subject = await self.clustersOnHost(in: context).first.map { "ec \($0.metadata.name)" } ?? "host \(self.name)"
         throw CommandError(
             .failed, "\(self.name) still has \(Human.count(last, "member")); to see why:  quorate describe \(subject)")

@@ -145,11 +145,11 @@ struct Replace: ControllerCommand {
 
 /// The options of commands that request something with an annotation on the cluster.
 struct ChangeOptions: ParsableArguments {
-    @Flag(name: .long, help: .skipsConfirmation)
+    @Flag(name: .approveOrYes, help: .skipsConfirmation)
     var approve = false
 
-    @Flag(inversion: .prefixedNo, help: "Wait until it is done.")
-    var wait = true
+    @Flag(exclusivity: .chooseLast, help: "Wait until it is done.")
+    var waiting = WaitFlag.wait
 
     @Option(name: .long, help: .waitTimeout)
     var timeout: Timeout?
@@ -162,7 +162,7 @@ struct ChangeOptions: ParsableArguments {
         let name = cluster.metadata.name
         let patch = #"{"metadata":{"annotations":{"\#(annotation)":"\#(value)"}}}"#
         let patched = try await context.client.patch(EtcdCluster.self, name, patch)
-        guard self.wait else {
+        guard self.waiting == .wait else {
             context.print("\(cluster.reference): requested; to watch it:  quorate describe \(name)")
             return nil
         }

@@ -55,7 +55,7 @@ struct Protect: AsyncParsableCommand {
             "Take the store over from the cluster that this is a copy of. The refusal prints the token.", valueName: "token"))
     var supersedes: String?
 
-    @Flag(name: .long, help: "Carry it out.")
+    @Flag(name: .approveOrYes, help: "Carry it out.")
     var approve = false
 
     @OptionGroup(title: "Access to the backups") var keyring: IdentityOptions

@@ -36,7 +36,7 @@ struct Release: ControllerCommand {
         completion: .directory)
     var directory: String?
 
-    @Flag(name: .long, help: "Write the units, and release the cluster.")
+    @Flag(name: .approveOrYes, help: "Write the units, and release the cluster.")
     var approve = false
 
     @Flag(name: .long, help: "Write the units of this host's members, and release nothing.")

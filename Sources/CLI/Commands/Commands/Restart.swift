@@ -34,8 +34,8 @@ struct Restart: ControllerCommand {
     @Flag(name: .approveOrYes, help: .skipsConfirmation)
     var yes = false
 
-    @Flag(inversion: .prefixedNo, help: "Wait until all members have restarted.")
-    var wait = true
+    @Flag(exclusivity: .chooseLast, help: "Wait until all members have restarted.")
+    var waiting = WaitFlag.wait
 
     @OptionGroup var server: ServerOptions
 
@@ -60,7 +60,7 @@ struct Restart: ControllerCommand {
         try context.confirm("Restart?", isApproved: self.yes, refusal: "nothing was restarted")
         _ = try await context.client.patch(
             EtcdCluster.self, name, #"{"metadata":{"annotations":{"\#(RestartRequest.annotation)":"\#(order.text)"}}}"#)
-        guard self.wait else {
+        guard self.waiting == .wait else {
             return context.print("\(cluster.reference): restart requested; to watch it:  quorate describe \(name)")
         }
         try await self.follow(order, of: cluster, in: context)

@@ -82,11 +82,11 @@ struct Restore: ControllerCommand {
     @Flag(name: .long, help: "To promote a standby whose source is not hibernated: confirm that no client can write to it.")
     var fenced = false
 
-    @Flag(name: .long, help: "Run the restore.")
+    @Flag(name: .approveOrYes, help: "Run the restore.")
     var approve = false
 
-    @Flag(inversion: .prefixedNo, help: "Wait until the restore is complete.")
-    var wait = true
+    @Flag(exclusivity: .chooseLast, help: "Wait until the restore is complete.")
+    var waiting = WaitFlag.wait
 
     @Option(name: .shortAndLong, help: .format)
     var output: DocumentFormat?
@@ -263,7 +263,7 @@ struct Restore: ControllerCommand {
     /// Shows each phase of an approved restore, and its report at the end.
     /// - Parameter isOwn: Whether this command gave the order, and takes it back on Ctrl-C.
     private func follow(_ restore: EtcdRestore, isOwn: Bool, in context: Context) async throws {
-        guard self.wait else {
+        guard self.waiting == .wait else {
             let text =
                 "\(restore.reference) approved. The cluster serves its old data until the restore stops it; to wait for the end:  "
                 + "quorate restore \(self.cluster) --approve --plan \(restore.metadata.name)"

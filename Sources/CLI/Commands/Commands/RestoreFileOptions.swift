@@ -50,7 +50,8 @@ struct RestoreFileOptions: ParsableArguments {
 
     @Option(
         name: .long,
-        help: ArgumentHelp("The member's peer URLs, which must match --initial-cluster.", valueName: "url,..."))
+        help: ArgumentHelp(
+            "The member's peer URLs, which must match --initial-cluster. The default is its URLs there.", valueName: "url,..."))
     var initialAdvertisePeerUrls: String?
 
     @Option(
@@ -59,10 +60,22 @@ struct RestoreFileOptions: ParsableArguments {
             "Add this to the restored revision; 0 adds nothing. The default is computed from the sources.", valueName: "n"))
     var bumpRevision: Int64?
 
-    @Flag(
-        name: .long, inversion: .prefixedNo,
-        help: "Mark the revisions that --bump-revision skips as compacted. This is the default if it skips any.")
-    var markCompacted: Bool?
+    enum CompactionFlag: EnumerableFlag {
+        case markCompacted, noMarkCompacted
+
+        static func help(for value: Self) -> ArgumentHelp? {
+            switch value {
+            case .markCompacted:
+                "Mark the revisions that --bump-revision skips as compacted. This is the default if it skips any."
+            case .noMarkCompacted: "Do not mark the revisions that --bump-revision skips as compacted."
+            }
+        }
+    }
+
+    @Flag(exclusivity: .chooseLast)
+    var compaction: CompactionFlag?
+
+    private var markCompacted: Bool? { self.compaction.map { $0 == .markCompacted } }
 
     @Option(
         name: .long,

@@ -72,7 +72,7 @@ struct RestoreHost: AsyncParsableCommand {
     @Flag(name: .long, help: "Restore even if no available key decrypts some of the Secrets.")
     var allowUnreadableSecrets = false
 
-    @Flag(name: .long, help: "Carry it out.")
+    @Flag(name: .approveOrYes, help: "Carry it out.")
     var approve = false
 
     @OptionGroup(title: "Restore target") var moment: RestoreTargetOptions

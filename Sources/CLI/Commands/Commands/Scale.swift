@@ -28,8 +28,8 @@ struct Scale: ControllerCommand {
     @Option(name: .long, help: ArgumentHelp("The desired number of members.", valueName: "n"))
     var replicas: Int
 
-    @Flag(inversion: .prefixedNo, help: "Wait until that many members are ready. --timeout implies it.")
-    var wait = false
+    @Flag(exclusivity: .chooseLast, help: "Wait until that many members are ready. --timeout implies it.")
+    var waiting = WaitFlag.noWait
 
     @Option(name: .long, help: .waitTimeout)
     var timeout: Timeout?
@@ -50,7 +50,7 @@ struct Scale: ControllerCommand {
         context.print("\(cluster.reference) scaled to \(Human.count(cluster.spec.replicas, "member"))")
         if let text = Self.file(of: cluster) { context.note("\(text)\n") }
         guard let state = Self.state(of: cluster) else { return }
-        let waits = self.wait || self.timeout != nil
+        let waits = self.waiting == .wait || self.timeout != nil
         if cluster.status.isDormant {
             let message = "\(name) is hibernated or a standby: the change applies once it has running members"
             guard !waits else { throw CommandError(.failed, message) }

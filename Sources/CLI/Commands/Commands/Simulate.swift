@@ -40,7 +40,7 @@ struct Simulate: AsyncParsableCommand {
     @Option(help: "The first seed.")
     var seed: UInt64 = 1
 
-    @Option(help: "The number of consecutive seeds.")
+    @Option(help: "The number of consecutive seeds. The default is 1, or no limit with --seconds.")
     var count: UInt64?
 
     @Option(help: "Continue with further seeds for this many seconds.")

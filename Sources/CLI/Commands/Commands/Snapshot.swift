@@ -20,8 +20,8 @@ struct Snapshot: ControllerCommand {
     @Argument(help: .cluster, completion: .names(.clusters), transform: clusterName)
     var name: String
 
-    @Flag(inversion: .prefixedNo, help: "Wait until the snapshot is complete, and print its revision, size and hash.")
-    var wait = false
+    @Flag(exclusivity: .chooseLast, help: "Wait until the snapshot is complete, and print its revision, size and hash.")
+    var waiting = WaitFlag.noWait
 
     @Flag(name: .long, help: "Pin the snapshot, so that retention does not remove it.")
     var pin = false
@@ -33,7 +33,7 @@ struct Snapshot: ControllerCommand {
 
     mutating func run() async throws {
         let command = self
-        guard self.wait else { return try await command.runWithController() }
+        guard self.waiting == .wait else { return try await command.runWithController() }
         try await RequestCancellation.onSignal { try await command.runWithController() }
     }
 
@@ -48,7 +48,7 @@ struct Snapshot: ControllerCommand {
         if self.pin {
             try await SnapshotKeeping(cluster: cluster, context: context).request(created.metadata.name, isPinned: true)
         }
-        guard self.wait else {
+        guard self.waiting == .wait else {
             let text = "\(created.reference) created; to watch it:  quorate get es \(created.metadata.name) --watch"
             return context.print([text], or: created.document, as: self.output)
         }

@@ -78,7 +78,10 @@ struct ObjectFileOptions: ParsableArguments {
 /// The period to read.
 struct ObjectPeriodOptions: ParsableArguments {
     @Option(
-        name: .long, help: ArgumentHelp("The start: 2026-11-22T14:03:22Z, or 2h for two hours ago.", valueName: "time"),
+        name: .long,
+        help: ArgumentHelp(
+            "The start: 2026-11-22T14:03:22Z, or 2h for two hours ago.",
+            discussion: "The default is 1h before the end for changes, and 1d for history.", valueName: "time"),
         transform: ObjectsCommand.time)
     var since: Timestamp?
 
@@ -115,7 +118,7 @@ struct ObjectTargetOptions: ParsableArguments {
 
 /// The options of the subcommands that write.
 struct ObjectWriteOptions: ParsableArguments {
-    @Flag(name: .long, help: "Write. Without it, the command only shows a preview, and exits with 3.")
+    @Flag(name: .approveOrYes, help: "Write. Without it, the command only shows a preview, and exits with 3.")
     var approve = false
 
     @Option(name: .long, help: ArgumentHelp("With --approve: write only if this is still the plan.", valueName: "id"))

@@ -73,8 +73,18 @@ enum DocumentFormat: String, CaseIterable, Decodable, ExpressibleByArgument {
     }
 }
 
+/// `--wait` and `--no-wait`. An inverted Boolean flag would give both the same text in man pages and completions.
+enum WaitFlag: EnumerableFlag {
+    case wait, noWait
+
+    /// Each command describes `--wait` itself.
+    static func help(for value: Self) -> ArgumentHelp? {
+        value == .noWait ? "Return once the request is accepted. The work continues in the background." : nil
+    }
+}
+
 extension NameSpecification {
-    /// `--approve`, on commands that had `--yes` first.
+    /// The names of the approval flag, which are the same on every command.
     static var approveOrYes: Self { [.customLong("approve"), .customShort("y"), .customLong("yes")] }
 }
 
@@ -89,7 +99,7 @@ extension ArgumentHelp {
     static var format: Self { Self("Print a document instead of text.", valueName: "format") }
     static var skipsConfirmation: Self { "Do not ask for confirmation." }
     static var waitTimeout: Self {
-        Self("How long to wait, such as 90s or 10m. The work goes on afterwards.", valueName: "time")
+        Self("How long to wait, such as 90s or 10m. The work goes on afterwards. The default is no limit.", valueName: "time")
     }
 }
 

@@ -18,7 +18,7 @@ struct RecoverOptions: ParsableArguments {
                 """))
     var recover = false
 
-    @Flag(name: .long, help: "With --recover: take the clusters over, and keep running.")
+    @Flag(name: .approveOrYes, help: "With --recover: take the clusters over, and keep running.")
     var approve = false
 
     @Option(
