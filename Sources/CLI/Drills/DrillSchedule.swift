@@ -15,6 +15,7 @@ extension EtcdDrill {
         let isDue = anchor <= now && cron.next(after: anchor, in: rules).map { $0 <= now } ?? false
         if isDue || anchor > now { drill.status.lastScheduledTime = now }
         drill.status.nextScheduledTime = cron.next(after: now, in: rules)
+        drill.status.observedSchedule = self.spec.zonedSchedule
         return drill
     }
 }

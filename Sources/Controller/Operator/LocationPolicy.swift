@@ -92,8 +92,8 @@ public struct LocationPolicy: Sendable {
             }
             return (field, "\(path) \(obstacle). Choose another, or \(Self.remedy(path, namespace))")
         }
-        // With pods, a name can only mean a snapshot of the same namespace.
-        let isName = cluster.spec.runtime.kind == .pods && cluster.spec.bootstrap?.restore?.snapshotName != nil
+        // A name may mean an EtcdSnapshot, so it is admitted. See RestoreSource.refusedPathAnnotation.
+        let isName = cluster.spec.bootstrap?.restore?.snapshotName != nil
         if cluster.status.clusterID == nil, !isName, let from = cluster.spec.bootstrap?.restore?.from,
             let refusal = self.refusal(ofSource: from, in: namespace, for: cluster, usage)
         {

@@ -115,6 +115,8 @@ public struct EtcdDrillStatus: Sendable, Hashable {
     public var report: String?
     /// Identifies the spec that the latest run tested. Nil in the results of earlier versions.
     package var specHash: String?
+    /// The schedule and time zone from which ``nextScheduledTime`` was last computed.
+    package var observedSchedule: String?
     /// The first violations of etcd's guarantees that clients observed.
     package var violations: [String] = []
 

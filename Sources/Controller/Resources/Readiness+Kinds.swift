@@ -39,21 +39,24 @@ extension EtcdDrill: ReadinessReporting {
     package var readiness: Readiness {
         let status = self.status
         if status.phase == .running { return Readiness(.reconciling, "Running", status.message, since: status.startedAt) }
-        let hasResult = status.phase != .pending && (status.specHash.map { $0 == self.spec.specHash } ?? true)
+        // Earlier versions recorded no hash, so a pass of theirs counts only if the spec was never edited.
+        let isCurrent =
+            status.specHash.map { $0 == self.spec.specHash } ?? (status.phase == .failed || self.metadata.generation <= 1)
+        let hasResult = status.phase != .pending && isCurrent
         if self.spec.schedule != nil {
             if self.spec.suspend { return Readiness(.ready, "Suspended", "It does not run while spec.suspend is true.") }
-            guard let next = status.nextScheduledTime else {
+            guard let next = status.nextScheduledTime, status.observedSchedule == self.spec.zonedSchedule else {
                 let message = "No run is scheduled yet. If that lasts, check spec.schedule and spec.timeZone."
                 return Readiness(.reconciling, "NotScheduled", message)
             }
-            if !hasResult { return Readiness(.ready, "Scheduled", "This spec has not run yet. Its first run is at \(next).") }
+            if !hasResult { return Readiness(.ready, "Scheduled", "This spec has no result yet. It runs at \(next).") }
         }
         if hasResult {
             return Readiness(
                 status.phase == .passed ? .ready : .stalled, status.phase.rawValue, status.message, since: status.completedAt)
         }
         guard status.phase == .pending else {
-            let message = "The result is that of an earlier spec. A drill runs once: create one with another name."
+            let message = "The spec was edited, so the result may not apply. A drill runs once: create one with another name."
             return Readiness(.stalled, "SpecChanged", message)
         }
         guard ["Copy", "Live"].contains(self.metadata.annotations[RequestAnnotation.run]) else {
@@ -64,6 +67,9 @@ extension EtcdDrill: ReadinessReporting {
 }
 
 extension EtcdDrillSpec {
+    /// The value of `status.observedSchedule`, such as `0 3 * * * UTC`.
+    package var zonedSchedule: String? { self.schedule.map { "\($0) \(self.timeZone ?? "UTC")" } }
+
     /// The value of `status.specHash`: it covers what is tested, but not when or where. It is stored, so it must not change.
     package var specHash: String {
         let (load, objectives) = (self.load, self.objectives)

@@ -40,7 +40,8 @@ extension ReadinessReporting {
     /// The encoded status, with an obstacle that the object itself does not show.
     package func statusDocument(obstacle: Readiness?) -> Node {
         var fields = self.reportedStatus(obstacle ?? self.readiness).written.mapping ?? [:]
-        if let obstacle { fields["message"] = .string(obstacle.message) }
+        // A result is not overwritten, because the status is read back after a restart.
+        if let obstacle, (fields["message"]?.string ?? "").isEmpty { fields["message"] = .string(obstacle.message) }
         return .mapping(fields)
     }
 

@@ -21,6 +21,9 @@ extension RestoreSource {
         return all.compactMapValues { $0 }
     }
 
+    /// Holds a ``snapshotName`` that the operator's location policy forbids reading as a path. Only the state store has it.
+    package static let refusedPathAnnotation = "\(controllerPrefix)refused-path"
+
     /// ``from``, if it has the form of an `EtcdSnapshot`'s name and not that of a file or URI.
     package var snapshotName: String? {
         self.from.flatMap { isLabel($0, isLowercase: true) ? $0 : nil }

@@ -27,22 +27,48 @@ struct InitialDataTests {
         return play
     }
 
-    @Test("from names a snapshot by its object, or by the store's listing once that is gone", arguments: [true, false])
-    func fromName(hasObject: Bool) throws {
+    @Test func fromNamesAnEtcdSnapshot() throws {
         var play = Play(replicas: 1) { $0.backup = BackupSpec() }
         #expect(play.run { $0.isSettled })
         Self.write(upTo: 10, snapshot: "early", &play)
         Self.write(upTo: 20, snapshot: "late", &play)
         let early = try #require(play.model.snapshots.first { $0.name == "early" })
-        if hasObject {
-            var status = EtcdSnapshotStatus()
-            status.phase = .succeeded
-            status.artifact = early.artifact
-            play.requests.namedSnapshots["other"] = status
-        }
-        Self.request(RestoreSource(from: hasObject ? "other" : "early"), in: &play)
+        var status = EtcdSnapshotStatus()
+        status.phase = .succeeded
+        status.artifact = early.artifact
+        play.requests.namedSnapshots["late"] = status
+        Self.request(RestoreSource(from: "late"), in: &play)
         #expect(play.run { $0.requests.restores.first?.status.report?.artifact?.uri == early.uri })
         #expect(play.run { $0.isSettled && $0.status.lastRestore != nil })
+    }
+
+    @Test(
+        "A name without an EtcdSnapshot is read as a path, unless the location policy refused that", arguments: [true, false])
+    func fromPath(isRefused: Bool) {
+        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        #expect(play.run { $0.isSettled })
+        Self.write(upTo: 10, snapshot: "backups", &play)
+        Self.request(RestoreSource(from: "backups"), in: &play)
+        play.requests.restores[0].metadata.annotations[RestoreSource.refusedPathAnnotation] = isRefused ? "backups" : nil
+        let decision = decide(play.input)
+        var path: String?
+        if case .resolveTarget(let query)? = decision.action { path = query.from }
+        #expect(path == (isRefused ? nil : "backups"))
+        #expect(decision.restores.contains { $0.status.phase == .failed } == isRefused)
+    }
+
+    @Test("A reused snapshot name fails, unless the cluster was re-created too", arguments: [true, false])
+    func reusedName(isClusterNew: Bool) {
+        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        play.cluster.metadata.creationTimestamp = play.now
+        #expect(play.run { $0.isSettled })
+        Self.write(upTo: 10, snapshot: "gate", &play)
+        play.now = play.now + .seconds(5)
+        if isClusterNew { play.cluster.metadata.creationTimestamp = play.now }
+        play.requestSnapshot("gate")
+        play.requests.snapshots[0].metadata.creationTimestamp = play.now
+        let request = decide(play.input).snapshots.first { $0.metadata.name == "gate" }
+        #expect(request?.readiness.reason == (isClusterNew ? "Succeeded" : "AlreadyExists"))
     }
 
     enum Request { case bootstrap, object }

@@ -100,6 +100,7 @@ extension Maker {
                 scenario: make.pick(DrillScenario.allCases), isPassed: make.pick([true, false]), unavailable: make.span(),
                 recovery: make.maybe { $0.span() }, lostWrites: make.int())
         }
+        drill.status.observedSchedule = self.maybe { $0.text() }
         drill.status.specHash = self.maybe { $0.text() }
         drill.status.violations = self.list { $0.text() }
         for index in drill.status.results.indices { drill.status.results[index].summary = self.maybe { $0.text() } }

@@ -23,6 +23,8 @@ import YAML
         drill.metadata.annotations[RequestAnnotation.run] = "Copy"
         #expect(verdict() == "Reconciling Pending")
         drill.status.phase = .passed
+        drill.metadata.generation = 2
+        #expect(verdict() == "Stalled SpecChanged")
         drill.status.specHash = drill.spec.specHash
         #expect(verdict() == "Ready Passed")
         drill.spec.steps = [.quorumLoss]
@@ -30,10 +32,13 @@ import YAML
         drill.spec.schedule = "0 3 * * *"
         #expect(verdict() == "Reconciling NotScheduled")
         drill.status.nextScheduledTime = Timestamp(seconds: 1)
+        drill.status.observedSchedule = drill.spec.zonedSchedule
         #expect(verdict() == "Ready Scheduled")
         drill.status.phase = .failed
         drill.spec.steps = [.scaleUp]
         #expect(verdict() == "Stalled Failed")
+        drill.spec.timeZone = "Europe/Nowhere"
+        #expect(verdict() == "Reconciling NotScheduled")
     }
 
     @Test func messagesNameFieldsOnKubernetes() {

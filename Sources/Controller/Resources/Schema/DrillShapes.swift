@@ -80,6 +80,8 @@ extension EtcdDrillStatus: Fielded {
         list.field("completedAt", &self.completedAt, .timestamp, "When the latest run passed or failed.")
         list.field("lastScheduledTime", &self.lastScheduledTime, .timestamp, "The scheduled time of the latest run.")
         list.field("nextScheduledTime", &self.nextScheduledTime, .timestamp, "When the drill runs next.")
+        list.field(
+            "observedSchedule", &self.observedSchedule, .text, "The schedule and time zone that nextScheduledTime is based on.")
         list.field("results", &self.results, .list(of: .object), "The result of each step.")
         list.field("report", &self.report, .text, "The path of the HTML report.")
         list.field("specHash", &self.specHash, .text, "Identifies the cluster, steps, load and objectives of the latest run.")

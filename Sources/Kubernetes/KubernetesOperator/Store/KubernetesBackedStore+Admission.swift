@@ -25,7 +25,8 @@ extension KubernetesBackedStore {
                 existing = nil
             }
             guard try await self.isFree(key, for: type, document) else { return }
-            let fed = try await self.admit(document, existing, key)
+            var fed = try await self.admit(document, existing, key)
+            if let object = fed.object { fed.setRefusedPath(try await self.refusedPath(of: object, was: existing)) }
             if let patch = fed.missing(in: document) {
                 // Before the controller knows of the object.
                 guard let changed = try await self.change(type, document, by: patch, key) else {

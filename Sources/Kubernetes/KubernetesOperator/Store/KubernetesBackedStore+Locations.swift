@@ -29,13 +29,31 @@ extension KubernetesBackedStore {
             guard let from = restore.spec.source.from, from != (existing as? EtcdRestore)?.spec.source.from,
                 restore.spec.source.snapshotName == nil, [.pending, .awaitingApproval].contains(restore.status.phase)
             else { return [] }
-            let (usage, namespace) = (try await self.usage(), restore.metadata.namespace)
-            let cluster = usage.clusters.first {
-                $0.metadata.namespace == namespace && $0.metadata.name == restore.spec.clusterRef
-            }
-            return policy.refusal(ofSource: from, in: namespace, for: cluster, usage).map { [SpecError("spec.from", $0)] } ?? []
+            return try await self.refusal(ofSource: from, of: restore).map { [SpecError("spec.from", $0)] } ?? []
         default: return []
         }
+    }
+
+    /// An object's `from`, if it may name an `EtcdSnapshot` but must not be read as a relative path.
+    func refusedPath<Object: AdmittedResource>(of object: Object, was existing: Object?) async throws(EtcdError) -> String? {
+        func name(in object: Object) -> String? {
+            ((object as? EtcdRestore)?.spec.source ?? (object as? EtcdCluster)?.spec.bootstrap?.restore)?.snapshotName
+        }
+        guard let from = name(in: object) else { return nil }
+        if let existing, name(in: existing) == from {
+            return existing.metadata.annotations[RestoreSource.refusedPathAnnotation]
+        }
+        return try await self.refusal(ofSource: from, of: object) == nil ? nil : from
+    }
+
+    /// Why a cluster or a restore may not read a source; nil if it may.
+    private func refusal(ofSource from: String, of object: some AdmittedResource) async throws(EtcdError) -> String? {
+        guard let policy = self.policy else { return nil }
+        let (usage, namespace) = (try await self.usage(), object.metadata.namespace)
+        let name = (object as? EtcdRestore)?.spec.clusterRef
+        let cluster =
+            object as? EtcdCluster ?? usage.clusters.first { $0.metadata.namespace == namespace && $0.metadata.name == name }
+        return policy.refusal(ofSource: from, in: namespace, for: cluster, usage)
     }
 
     /// Whether an operator has already followed the spec that Kubernetes has now. The status shows it, which only operators

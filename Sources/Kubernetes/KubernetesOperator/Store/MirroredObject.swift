@@ -55,6 +55,11 @@ struct MirroredObject<Object: AdmittedResource> {
     /// Follows no spec at all, since the one to fall back on is refused too.
     mutating func dropObject() { self.object = nil }
 
+    /// Sets ``RestoreSource/refusedPathAnnotation``, whatever the object's owner wrote there.
+    mutating func setRefusedPath(_ name: String?) {
+        self.object?.metadata.annotations[RestoreSource.refusedPathAnnotation] = name
+    }
+
     // MARK: Reading
 
     /// The document without what the store has no use for.
@@ -160,7 +165,8 @@ extension MirroredObject {
 
     /// Whether an annotation is written to one side alone.
     private static func stays(_ key: String) -> Bool {
-        [SpecRefusal.annotation, SpecFileNote.annotation, AcceptedSpec.annotation].contains(key)
+        [SpecRefusal.annotation, SpecFileNote.annotation, AcceptedSpec.annotation, RestoreSource.refusedPathAnnotation]
+            .contains(key)
     }
 
     /// The finalizers that Kubernetes should have; nil where it has them.

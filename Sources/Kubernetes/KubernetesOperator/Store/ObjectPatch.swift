@@ -77,7 +77,7 @@ struct ObjectPatch {
     }
 
     private static func changes(_ before: [String: String], _ after: [String: String]) -> Node? {
-        let local = [SpecRefusal.annotation, SpecFileNote.annotation]
+        let local = [SpecRefusal.annotation, SpecFileNote.annotation, RestoreSource.refusedPathAnnotation]
         var patch = Mapping()
         for key in Set(before.keys).union(after.keys).sorted() where before[key] != after[key] && !local.contains(key) {
             patch[key] = after[key].map { .string($0) } ?? .null

@@ -78,6 +78,17 @@ import YAML
         #expect(try await Self.refusal(spec, try await Self.desk(grants: ["other=s3://etcd/default"])) != nil)
     }
 
+    @Test(arguments: [true, false])
+    func aNameIsAPathOnlyWhereThatIsAllowed(isGranted: Bool) async throws {
+        let desk = try await Self.desk(grants: isGranted ? ["shop=\(ClusterPaths.canonical("."))/old"] : [])
+        #expect(try await Self.refusal(Self.restoring("old"), desk) == nil)
+        for _ in 0..<2 {
+            let cluster = try #require(try await desk.cluster("copy", "shop"))
+            #expect(cluster.metadata.annotations[RestoreSource.refusedPathAnnotation] == (isGranted ? nil : "old"))
+            try await desk.restart()
+        }
+    }
+
     @Test func aRestoreIsRefusedToo() async throws {
         let desk = try await Self.desk()
         #expect(try await Self.refusal(Self.bucket, desk) == nil)

@@ -75,8 +75,6 @@ extension RuleContext {
         let place = self.status.backup.writer.flatMap { $0.isStandby && !$0.host.isEmpty ? " on \($0.host)" : nil } ?? ""
         return "The cluster was restored or replaced, and may lack data that its earlier backups have. Retention keeps "
             + "them.\(restore) To let them expire, set the annotation \(RollbackAcceptance.annotation) to \"\(rollback.id)\", "
-            + (self.cluster.isOperatedWithKubectl
-                ? "or set the annotation \(RollbackAcceptance.annotation) to \(rollback.id)"
-                : "or run\(place): quorate backups \(self.name) --accept-rollback \(rollback.id)")
+            + "or run\(place): quorate backups \(self.name) --accept-rollback \(rollback.id)"
     }
 }

@@ -8,14 +8,27 @@ extension BackupRules {
     mutating func expireRequests() {
         for snapshot in self.input.requests.snapshots {
             guard let (refusal, message) = self.refusal(of: snapshot) else { continue }
-            var snapshot = snapshot
-            snapshot.status.phase = .failed
-            snapshot.status.completedAt = self.now
-            snapshot.status.reason = refusal.rawValue
-            snapshot.status.message = message
-            self.write(snapshot)
-            self.event("SnapshotRefused", "\(snapshot.metadata.name): \(message)", .warning)
+            self.refuse(snapshot, reason: refusal.rawValue, message)
         }
+    }
+
+    mutating func refuse(_ snapshot: EtcdSnapshot, reason: String, _ message: String) {
+        var snapshot = snapshot
+        snapshot.status.phase = .failed
+        snapshot.status.completedAt = self.now
+        snapshot.status.reason = reason
+        snapshot.status.message = message
+        self.write(snapshot)
+        self.event("SnapshotRefused", "\(snapshot.metadata.name): \(message)", .warning)
+    }
+
+    /// Whether a request was applied again together with its cluster, as from Git after all objects were lost. It then stands
+    /// for the snapshot that it took before.
+    func wasRecreatedWithCluster(_ request: EtcdSnapshot, after manifest: SnapshotManifest) -> Bool {
+        guard let created = self.cluster.metadata.creationTimestamp, let requested = request.metadata.creationTimestamp else {
+            return false
+        }
+        return manifest.labels.takenAt < created && requested <= created + OneTimeRequests.timeout
     }
 
     private func refusal(of snapshot: EtcdSnapshot) -> (OneTimeRequests.Refusal, String)? {
@@ -77,5 +90,16 @@ extension BackupRules {
         else { return }
         request.status.message = message
         self.write(request)
+    }
+}
+
+extension EtcdSnapshot {
+    /// Whether a user's request reuses the name of an earlier snapshot. A request is in progress before its own is taken, so a
+    /// clock that lags the API server's does not make that look earlier.
+    func wasCreated(after manifest: SnapshotManifest) -> Bool {
+        guard self.status.phase == .pending, !self.isScheduled, let created = self.metadata.creationTimestamp else {
+            return false
+        }
+        return manifest.labels.takenAt < created
     }
 }

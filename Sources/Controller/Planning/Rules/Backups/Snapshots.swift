@@ -58,10 +58,19 @@ extension BackupRules {
         let running = self.jobs[.snapshot]?.action.id.subjects
         for var snapshot in self.input.requests.snapshots where [snapshot.metadata.name] != running {
             guard let manifest = listing.snapshots.first(where: { $0.name == snapshot.metadata.name }) else { continue }
+            let isEarlier = snapshot.wasCreated(after: manifest)
+            if isEarlier, !self.wasRecreatedWithCluster(snapshot, after: manifest) {
+                self.refuse(
+                    snapshot, reason: "AlreadyExists",
+                    "No snapshot was taken, because the backup store has one of this name from \(manifest.labels.takenAt): "
+                        + "\(manifest.uri). Create an EtcdSnapshot with another name.")
+                continue
+            }
             snapshot.status.phase = .succeeded
             snapshot.status.artifact = manifest.artifact
             snapshot.status.reason = ""
-            snapshot.status.message = ""
+            snapshot.status.message =
+                isEarlier ? "It was taken at \(manifest.labels.takenAt), before the cluster was re-created." : ""
             snapshot.status.completedAt = snapshot.status.completedAt ?? self.now
             self.write(snapshot)
             self.state.backup.lastFailure = nil
