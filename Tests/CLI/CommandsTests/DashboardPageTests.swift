@@ -89,6 +89,20 @@ struct DashboardPageTests {
         }
     }
 
+    @Test("The oldest recovery point is the timeline's, and a command that is no remedy has its own label")
+    func summaryMatchesTimeline() async throws {
+        var cluster = self.cluster(available: .unknown)
+        cluster.status.backup.recoveryWindow = RecoveryWindow(earliest: Samples.now - .seconds(60), latest: Samples.now)
+        cluster.status.backup.oldestSnapshot = Samples.now - .seconds(300)
+        var backups = BackupReport(time: Samples.now)
+        backups.stretches = [
+            RestorableStretch(earliest: Timestamp(seconds: 1_700_000_000), latest: Samples.now - .seconds(200), command: "")
+        ]
+        let page = try await self.page([cluster], backups: backups)
+        #expect(page.contains("The oldest recovery point is from 2023-11-14 22:13:20 UTC."))
+        #expect(page.contains("full status:</p><div class=\"command\"><code>quorate -n shop describe ec orders</code>"))
+    }
+
     @Test("A restore that has not regained its members needs attention, and a preview offers no approval")
     func restoring() async throws {
         var cluster = self.cluster(zones: "a")

@@ -25,6 +25,8 @@ struct ReportPageTests {
         for text in ["✕ Failed", "were unavailable for 3.4 s; 2 s is allowed", "37 lost writes", "StartMember", ">down<"] {
             #expect(drawn.contains(text), "\(text)")
         }
+        let scaled = try await Browser.elements(of: "file://\(directory)/scale-up.html")
+        #expect(scaled.contains("not sampled</span>") && !drawn.contains("not sampled</span>"))
     }
 
     @Test("Every text of a report stays text", .enabled(if: Browser.isEnabled))

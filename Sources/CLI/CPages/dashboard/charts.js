@@ -95,6 +95,9 @@ class RecoveryPoints {
         .sort((left, right) => left.time - right.time);
     const times = [...this.snapshots.map(row => row.time), ...this.ranges.flatMap(range => [range.start, range.end])];
     [this.start, this.end] = [Math.min(...times), Math.max(...times)];
+    const starts = [...this.snapshots.filter(row => row.uri && !row.unusableReason).map(row => row.time),
+      ...this.ranges.map(range => range.start)];
+    this.oldestRestorable = starts.length ? Math.min(...starts) : null;
   }
 
   rangeAt(time) { return this.ranges.findLast(range => range.start <= time && time <= range.end); }

@@ -11,7 +11,8 @@ const describe = cluster => `${cluster.program} describe ec ${shellWord(cluster.
 
 const problemNotice = (cluster, problem) => html("div", { class: `notice ${problem.isGrave ? "bad" : "warn"}` },
   html("strong", {}, problem.what), html("p", {}, problem.message), problem.remedy ? html("p", {}, problem.remedy) : null,
-  command(problem.command ?? describe(cluster)));
+  // The text may name another command, so the general one has its own label.
+  problem.command ? command(problem.command) : [html("p", {}, "To see the full status:"), command(describe(cluster))]);
 
 function activity({ spec, status: { operation, jobs = [], blocked = [] } }) {
   const row = (time, title, ...content) =>
@@ -144,20 +145,21 @@ class ClusterPage {
     const { backup = {}, clusterID } = cluster.status;
     this.trends.refresh();
     this.backups.refresh([clusterID, backup.lastSnapshot?.uri, backup.verification?.proofs?.at(-1)?.time].join());
+    const points = this.backups.value && new RecoveryPoints(this.backups.value, cluster);
     const answers = { "Is it serving?": availability, "What can it survive?": faultTolerance,
       "What can be restored?": recoverability };
     const restores = related("EtcdRestore", cluster);
     const { value: trends, error } = this.trends;
     return [
       html("div", { class: "tiles" }, Object.entries(answers).map(([question, ask]) => {
-        const { tone, text, detail } = ask(cluster);
+        const { tone, text, detail } = ask(cluster, points);
         return html("div", { class: `tile answer ${tone}` },
           html("small", {}, question), html("strong", {}, text), html("p", {}, detail));
       })),
       [problemsOf(cluster).map(problem => problemNotice(cluster, problem)),
         adviceOf(cluster).map(([title, text]) =>
           html("div", { class: "notice soft" }, html("strong", {}, title), html("p", {}, text)))],
-      activity(cluster), members(cluster), section("Recovery timeline", this.timeline(cluster, restores)),
+      activity(cluster), members(cluster), section("Recovery timeline", this.timeline(cluster, points, restores)),
       section("Last hour", trends?.samples?.length ? chartSlot(this.trendChart, trends, !!cluster.spec.backup?.archive)
         : hint(error ? "The measurements could not be read." : (trends
           ? "No measurements yet. Only the leading controller has them." : "Loading…"))),
@@ -166,13 +168,12 @@ class ClusterPage {
     ];
   }
 
-  timeline(cluster, restores) {
+  timeline(cluster, points, restores) {
     const { value: report, error } = this.backups;
     if (!report) return hint(error ? `The backups could not be listed: ${error}` : "Listing the backups…");
     const notes = [(report.damaged ?? []).map(({ name, reason }) => html("p", { class: "bad full" }, `${name}: ${reason}`)),
       report.unsent?.seconds > 30 ? hint(`The last ${age(report.unsent.seconds)} are only on the controller's host.`) : null,
       (report.notes ?? []).map(note => hint(`Note: ${note}`))];
-    const points = new RecoveryPoints(report, cluster);
     if (!Number.isFinite(points.start)) return [hint("No backup was found."), notes];
     const point = points.atOrBefore(this.time ?? Math.floor(points.end));
     const marks = restores.filter(restore => restore.status.phase === "Succeeded")

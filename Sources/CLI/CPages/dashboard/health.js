@@ -64,7 +64,8 @@ function faultTolerance(cluster) {
   return weakest ? answer("warn", text, `But not ${weakest.noun} ${weakest.largest}. ${rule}`) : answer("good", text, rule);
 }
 
-function recoverability(cluster) {
+/// `points` is the listing that the timeline shows, if the page has one. The status does not say where older periods begin.
+function recoverability(cluster, points) {
   const standby = conditionOf(cluster, "StandbyReady");
   if (standby) return answer(standby.status === "True" ? "good" : "warn", "By promotion", standby.message);
   const { recoveryWindow: window, lastSnapshot: last, oldestSnapshot: oldest, findings = [] } = cluster.status.backup ?? {};
@@ -78,13 +79,13 @@ function recoverability(cluster) {
   const isReady = findings.every(({ severity }) => severity === "Info")
     && conditionOf(cluster, "BackupReady")?.status === "True";
   const tone = isStale(cluster) ? "soft" : isReady ? "good" : "warn";
-  const first = oldest ?? window?.earliest ?? last.takenAt;
+  const first = points?.oldestRestorable ?? parseTime(oldest ?? window?.earliest ?? last.takenAt);
   if (!window) return answer(tone, `Snapshot of ${ageOf(last.takenAt)} ago`,
-    `Only snapshots; the oldest is ${ageOf(first)} old.`);
+    `Only snapshots; the oldest is ${age(now() - first)} old.`);
   const { byRevision } = window;
   const start = byRevision?.time ?? window.earliest;
   const earlier = (byRevision ? ` Any revision of the last ${ageOf(byRevision.time)}.` : "")
-    + (parseTime(start) - parseTime(first) > 5 ? ` Older backups reach back ${ageOf(first)}.` : "");
+    + (parseTime(start) - first > 5 ? ` The oldest ${points ? "recovery point" : "snapshot"} is from ${dateTime(first)}.` : "");
   return answer(tone, `${ageOf(window.earliest)} ago to ${ageOf(window.latest)} ago`, `Any point in that time.${earlier}`);
 }
 
