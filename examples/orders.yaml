@@ -1,4 +1,4 @@
-# Three members on this host, with a snapshot every half hour, compaction and defragmentation.
+# Three members on this host, with snapshots, point-in-time recovery, compaction and defragmentation.
 apiVersion: quorate.dev/v1alpha1
 kind: EtcdCluster
 metadata:
@@ -20,6 +20,8 @@ spec:
       directory: {path: ./backups/orders}
     schedule: "*/30 * * * *"         # cron: minute, hour, day of month, month, day of week
     retention: {keepLast: 10, hourly: 24, daily: 7}
+    archive: {}                      # the WAL archive: restore to any point in time
+    replica: {}                      # a warm replica, for faster restores
   maintenance:
     compaction: {mode: Periodic, retention: 1h}
     defragmentation: {schedule: "0 4 * * *", minFragmentation: 45%, minReclaim: 100Mi}
