@@ -45,7 +45,8 @@ struct GRPCConnection: Sendable {
 
     /// Sends one request and hands over the responses until `onResponse` returns false.
     ///
-    /// The stream has a connection of its own, so that pings can watch over it and it holds up no other call.
+    /// The stream has a connection of its own, so that pings can watch over it and it holds up no other call. A watch that its
+    /// caller cancels leaves that connection to the next one, which opens another if it turns out to be closed.
     /// - Parameters:
     ///   - staysOpen: Whether the server would end the call when the requests end. The first response of such a call must
     ///     arrive within the timeout; any other call must only be sent within it.
@@ -64,23 +65,33 @@ struct GRPCConnection: Sendable {
                 let options = CallOptions(
                     sendTimeout: limit, firstResponseTimeout: staysOpen ? limit : nil, token: token,
                     requiresLeader: requiresLeader, staysOpen: staysOpen)
-                do throws(CallFailure) {
-                    let transport = try self.connector.openStream(to: channel.target)
-                    defer { self.connector.endStream(transport) }
-                    let isEndedByServer = try await transport.stream(method, request, options) { response throws(CallFailure) in
-                        if let refusal = refusal(response) { throw CallFailure(refusal) }
-                        hasDelivered = true
-                        return await onResponse(response)
+                var spare = staysOpen ? self.connector.takeSpare(to: channel.target) : nil
+                while true {
+                    var connection = spare
+                    var isReusable = false
+                    defer { if let connection { self.connector.endStream(connection, isReusable: isReusable) } }
+                    do throws(CallFailure) {
+                        if connection == nil { connection = try self.connector.openStream(to: channel.target) }
+                        let isEndedByServer = try await connection?.transport.stream(method, request, options) {
+                            response throws(CallFailure) in
+                            if let refusal = refusal(response) { throw CallFailure(refusal) }
+                            hasDelivered = true
+                            return await onResponse(response)
+                        }
+                        if Task.isCancelled { throw .canceled }
+                        if isEndedByServer == true, staysOpen {
+                            throw CallFailure(EtcdError(.unavailable, "\(channel.endpoint): the server ended the stream"))
+                        }
+                        return
+                    } catch {
+                        let isBroken = error.isConnectionLost && error.error.code != .deadlineExceeded
+                        if spare.take() != nil, isBroken, !hasDelivered, !Task.isCancelled { continue }
+                        isReusable = staysOpen && hasDelivered && Task.isCancelled && error.error.code == .canceled
+                        var failure = error
+                        failure.isRepeatable = !hasDelivered
+                        if hasDelivered { finalFailure = failure }
+                        throw failure
                     }
-                    if Task.isCancelled { throw .canceled }
-                    if isEndedByServer, staysOpen {
-                        throw CallFailure(EtcdError(.unavailable, "\(channel.endpoint): the server ended the stream"))
-                    }
-                } catch {
-                    var failure = error
-                    failure.isRepeatable = !hasDelivered
-                    if hasDelivered { finalFailure = failure }
-                    throw failure
                 }
             }
         }

@@ -31,8 +31,18 @@ public final class GRPCConnector: EtcdConnector {
     private struct State {
         var channels: [Target: MemberChannel] = [:]
         var streams: [ObjectIdentifier: MemberTransport] = [:]
+        /// The connections among `streams` that wait for another watch. The WAL archiver runs one short watch after another.
+        var spares: [Target: StreamConnection] = [:]
         var lastSweep = ContinuousClock.now
         var isClosed = false
+    }
+
+    /// A connection that carries one stream at a time.
+    struct StreamConnection {
+        let target: Target
+        let transport: MemberTransport
+        /// It gets no new stream after this, because a NAT may have dropped it, or its name may lead to another server.
+        let expiry = ContinuousClock.now + .seconds(300)
     }
 
     /// Whom to connect to, and as whom.
@@ -62,6 +72,7 @@ public final class GRPCConnector: EtcdConnector {
             defer {
                 state.channels = [:]
                 state.streams = [:]
+                state.spares = [:]
                 state.isClosed = true
             }
             return (Array(state.channels.values), Array(state.streams.values))
@@ -98,7 +109,7 @@ public final class GRPCConnector: EtcdConnector {
     }
 
     /// A connection of its own for one stream.
-    func openStream(to target: Target) throws(CallFailure) -> MemberTransport {
+    func openStream(to target: Target) throws(CallFailure) -> StreamConnection {
         let transport = try MemberTransport(to: target, dialer: self.dialer, pingTimeout: self.configuration.keepalive.timeout)
         let isClosed = self.state.withLock { state in
             if !state.isClosed { state.streams[ObjectIdentifier(transport)] = transport }
@@ -108,25 +119,44 @@ public final class GRPCConnector: EtcdConnector {
             transport.close()
             throw CallFailure(Self.closed)
         }
-        return transport
+        return StreamConnection(target: target, transport: transport)
     }
 
-    func endStream(_ transport: MemberTransport) {
-        _ = self.state.withLock { $0.streams.removeValue(forKey: ObjectIdentifier(transport)) }
-        transport.close()
+    /// The connection of an earlier watch, if one was kept. The server may have closed it since.
+    func takeSpare(to target: Target) -> StreamConnection? {
+        guard let spare = self.state.withLock({ $0.spares.removeValue(forKey: target) }) else { return nil }
+        if spare.expiry > .now { return spare }
+        self.endStream(spare)
+        return nil
+    }
+
+    /// Closes a stream's connection, or keeps it as the endpoint's one spare.
+    func endStream(_ connection: StreamConnection, isReusable: Bool = false) {
+        let isKept = self.state.withLock { state in
+            guard isReusable, !state.isClosed, state.spares[connection.target] == nil else {
+                state.streams[ObjectIdentifier(connection.transport)] = nil
+                return false
+            }
+            state.spares[connection.target] = connection
+            return true
+        }
+        if !isKept { connection.transport.close() }
     }
 
     /// Forgets endpoints that are no longer used, looking at most once in a tenth of the limit.
     private func sweep() {
         let now = ContinuousClock.now
         let limit = self.configuration.idleLimit
-        let unused = self.state.withLock { state -> [MemberChannel] in
-            guard now - state.lastSweep > limit / 10 else { return [] }
+        let (unused, expired) = self.state.withLock { state -> ([MemberChannel], [StreamConnection]) in
+            guard now - state.lastSweep > limit / 10 else { return ([], []) }
             state.lastSweep = now
             let unused = state.channels.values.filter { now - $0.lastUse > limit }
             for channel in unused { state.channels[channel.target] = nil }
-            return unused
+            let expired = state.spares.values.filter { $0.expiry <= now }
+            for spare in expired { state.spares[spare.target] = nil }
+            return (unused, expired)
         }
+        for spare in expired { self.endStream(spare) }
         for channel in unused { channel.shutDown() }
     }
 

@@ -73,6 +73,28 @@ struct ScriptedFrameTests {
         }
     }
 
+    @Test("A cancelled watch leaves its connection to the next, unless the server closes it", arguments: [false, true])
+    func reusedConnection(isClosed: Bool) async throws {
+        try await self.withServer { server, connection, _ in
+            var streams: [UInt32] = []
+            for number in 1...2 {
+                let responses = Collector<WatchResponse>()
+                let call = Task { try await connection.watch(Self.watch) { responses.append($0) } }
+                var request = try await server.frame(.data, number)
+                if isClosed, number == 2 {
+                    request.close()
+                    request = try await server.frame(.data, 3)
+                }
+                streams.append(request.stream)
+                request.sendMessage()
+                try await responses.wait { !$0.isEmpty }
+                call.cancel()
+                await expectError(.canceled) { try await call.value }
+            }
+            #expect(streams == [1, isClosed ? 1 : 3])
+        }
+    }
+
     @Test("A write that REFUSED_STREAM or GOAWAY excludes is repeated on a new connection", arguments: [false, true])
     func unprocessedWrite(byGoAway: Bool) async throws {
         try await self.withServer { server, connection, _ in
