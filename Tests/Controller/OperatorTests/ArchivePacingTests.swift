@@ -30,6 +30,26 @@ struct ArchivePacingTests {
         #expect(try idleRound(commit: 1) == nil)
     }
 
+    @Test("The watch waits for no batch after a large entry, or once a compaction has overtaken it", arguments: [false, true])
+    func promptWatch(isCompacted: Bool) throws {
+        var comparison = WatchComparison()
+        comparison.archiveCaughtUp()
+        comparison.begin(after: 1)
+        _ = comparison.nextWatch(newestEntry: 1)
+        #expect(!comparison.isWatchDue(newestEntry: 2))
+        if isCompacted {
+            var response = WatchResponse()
+            response.canceled = true
+            response.compactRevision = 5
+            _ = comparison.receive(response, at: Timestamp(seconds: 1))
+            comparison.begin(after: 5)
+        } else {
+            let entry = RaftEntry(term: 1, index: 2, data: [UInt8](repeating: 0, count: 1 << 20))
+            _ = try comparison.match([entry], completeUntil: nil)
+        }
+        #expect(comparison.isWatchDue(newestEntry: 2) && !comparison.isWatchDue(newestEntry: 1))
+    }
+
     @Test("A signal ends one wait, whether it comes before or during it")
     func wakeup() async throws {
         let (wakeup, clock) = (Wakeup(), TestClock())

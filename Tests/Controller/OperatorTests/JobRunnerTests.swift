@@ -81,6 +81,16 @@ struct JobRunnerTests {
         self.clock.advance(by: .seconds(3600))
     }
 
+    @Test("Stalled jobs do not pile up", arguments: [(JobKind.snapshot, 32), (.verification, 4)])
+    func stalledJobs(kind: JobKind, limit: Int) {
+        let runner = self.runner(starting: 40, kind)
+        for _ in 0..<10 {
+            self.clock.advance(by: .seconds(10))
+            _ = runner.poll(Self.cluster(39))
+        }
+        #expect(self.executor.count == limit)
+    }
+
     @Test("Namespaces take turns")
     func namespaces() async {
         let runner = self.runner(starting: 5, .verification)

@@ -383,6 +383,7 @@ actor LogArchiveFollower {
     func recentKeyLists(through revision: Int64) -> [KeyList]? {
         guard let keyLists, let spooled = self.spool.spooled else { return [] }
         if keyLists.revision ?? 0 >= revision { return self.marks(of: spooled.segment).map(keyLists.recentLists) ?? [] }
+        self.comparison.stopSkipping()
         self.watchDue.signal()
         // A comparison that has begun again skips the revisions up to its start.
         return self.comparison.covers(revision) ? nil : []

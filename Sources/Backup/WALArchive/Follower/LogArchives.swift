@@ -321,8 +321,8 @@ public final class LogArchives: Sendable {
     }
 
     /// Reads the watch stream in strides: each receives what happened since the last one in few responses, and then ends. A
-    /// stream that stays open costs a response for every write, and many times what the archive costs. A stride costs a TLS
-    /// handshake, so it waits until enough entries have gathered, or a reader needs them.
+    /// stream that stays open costs a response for every write, and many times what the archive costs. A stride has a fixed
+    /// cost too, so it waits until enough entries have gathered, or a reader needs them.
     private static func listen(
         _ follower: LogArchiveFollower, _ connector: any EtcdConnector, _ clock: any WallClock
     ) async {

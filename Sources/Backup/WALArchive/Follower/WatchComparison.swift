@@ -16,6 +16,9 @@ struct WatchComparison {
     private static let idleSkips = 30
     /// How many new entries are worth a watch before its regular time. They stay in memory until then.
     private static let batchSize: UInt64 = 64
+    private static let batchBytes = 1 << 20
+    /// How many watches wait for no batch after a compaction has overtaken one. The cluster may keep very little history.
+    private static let promptWatchesAfterCompaction = 600
 
     private(set) var state = State.catchingUp
     private var agreement = WatchAgreement()
@@ -25,6 +28,9 @@ struct WatchComparison {
     private var fragments: [WatchEvent] = []
     /// The newest known entry when the last watch began, and how many more watches are skipped unless another entry follows.
     private var lastWatch: (index: UInt64, skips: Int) = (0, 0)
+    /// The size of the entries that were archived since the last watch began.
+    private var newBytes = 0
+    private var promptWatches = 0
 
     mutating func archiveCaughtUp() {
         if self.state == .catchingUp { self.state = .needsRevision }
@@ -50,8 +56,13 @@ struct WatchComparison {
     /// Whether the next watch should start before its regular time.
     func isWatchDue(newestEntry: UInt64) -> Bool {
         guard case .comparing = self.state else { return self.state == .needsRevision }
-        return newestEntry > self.lastWatch.index && newestEntry - self.lastWatch.index >= Self.batchSize
+        guard newestEntry > self.lastWatch.index else { return false }
+        return self.promptWatches > 0 || self.newBytes >= Self.batchBytes
+            || newestEntry - self.lastWatch.index >= Self.batchSize
     }
+
+    /// Lets the next watch run even if the WAL is idle, because a reader waits for a revision.
+    mutating func stopSkipping() { self.lastWatch.skips = 0 }
 
     /// - Returns: The revision to watch from, 0 to read the current revision first, or nil to do nothing now.
     mutating func nextWatch(newestEntry: UInt64) -> Int64? {
@@ -62,6 +73,8 @@ struct WatchComparison {
             return nil
         }
         self.lastWatch = (newestEntry, 0)
+        self.newBytes = 0
+        self.promptWatches = max(0, self.promptWatches - 1)
         return revision
     }
 
@@ -69,6 +82,7 @@ struct WatchComparison {
     mutating func receive(_ response: WatchResponse, at time: Timestamp) -> Bool {
         // The history was compacted, or authentication was enabled.
         if response.canceled { self.restart() }
+        if response.compactRevision > 0 { self.promptWatches = Self.promptWatchesAfterCompaction }
         guard case .comparing(let start, var next) = self.state else { return true }
         if response.created {
             self.goal = response.header.revision
@@ -90,6 +104,7 @@ struct WatchComparison {
         _ entries: [RaftEntry], completeUntil: Timestamp?
     ) throws(WatchAgreement.Disagreement) -> [(events: [WatchEvent], entry: UInt64)] {
         guard self.state != .catchingUp else { return [] }
+        self.newBytes += entries.reduce(0) { $0 + $1.data.count }
         var matches: [(events: [WatchEvent], entry: UInt64)] = []
         try self.agreement.add(entries, completeUntil: completeUntil) { matches.append(($0, $1)) }
         return matches

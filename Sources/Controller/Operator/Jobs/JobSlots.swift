@@ -57,10 +57,7 @@ struct JobSlots {
         var running = claims.count(where: \.isRunning)
         var started: [Int] = []
         while running - stalledAt.count < self.limit {
-            // Jobs whose stores hang start too, so that they fail and are reported, but they do not pile up.
-            let candidates = claims.indices.filter {
-                !claims[$0].isRunning && (!claims[$0].isProbePending || running < self.limit)
-            }
+            let candidates = claims.indices.filter { !claims[$0].isRunning && running < self.maxRunning(with: claims[$0]) }
             guard let next = candidates.min(by: { self.rank(claims[$0]) < self.rank(claims[$1]) }) else { break }
             claims[next].isRunning = true
             claims[next].lastActivity = now
@@ -70,6 +67,13 @@ struct JobSlots {
             running += 1
         }
         return (started, probed)
+    }
+
+    /// How many jobs may run once this one has started. Stalled jobs count, since they keep their memory and disk space. Jobs
+    /// whose stores hang start too, so that they fail and are reported, but they leave room for the others.
+    private func maxRunning(with claim: Claim) -> Int {
+        guard self.limit < .max, !claim.isProbePending else { return self.limit }
+        return self.limit * (claim.isStoreSlow ? 2 : 4)
     }
 
     private func rank(_ claim: Claim) -> (Int, Int) {
