@@ -106,7 +106,8 @@ public indirect enum Action: Sendable, Hashable {
         case .proveSnapshot(let manifest, _, let order):
             "ProveSnapshot \(manifest.name)\(order.copy.map { " in the copy \($0)" } ?? "")"
         case .resolveTarget(let question): "ResolveTarget \(question.key)"
-        case .restore(let member, let uri, _): "Restore \(member) from \(uri ?? RestoreOptions.leftovers)"
+        case .restore(let member, let uri, let options):
+            "Restore \(member) from \(options.staged == nil ? uri ?? RestoreOptions.leftovers : "the prepared database")"
         case .makeAuthority(_, let signs): signs ? "MakeAuthority" : "MakeAuthority to replace the current CA"
         case .changeAuthority(let id): "ChangeAuthority to \(id)"
         case .removeAuthority(let id): "RemoveAuthority \(id)"

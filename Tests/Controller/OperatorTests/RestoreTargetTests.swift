@@ -178,6 +178,37 @@ struct RestoreTargetTests {
         #expect(action(after: 11, completeUntil: -1) == "ResolveTarget")
     }
 
+    @Test("The archive is not waited for if the warm replica has passed the target")
+    func replicaBeyondTarget() {
+        var play = Self.play()
+        play.now = play.now + .seconds(900)
+        play.cluster.spec.backup?.archive = ArchiveSpec()
+        let (now, id) = (play.now, play.status.clusterID ?? "")
+        var archive = ArchiveObservation(
+            base: LogPosition(index: 0, term: 0), position: LogPosition(index: 999, term: 1), clusterID: id,
+            openedAt: now - .seconds(900))
+        archive.completeUntil = now - .seconds(3)
+        var replica = ReplicaStatus(.following)
+        replica.revision = 16
+        replica.sourceTime = now - .seconds(1)
+        let cases: [(target: RestoreTarget, timeline: String, waits: Bool)] = [
+            (.revision(15), id, false), (.revision(16), id, true), (.revision(15), "other", true),
+            (.time(now - .seconds(5)), id, false), (.time(now - .seconds(2)), id, true), (.beforeDelete("k"), id, true),
+        ]
+        for (target, timeline, waits) in cases {
+            var restore = Self.restore(target)
+            restore.metadata.creationTimestamp = now
+            play.requests.restores = [restore]
+            replica.timelineID = timeline
+            var input = play.input
+            input.observed.archive = archive
+            input.observed.replica = replica
+            let decision = decide(input)
+            #expect((decision.action?.name != "ResolveTarget") == waits, "\(target): \(decision.why)")
+            #expect(decision.restores.first?.status.phase != .failed, "\(target)")
+        }
+    }
+
     @Test("Moments after the last write can be restored, as soon as the archive is complete until then")
     func idle() {
         var play = Self.play()

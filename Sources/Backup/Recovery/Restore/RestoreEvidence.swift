@@ -68,7 +68,7 @@ struct RestoreEvidence {
         let others = try paths.map { path throws(RecoveryError) in try RecoverySource.open(path, disk: disk) }
         // A database without a log is matched with the members that the archive's entries name, so all of those are needed.
         let skipsSegments = others.allSatisfy { $0.log != nil }
-        var segments = (backups?.segments ?? []).drop { $0.last < firstEntry }
+        var segments = (backups?.segments ?? []).drop { skipsSegments && $0.last < firstEntry }
         while let directory = segments.first?.directory {
             var part = segments.prefix { $0.directory == directory }
             // A damaged segment may have all its entries, but the next one cannot be checked against its last checksum.

@@ -4,6 +4,7 @@ import Domain
 import Platform
 import Resources
 import Runtimes
+import TestSupport
 import Testing
 
 @testable import ClusterState
@@ -95,6 +96,60 @@ struct WarmRestoreTests {
         let facts = try DatabaseSurvey.run(file, disk: disk)
         try facts.findings.requireNoDamage()
         #expect(facts.hashKV == cold.hashKV)
+    }
+
+    @Test("The replica finds the same compacted deletions as the backups, under a prefix and within a period")
+    func deletions() async throws {
+        let world = try BackupFaultWorld(seed: 2)
+        world.addReplica()
+        world.stored.cluster.spec.backup?.retention = Retention(keepLast: 10)
+        world.startController()
+        defer { world.killController() }
+        try await world.run(for: .seconds(75))
+        world.customWriter = { try $0.write([1], [1]) }
+        let keys = ["gone/a", "gone/b"].map { Array($0.utf8) }
+        for key in keys { try world.source.write(key, [1]) }
+        try await world.idle(for: .seconds(3600))
+        try await world.run(for: .seconds(75))
+        let (revision, start) = (world.source.revision, world.clock.now() - .seconds(60))
+        for key in keys { try world.source.write(key, nil) }
+        try await world.changeLeasesAndUsers(1...2)
+        try await world.run(for: .seconds(45))
+
+        let restored = try world.content(at: .beforeDelete("gone/"), replica: world.host.local)
+        #expect(restored.isWarm && restored.content.revision == revision)
+        #expect(try restored.content == world.content(at: .beforeDelete("gone/"), replica: nil).content)
+
+        let (host, paths, disk) = try world.openStore()
+        try host.local.makeDirectory("/replica")
+        for name in ["db", "history"] {
+            let bytes: [UInt8] = try world.host.local.contents(of: "\(world.replicaDirectory)/\(name)")
+            try host.local.replace("/replica/\(name)", with: bytes)
+        }
+        let source = try #require(try BackupSource(store: paths.backups.path, disk: disk))
+        let traced = try ReplicaFiles("/replica", disk: disk)
+            .trace(of: KeyRange(prefix: Array("gone/".utf8)), along: try ReplicaPlan(source, disk: disk).path)
+        #expect(traced?.0.last?.revision == revision + 2)
+
+        func search(replica: String?, scratch: String) throws -> Deletion? {
+            var input = HistoryInput(backups: source)
+            input.replicaDirectory = replica
+            input.ignoresKeyLists = true
+            return try HistoryReader(input, scratch: scratch, disk: disk).lastDeletion(of: keys[0], since: start)
+        }
+        let cold = try #require(try search(replica: nil, scratch: "/cold"))
+        let warm = try #require(try search(replica: "/replica", scratch: "/warm"))
+        #expect(warm.revision == revision + 1 && cold.revision == warm.revision)
+        #expect(warm.time != nil && warm.time == cold.time)
+        #expect(warm.database == nil, "no snapshot was replayed")
+    }
+
+    @Test("The log names a snapshot only if the action reads it")
+    func logLine() {
+        var options = RestoreOptions(token: "t", sha256: nil)
+        #expect(Action.restore(member: "m", uri: "/s.db", options: options).description == "Restore m from /s.db")
+        options.staged = "1.db"
+        #expect(!Action.restore(member: "m", uri: "/s.db", options: options).description.contains("/s.db"))
     }
 
     @Test("A preview leaves the replica, and a restore takes it unless it is in use", arguments: [false, true])

@@ -40,19 +40,20 @@ extension RuleContext {
             let archive = self.input.observed.archive,
             archive.failure == nil || archive.spool != nil, var asked = restore.metadata.creationTimestamp
         else { return false }
-        if self.isReplicaBeyond(restore.spec.source.target) { return false }
         // An edit discards the plan and renews the request.
         if restore.status.basis == nil, let expires = restore.status.expires { asked = expires - OneTimeRequests.timeout }
         let until = archive.spool?.completeUntil ?? archive.completeUntil ?? archive.openedAt
+        if self.isReplicaBeyond(restore.spec.source.target, archivedUntil: until) { return false }
         return until < asked && (.zero..<Duration.seconds(10)).contains(self.now - asked)
     }
 
     /// Whether the warm replica has read later writes than a target from the store, which therefore has the target.
-    private func isReplicaBeyond(_ target: RestoreTarget) -> Bool {
+    /// - Parameter archivedUntil: The replica's time may be a snapshot's, or that of a mark beyond the recovery window.
+    private func isReplicaBeyond(_ target: RestoreTarget, archivedUntil: Timestamp) -> Bool {
         guard let replica = self.input.observed.replica, replica.timelineID == self.status.currentTimeline else { return false }
         switch target {
         case .revision(let revision): return revision < replica.revision
-        case .time(let time): return replica.sourceTime.map { time < $0 } ?? false
+        case .time(let time): return replica.sourceTime.map { time < min($0, archivedUntil) } ?? false
         case .latest, .beforeDelete: return false
         }
     }
