@@ -67,10 +67,26 @@ public struct KineFile: Sendable, Hashable {
             throw KineTableError(
                 .inUse, self.path, "it was written to while it was read; stop K3s, or whatever writes to it, and try again")
         }
+        // After a crash, a WAL or journal can hold the rest of a page that was partly written.
+        if before.dropFirst().allSatisfy({ ($0?.size ?? 0) == 0 }) {
+            try self.requireWholePages(size: before[0]?.size ?? 0, disk)
+        }
         // Format: SQLite, "Database File Format", 1.3.3: the version of those who read it, 2 with a log.
         let version = try KineTableError.onDisk { () throws(DiskError) in try Self.beginning(of: self.path, 20, disk).last }
         guard before[1] == nil, version == 2 else { return [] }
         return ["there is no \(self.log): that is fine if K3s closed the file; otherwise the latest writes are missing"]
+    }
+
+    /// SQLite detects missing pages, but pads a partial last page with zeros, which silently changes the value stored there.
+    private func requireWholePages(size: Int64, _ disk: any Disk) throws(KineTableError) {
+        let header = try KineTableError.onDisk { () throws(DiskError) in try Self.beginning(of: self.path, 18, disk) }
+        // Format: SQLite, "Database File Format", 1.3.2. SQLite itself rejects a header without a valid page size.
+        guard header.count == 18 else { return }
+        let field = Int64(header[16]) << 8 | Int64(header[17])
+        let pageSize = field == 1 ? 65536 : field
+        guard pageSize > 0, size % pageSize != 0 else { return }
+        throw KineTableError(
+            .damaged, self.path, "the file is truncated: it ends within a page of \(pageSize) bytes; copy or export it again")
     }
 
     private func look(_ disk: any Disk) throws(KineTableError) -> [FileInfo?] {

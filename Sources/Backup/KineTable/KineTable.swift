@@ -55,7 +55,9 @@ public final class KineTable {
         guard tables.contains("kine") else {
             let others = tables.isEmpty ? "it has none" : "it has \(tables.prefix(8).joined(separator: ", "))"
             throw KineTableError(
-                .otherSchema, source, "this SQLite file has no table kine, in which K3s keeps its objects: \(others)")
+                .otherSchema, source,
+                "this SQLite file has no table kine, in which K3s keeps its objects: \(others)"
+                    + "; if it is from an export that failed, export again")
         }
         let present = Set(try file.texts("SELECT name FROM pragma_table_info('kine')"))
         let missing = Self.columns.split(separator: ", ").map(String.init).filter { !present.contains($0) }

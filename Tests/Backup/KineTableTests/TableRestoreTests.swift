@@ -150,6 +150,19 @@ import Testing
         #expect(both?.code == .refused, "\(String(describing: both))")
     }
 
+    @Test("A truncated file is refused, even if only the end of a value is missing", arguments: [1, 1000, 4096])
+    func truncation(missingBytes: Int) throws {
+        let kine = try FakeKine("\(self.directory.path)/state.db")
+        try kine.put("/large", String(repeating: "x", count: 100_000))
+        kine.close()
+        let copy = "\(self.directory.path)/copy.db"
+        let file = try self.disk.open(copy, .createNew)
+        try file.write(Array(try self.bytes(kine.path).dropLast(missingBytes)), at: 0)
+        try file.close()
+        let error = #expect(throws: RecoveryError.self) { try self.restore(copy) }
+        #expect(error?.code == .damaged, "\(String(describing: error))")
+    }
+
     @Test("A damaged file is refused")
     func damage() throws {
         var random = SeededRandom(seed: 4)
