@@ -48,6 +48,12 @@ spec:
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
+    - name: Backups
+      type: string
+      jsonPath: ".status.conditions[?(@.type==\"BackupReady\")].status"
+    - name: Backup Finding
+      type: string
+      jsonPath: ".status.backup.findings[0].reason"
     schema:
       openAPIV3Schema:
         description: "An etcd cluster: its desired and its observed state."
@@ -1016,6 +1022,46 @@ spec:
                               pattern: "^[0-9A-Fa-f:.]+/[0-9]+$"
                             description: The CIDR ranges of the clients that the load balancer admits. The default is all.
                         description: The Service NAME-client, through which clients reach the members.
+                      podTemplate:
+                        type: object
+                        description: "Sidecars, init containers, environment variables and volumes to add to the members' pods."
+                        properties:
+                          spec:
+                            type: object
+                            description: "The additions, written as in a pod's spec."
+                            properties:
+                              containers:
+                                type: array
+                                description: "Sidecars, and under the name member, env and volumeMounts for the member's container."
+                                items:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                              initContainers:
+                                type: array
+                                description: "Containers that run before the member, or beside it with restartPolicy: Always."
+                                items:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                              volumes:
+                                type: array
+                                description: Additional volumes, which cannot be paths of the node.
+                                items:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                      additionalMetadata:
+                        type: object
+                        properties:
+                          labels:
+                            type: object
+                            additionalProperties:
+                              type: string
+                            description: "Labels for each of the cluster's objects."
+                          annotations:
+                            type: object
+                            additionalProperties:
+                              type: string
+                            description: "Annotations for each of the cluster's objects."
+                        description: "Labels and annotations for the cluster's pods, PVCs, Services, Secrets and PodDisruptionBudget. A change restarts no pod."
                     description: "Run each member in a pod. {} uses the defaults."
                   ports:
                     type: object
@@ -1338,7 +1384,7 @@ spec:
                     description: On Kubernetes, other namespaces that may restore these backups.
                   schedule:
                     type: string
-                    description: The snapshot schedule, as five cron fields. If omitted, snapshots are taken only on request.
+                    description: "The snapshot schedule, as five cron fields. Runs start after a fixed delay of under 5 minutes, which differs between clusters. If omitted, snapshots are taken only on request."
                   timeZone:
                     type: string
                     minLength: 1
@@ -1742,7 +1788,7 @@ spec:
                       from:
                         type: string
                         minLength: 1
-                        description: "A snapshot, or a backup store with its WAL archive, as a path or a file:// or s3:// URI. The default is the cluster's own backup store."
+                        description: "The name of an EtcdSnapshot in the same namespace; or a snapshot, or a backup store with its WAL archive, as a path or a file:// or s3:// URI. The default is the cluster's own backup store."
                       target:
                         type: object
                         properties:
@@ -1888,7 +1934,7 @@ spec:
                     type: array
                     items:
                       type: string
-                      pattern: "^https?://[^/?#@ ]+:[0-9]{1,5}$"
+                      pattern: "^https?://[^/?#@ ]+:[0-9]{1,5}$|^unixs?:///."
                     description: Client URLs of its members. One is enough to find the others.
                   clusterID:
                     type: string

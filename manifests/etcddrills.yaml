@@ -35,6 +35,9 @@ spec:
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
+    - name: Reason
+      type: string
+      jsonPath: ".status.conditions[?(@.type==\"Ready\")].reason"
     schema:
       openAPIV3Schema:
         description: A failure drill on a copy of a cluster, run once or on a schedule.
@@ -164,6 +167,9 @@ spec:
                 type: string
                 format: date-time
                 description: When the drill runs next.
+              observedSchedule:
+                type: string
+                description: The schedule and time zone that nextScheduledTime is based on.
               results:
                 type: array
                 items:
@@ -187,6 +193,9 @@ spec:
                       - defragment
                       - promotion
                       description: The step of the drill, as in spec.steps.
+                    summary:
+                      type: string
+                      description: What the step did to the cluster.
                     passed:
                       type: boolean
                       description: Whether it met the objectives.
@@ -206,5 +215,51 @@ spec:
               report:
                 type: string
                 description: The path of the HTML report.
+              specHash:
+                type: string
+                description: Identifies the cluster, steps, load and objectives of the latest run.
+              violations:
+                type: array
+                items:
+                  type: string
+                description: "Up to ten violations of etcd's guarantees that clients observed."
+              observedGeneration:
+                type: integer
+                format: int64
+                description: The generation that the conditions describe.
+              conditions:
+                type: array
+                items:
+                  type: object
+                  required:
+                  - type
+                  - status
+                  properties:
+                    type:
+                      type: string
+                      description: Ready, Reconciling or Stalled.
+                    status:
+                      type: string
+                      description: True, False or Unknown.
+                    reason:
+                      type: string
+                      description: The phase, or a more specific reason, in CamelCase.
+                    message:
+                      type: string
+                      description: A description of the state, and what to do about it.
+                    observedGeneration:
+                      type: integer
+                      format: int64
+                      description: The generation that the condition is based on.
+                    lastTransitionTime:
+                      type: string
+                      format: date-time
+                      description: When the state began, if that is recorded, and otherwise when the object was created.
+                description: Ready, and while that is False, Reconciling if waiting may help or Stalled if you must act.
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys:
+                - type
             description: The observed state. Only the controller writes it.
             x-kubernetes-preserve-unknown-fields: true
+            default:
+              observedGeneration: 0

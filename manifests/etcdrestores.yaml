@@ -32,6 +32,9 @@ spec:
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
+    - name: Reason
+      type: string
+      jsonPath: ".status.conditions[?(@.type==\"Ready\")].reason"
     schema:
       openAPIV3Schema:
         description: One restore of a cluster from its backups.
@@ -58,7 +61,7 @@ spec:
               from:
                 type: string
                 minLength: 1
-                description: "A snapshot, or a backup store with its WAL archive, as a path or a file:// or s3:// URI. The default is the cluster's own backup store."
+                description: "The name of an EtcdSnapshot in the same namespace; or a snapshot, or a backup store with its WAL archive, as a path or a file:// or s3:// URI. The default is the cluster's own backup store."
               target:
                 type: object
                 properties:
@@ -240,6 +243,9 @@ spec:
                     items:
                       type: string
                     description: When that revision was written, and the evidence for it.
+                  usesReplica:
+                    type: boolean
+                    description: Whether the data comes from the warm replica instead of the snapshot.
                   lastSeenRevision:
                     type: integer
                     format: int64
@@ -285,6 +291,10 @@ spec:
                 type: string
                 format: date-time
                 description: When the request succeeded or failed.
+              observedGeneration:
+                type: integer
+                format: int64
+                description: The generation that the conditions describe.
               conditions:
                 type: array
                 items:
@@ -301,20 +311,26 @@ spec:
                       description: True, False or Unknown.
                     reason:
                       type: string
-                      description: The phase, or why the restore failed.
+                      description: The phase, or a more specific reason, in CamelCase.
                     message:
                       type: string
                       description: A description of the state, and what to do about it.
+                    observedGeneration:
+                      type: integer
+                      format: int64
+                      description: The generation that the condition is based on.
                     lastTransitionTime:
                       type: string
                       format: date-time
-                      description: When the restore finished, if it has.
-                description: Ready once the restore has succeeded, Stalled if it failed, and Reconciling until then.
+                      description: When the state began, if that is recorded, and otherwise when the object was created.
+                description: Ready, and while that is False, Reconciling if waiting may help or Stalled if you must act.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys:
                 - type
             description: The observed state. Only the controller writes it.
             x-kubernetes-preserve-unknown-fields: true
+            default:
+              observedGeneration: 0
         x-kubernetes-validations:
         - rule: self.spec.clusterRef == oldSelf.spec.clusterRef
           message: spec.clusterRef cannot be changed

@@ -38,6 +38,9 @@ spec:
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
+    - name: Reason
+      type: string
+      jsonPath: ".status.conditions[?(@.type==\"Ready\")].reason"
     schema:
       openAPIV3Schema:
         description: One snapshot of a cluster, scheduled or on request.
@@ -123,8 +126,46 @@ spec:
                 type: string
                 format: date-time
                 description: When the request succeeded or failed.
+              observedGeneration:
+                type: integer
+                format: int64
+                description: The generation that the conditions describe.
+              conditions:
+                type: array
+                items:
+                  type: object
+                  required:
+                  - type
+                  - status
+                  properties:
+                    type:
+                      type: string
+                      description: Ready, Reconciling or Stalled.
+                    status:
+                      type: string
+                      description: True, False or Unknown.
+                    reason:
+                      type: string
+                      description: The phase, or a more specific reason, in CamelCase.
+                    message:
+                      type: string
+                      description: A description of the state, and what to do about it.
+                    observedGeneration:
+                      type: integer
+                      format: int64
+                      description: The generation that the condition is based on.
+                    lastTransitionTime:
+                      type: string
+                      format: date-time
+                      description: When the state began, if that is recorded, and otherwise when the object was created.
+                description: Ready, and while that is False, Reconciling if waiting may help or Stalled if you must act.
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys:
+                - type
             description: The observed state. Only the controller writes it.
             x-kubernetes-preserve-unknown-fields: true
+            default:
+              observedGeneration: 0
         x-kubernetes-validations:
         - rule: self.spec.clusterRef == oldSelf.spec.clusterRef
           message: spec.clusterRef cannot be changed

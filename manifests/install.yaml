@@ -58,6 +58,12 @@ spec:
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
+    - name: Backups
+      type: string
+      jsonPath: ".status.conditions[?(@.type==\"BackupReady\")].status"
+    - name: Backup Finding
+      type: string
+      jsonPath: ".status.backup.findings[0].reason"
     schema:
       openAPIV3Schema:
         description: "An etcd cluster: its desired and its observed state."
@@ -1026,6 +1032,46 @@ spec:
                               pattern: "^[0-9A-Fa-f:.]+/[0-9]+$"
                             description: The CIDR ranges of the clients that the load balancer admits. The default is all.
                         description: The Service NAME-client, through which clients reach the members.
+                      podTemplate:
+                        type: object
+                        description: "Sidecars, init containers, environment variables and volumes to add to the members' pods."
+                        properties:
+                          spec:
+                            type: object
+                            description: "The additions, written as in a pod's spec."
+                            properties:
+                              containers:
+                                type: array
+                                description: "Sidecars, and under the name member, env and volumeMounts for the member's container."
+                                items:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                              initContainers:
+                                type: array
+                                description: "Containers that run before the member, or beside it with restartPolicy: Always."
+                                items:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                              volumes:
+                                type: array
+                                description: Additional volumes, which cannot be paths of the node.
+                                items:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                      additionalMetadata:
+                        type: object
+                        properties:
+                          labels:
+                            type: object
+                            additionalProperties:
+                              type: string
+                            description: "Labels for each of the cluster's objects."
+                          annotations:
+                            type: object
+                            additionalProperties:
+                              type: string
+                            description: "Annotations for each of the cluster's objects."
+                        description: "Labels and annotations for the cluster's pods, PVCs, Services, Secrets and PodDisruptionBudget. A change restarts no pod."
                     description: "Run each member in a pod. {} uses the defaults."
                   ports:
                     type: object
@@ -1348,7 +1394,7 @@ spec:
                     description: On Kubernetes, other namespaces that may restore these backups.
                   schedule:
                     type: string
-                    description: The snapshot schedule, as five cron fields. If omitted, snapshots are taken only on request.
+                    description: "The snapshot schedule, as five cron fields. Runs start after a fixed delay of under 5 minutes, which differs between clusters. If omitted, snapshots are taken only on request."
                   timeZone:
                     type: string
                     minLength: 1
@@ -1752,7 +1798,7 @@ spec:
                       from:
                         type: string
                         minLength: 1
-                        description: "A snapshot, or a backup store with its WAL archive, as a path or a file:// or s3:// URI. The default is the cluster's own backup store."
+                        description: "The name of an EtcdSnapshot in the same namespace; or a snapshot, or a backup store with its WAL archive, as a path or a file:// or s3:// URI. The default is the cluster's own backup store."
                       target:
                         type: object
                         properties:
@@ -1898,7 +1944,7 @@ spec:
                     type: array
                     items:
                       type: string
-                      pattern: "^https?://[^/?#@ ]+:[0-9]{1,5}$"
+                      pattern: "^https?://[^/?#@ ]+:[0-9]{1,5}$|^unixs?:///."
                     description: Client URLs of its members. One is enough to find the others.
                   clusterID:
                     type: string
@@ -3461,6 +3507,9 @@ spec:
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
+    - name: Reason
+      type: string
+      jsonPath: ".status.conditions[?(@.type==\"Ready\")].reason"
     schema:
       openAPIV3Schema:
         description: One snapshot of a cluster, scheduled or on request.
@@ -3546,8 +3595,46 @@ spec:
                 type: string
                 format: date-time
                 description: When the request succeeded or failed.
+              observedGeneration:
+                type: integer
+                format: int64
+                description: The generation that the conditions describe.
+              conditions:
+                type: array
+                items:
+                  type: object
+                  required:
+                  - type
+                  - status
+                  properties:
+                    type:
+                      type: string
+                      description: Ready, Reconciling or Stalled.
+                    status:
+                      type: string
+                      description: True, False or Unknown.
+                    reason:
+                      type: string
+                      description: The phase, or a more specific reason, in CamelCase.
+                    message:
+                      type: string
+                      description: A description of the state, and what to do about it.
+                    observedGeneration:
+                      type: integer
+                      format: int64
+                      description: The generation that the condition is based on.
+                    lastTransitionTime:
+                      type: string
+                      format: date-time
+                      description: When the state began, if that is recorded, and otherwise when the object was created.
+                description: Ready, and while that is False, Reconciling if waiting may help or Stalled if you must act.
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys:
+                - type
             description: The observed state. Only the controller writes it.
             x-kubernetes-preserve-unknown-fields: true
+            default:
+              observedGeneration: 0
         x-kubernetes-validations:
         - rule: self.spec.clusterRef == oldSelf.spec.clusterRef
           message: spec.clusterRef cannot be changed
@@ -3585,6 +3672,9 @@ spec:
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
+    - name: Reason
+      type: string
+      jsonPath: ".status.conditions[?(@.type==\"Ready\")].reason"
     schema:
       openAPIV3Schema:
         description: One restore of a cluster from its backups.
@@ -3611,7 +3701,7 @@ spec:
               from:
                 type: string
                 minLength: 1
-                description: "A snapshot, or a backup store with its WAL archive, as a path or a file:// or s3:// URI. The default is the cluster's own backup store."
+                description: "The name of an EtcdSnapshot in the same namespace; or a snapshot, or a backup store with its WAL archive, as a path or a file:// or s3:// URI. The default is the cluster's own backup store."
               target:
                 type: object
                 properties:
@@ -3793,6 +3883,9 @@ spec:
                     items:
                       type: string
                     description: When that revision was written, and the evidence for it.
+                  usesReplica:
+                    type: boolean
+                    description: Whether the data comes from the warm replica instead of the snapshot.
                   lastSeenRevision:
                     type: integer
                     format: int64
@@ -3838,6 +3931,10 @@ spec:
                 type: string
                 format: date-time
                 description: When the request succeeded or failed.
+              observedGeneration:
+                type: integer
+                format: int64
+                description: The generation that the conditions describe.
               conditions:
                 type: array
                 items:
@@ -3854,20 +3951,26 @@ spec:
                       description: True, False or Unknown.
                     reason:
                       type: string
-                      description: The phase, or why the restore failed.
+                      description: The phase, or a more specific reason, in CamelCase.
                     message:
                       type: string
                       description: A description of the state, and what to do about it.
+                    observedGeneration:
+                      type: integer
+                      format: int64
+                      description: The generation that the condition is based on.
                     lastTransitionTime:
                       type: string
                       format: date-time
-                      description: When the restore finished, if it has.
-                description: Ready once the restore has succeeded, Stalled if it failed, and Reconciling until then.
+                      description: When the state began, if that is recorded, and otherwise when the object was created.
+                description: Ready, and while that is False, Reconciling if waiting may help or Stalled if you must act.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys:
                 - type
             description: The observed state. Only the controller writes it.
             x-kubernetes-preserve-unknown-fields: true
+            default:
+              observedGeneration: 0
         x-kubernetes-validations:
         - rule: self.spec.clusterRef == oldSelf.spec.clusterRef
           message: spec.clusterRef cannot be changed
@@ -3926,6 +4029,9 @@ spec:
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
+    - name: Reason
+      type: string
+      jsonPath: ".status.conditions[?(@.type==\"Ready\")].reason"
     schema:
       openAPIV3Schema:
         description: A failure drill on a copy of a cluster, run once or on a schedule.
@@ -4055,6 +4161,9 @@ spec:
                 type: string
                 format: date-time
                 description: When the drill runs next.
+              observedSchedule:
+                type: string
+                description: The schedule and time zone that nextScheduledTime is based on.
               results:
                 type: array
                 items:
@@ -4078,6 +4187,9 @@ spec:
                       - defragment
                       - promotion
                       description: The step of the drill, as in spec.steps.
+                    summary:
+                      type: string
+                      description: What the step did to the cluster.
                     passed:
                       type: boolean
                       description: Whether it met the objectives.
@@ -4097,8 +4209,54 @@ spec:
               report:
                 type: string
                 description: The path of the HTML report.
+              specHash:
+                type: string
+                description: Identifies the cluster, steps, load and objectives of the latest run.
+              violations:
+                type: array
+                items:
+                  type: string
+                description: "Up to ten violations of etcd's guarantees that clients observed."
+              observedGeneration:
+                type: integer
+                format: int64
+                description: The generation that the conditions describe.
+              conditions:
+                type: array
+                items:
+                  type: object
+                  required:
+                  - type
+                  - status
+                  properties:
+                    type:
+                      type: string
+                      description: Ready, Reconciling or Stalled.
+                    status:
+                      type: string
+                      description: True, False or Unknown.
+                    reason:
+                      type: string
+                      description: The phase, or a more specific reason, in CamelCase.
+                    message:
+                      type: string
+                      description: A description of the state, and what to do about it.
+                    observedGeneration:
+                      type: integer
+                      format: int64
+                      description: The generation that the condition is based on.
+                    lastTransitionTime:
+                      type: string
+                      format: date-time
+                      description: When the state began, if that is recorded, and otherwise when the object was created.
+                description: Ready, and while that is False, Reconciling if waiting may help or Stalled if you must act.
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys:
+                - type
             description: The observed state. Only the controller writes it.
             x-kubernetes-preserve-unknown-fields: true
+            default:
+              observedGeneration: 0
 ---
 apiVersion: v1
 kind: ServiceAccount

@@ -52,6 +52,12 @@ spec:
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
+    - name: Backups
+      type: string
+      jsonPath: ".status.conditions[?(@.type==\"BackupReady\")].status"
+    - name: Backup Finding
+      type: string
+      jsonPath: ".status.backup.findings[0].reason"
     schema:
       openAPIV3Schema:
         description: "An etcd cluster: its desired and its observed state."
@@ -1020,6 +1026,46 @@ spec:
                               pattern: "^[0-9A-Fa-f:.]+/[0-9]+$"
                             description: The CIDR ranges of the clients that the load balancer admits. The default is all.
                         description: The Service NAME-client, through which clients reach the members.
+                      podTemplate:
+                        type: object
+                        description: "Sidecars, init containers, environment variables and volumes to add to the members' pods."
+                        properties:
+                          spec:
+                            type: object
+                            description: "The additions, written as in a pod's spec."
+                            properties:
+                              containers:
+                                type: array
+                                description: "Sidecars, and under the name member, env and volumeMounts for the member's container."
+                                items:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                              initContainers:
+                                type: array
+                                description: "Containers that run before the member, or beside it with restartPolicy: Always."
+                                items:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                              volumes:
+                                type: array
+                                description: Additional volumes, which cannot be paths of the node.
+                                items:
+                                  type: object
+                                  x-kubernetes-preserve-unknown-fields: true
+                      additionalMetadata:
+                        type: object
+                        properties:
+                          labels:
+                            type: object
+                            additionalProperties:
+                              type: string
+                            description: "Labels for each of the cluster's objects."
+                          annotations:
+                            type: object
+                            additionalProperties:
+                              type: string
+                            description: "Annotations for each of the cluster's objects."
+                        description: "Labels and annotations for the cluster's pods, PVCs, Services, Secrets and PodDisruptionBudget. A change restarts no pod."
                     description: "Run each member in a pod. {} uses the defaults."
                   ports:
                     type: object
@@ -1342,7 +1388,7 @@ spec:
                     description: On Kubernetes, other namespaces that may restore these backups.
                   schedule:
                     type: string
-                    description: The snapshot schedule, as five cron fields. If omitted, snapshots are taken only on request.
+                    description: "The snapshot schedule, as five cron fields. Runs start after a fixed delay of under 5 minutes, which differs between clusters. If omitted, snapshots are taken only on request."
                   timeZone:
                     type: string
                     minLength: 1
@@ -1746,7 +1792,7 @@ spec:
                       from:
                         type: string
                         minLength: 1
-                        description: "A snapshot, or a backup store with its WAL archive, as a path or a file:// or s3:// URI. The default is the cluster's own backup store."
+                        description: "The name of an EtcdSnapshot in the same namespace; or a snapshot, or a backup store with its WAL archive, as a path or a file:// or s3:// URI. The default is the cluster's own backup store."
                       target:
                         type: object
                         properties:
@@ -1892,7 +1938,7 @@ spec:
                     type: array
                     items:
                       type: string
-                      pattern: "^https?://[^/?#@ ]+:[0-9]{1,5}$"
+                      pattern: "^https?://[^/?#@ ]+:[0-9]{1,5}$|^unixs?:///."
                     description: Client URLs of its members. One is enough to find the others.
                   clusterID:
                     type: string
@@ -3457,6 +3503,9 @@ spec:
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
+    - name: Reason
+      type: string
+      jsonPath: ".status.conditions[?(@.type==\"Ready\")].reason"
     schema:
       openAPIV3Schema:
         description: One snapshot of a cluster, scheduled or on request.
@@ -3542,8 +3591,46 @@ spec:
                 type: string
                 format: date-time
                 description: When the request succeeded or failed.
+              observedGeneration:
+                type: integer
+                format: int64
+                description: The generation that the conditions describe.
+              conditions:
+                type: array
+                items:
+                  type: object
+                  required:
+                  - type
+                  - status
+                  properties:
+                    type:
+                      type: string
+                      description: Ready, Reconciling or Stalled.
+                    status:
+                      type: string
+                      description: True, False or Unknown.
+                    reason:
+                      type: string
+                      description: The phase, or a more specific reason, in CamelCase.
+                    message:
+                      type: string
+                      description: A description of the state, and what to do about it.
+                    observedGeneration:
+                      type: integer
+                      format: int64
+                      description: The generation that the condition is based on.
+                    lastTransitionTime:
+                      type: string
+                      format: date-time
+                      description: When the state began, if that is recorded, and otherwise when the object was created.
+                description: Ready, and while that is False, Reconciling if waiting may help or Stalled if you must act.
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys:
+                - type
             description: The observed state. Only the controller writes it.
             x-kubernetes-preserve-unknown-fields: true
+            default:
+              observedGeneration: 0
         x-kubernetes-validations:
         - rule: self.spec.clusterRef == oldSelf.spec.clusterRef
           message: spec.clusterRef cannot be changed
@@ -3583,6 +3670,9 @@ spec:
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
+    - name: Reason
+      type: string
+      jsonPath: ".status.conditions[?(@.type==\"Ready\")].reason"
     schema:
       openAPIV3Schema:
         description: One restore of a cluster from its backups.
@@ -3609,7 +3699,7 @@ spec:
               from:
                 type: string
                 minLength: 1
-                description: "A snapshot, or a backup store with its WAL archive, as a path or a file:// or s3:// URI. The default is the cluster's own backup store."
+                description: "The name of an EtcdSnapshot in the same namespace; or a snapshot, or a backup store with its WAL archive, as a path or a file:// or s3:// URI. The default is the cluster's own backup store."
               target:
                 type: object
                 properties:
@@ -3791,6 +3881,9 @@ spec:
                     items:
                       type: string
                     description: When that revision was written, and the evidence for it.
+                  usesReplica:
+                    type: boolean
+                    description: Whether the data comes from the warm replica instead of the snapshot.
                   lastSeenRevision:
                     type: integer
                     format: int64
@@ -3836,6 +3929,10 @@ spec:
                 type: string
                 format: date-time
                 description: When the request succeeded or failed.
+              observedGeneration:
+                type: integer
+                format: int64
+                description: The generation that the conditions describe.
               conditions:
                 type: array
                 items:
@@ -3852,20 +3949,26 @@ spec:
                       description: True, False or Unknown.
                     reason:
                       type: string
-                      description: The phase, or why the restore failed.
+                      description: The phase, or a more specific reason, in CamelCase.
                     message:
                       type: string
                       description: A description of the state, and what to do about it.
+                    observedGeneration:
+                      type: integer
+                      format: int64
+                      description: The generation that the condition is based on.
                     lastTransitionTime:
                       type: string
                       format: date-time
-                      description: When the restore finished, if it has.
-                description: Ready once the restore has succeeded, Stalled if it failed, and Reconciling until then.
+                      description: When the state began, if that is recorded, and otherwise when the object was created.
+                description: Ready, and while that is False, Reconciling if waiting may help or Stalled if you must act.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys:
                 - type
             description: The observed state. Only the controller writes it.
             x-kubernetes-preserve-unknown-fields: true
+            default:
+              observedGeneration: 0
         x-kubernetes-validations:
         - rule: self.spec.clusterRef == oldSelf.spec.clusterRef
           message: spec.clusterRef cannot be changed
@@ -3926,6 +4029,9 @@ spec:
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
+    - name: Reason
+      type: string
+      jsonPath: ".status.conditions[?(@.type==\"Ready\")].reason"
     schema:
       openAPIV3Schema:
         description: A failure drill on a copy of a cluster, run once or on a schedule.
@@ -4055,6 +4161,9 @@ spec:
                 type: string
                 format: date-time
                 description: When the drill runs next.
+              observedSchedule:
+                type: string
+                description: The schedule and time zone that nextScheduledTime is based on.
               results:
                 type: array
                 items:
@@ -4078,6 +4187,9 @@ spec:
                       - defragment
                       - promotion
                       description: The step of the drill, as in spec.steps.
+                    summary:
+                      type: string
+                      description: What the step did to the cluster.
                     passed:
                       type: boolean
                       description: Whether it met the objectives.
@@ -4097,8 +4209,54 @@ spec:
               report:
                 type: string
                 description: The path of the HTML report.
+              specHash:
+                type: string
+                description: Identifies the cluster, steps, load and objectives of the latest run.
+              violations:
+                type: array
+                items:
+                  type: string
+                description: "Up to ten violations of etcd's guarantees that clients observed."
+              observedGeneration:
+                type: integer
+                format: int64
+                description: The generation that the conditions describe.
+              conditions:
+                type: array
+                items:
+                  type: object
+                  required:
+                  - type
+                  - status
+                  properties:
+                    type:
+                      type: string
+                      description: Ready, Reconciling or Stalled.
+                    status:
+                      type: string
+                      description: True, False or Unknown.
+                    reason:
+                      type: string
+                      description: The phase, or a more specific reason, in CamelCase.
+                    message:
+                      type: string
+                      description: A description of the state, and what to do about it.
+                    observedGeneration:
+                      type: integer
+                      format: int64
+                      description: The generation that the condition is based on.
+                    lastTransitionTime:
+                      type: string
+                      format: date-time
+                      description: When the state began, if that is recorded, and otherwise when the object was created.
+                description: Ready, and while that is False, Reconciling if waiting may help or Stalled if you must act.
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys:
+                - type
             description: The observed state. Only the controller writes it.
             x-kubernetes-preserve-unknown-fields: true
+            default:
+              observedGeneration: 0
 ---
 # Who may look at a namespace may look at its clusters.
 apiVersion: rbac.authorization.k8s.io/v1
