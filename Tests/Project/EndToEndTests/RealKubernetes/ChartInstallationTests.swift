@@ -24,6 +24,9 @@ extension EndToEnd {
             let command = [
                 "-i", "-C", path, "HOME=\(path)", "POD_NAME=operator", QuorateBinary.path, "run", "--kubernetes",
                 "--kubeconfig=\(path)/operator.kubeconfig", "--data-dir=\(path)/data", "--listen=unix:\(path)/api",
+                // The test's directory may be in /dev/shm, and tenants may not use /dev.
+                "--allow-location=shop=\(path)/data/backups/shop.orders",
+                "--allow-location=late=\(path)/data/backups/late.orders",
             ]
             let process = try ChildProcess("/usr/bin/env", command + flags, output: "\(path)/operator.log")
             defer { process.killAndWait() }
