@@ -201,10 +201,75 @@ struct ModelSites {
         #expect(play.model.nodes.allSatisfy { $0.pid == nil } && play.requests.restores.isEmpty == hasWoken)
         play.sites?.source.failure = nil
         if hasWoken {
+            #expect(play.status.phase == .standby && play.status.operation == nil && play.holds("StandbyReady"))
+            #expect(play.model.nodes.isEmpty)
             play.hibernateSource(at: 9)
             play.promote(named: "again")
         }
         play.expect { $0.isSettled }
+    }
+
+    /// A standby with the plan of a fenced promotion, whose source has a snapshot at revision 630.
+    private func planned(_ change: (inout StoreHead) -> Void = { _ in }) throws -> Play {
+        var snapshot = try #require(self.play().model.snapshots.last)
+        snapshot.contents.revision = 630
+        var sites = ModelSites()
+        sites.source.snapshots = [snapshot]
+        change(&sites.source)
+        var play = self.play(isStandby: true)
+        play.sites = sites
+        play.promote(isApproved: false, isFenced: true)
+        play.expect { $0.requests.restores.first?.status.phase == .awaitingApproval }
+        try #require(play.requests.restores.count == 1)
+        return play
+    }
+
+    @Test func aFencedPromotionIncludesWhatArrivedSinceItsPlan() throws {
+        var play = try self.planned()
+        var snapshot = try #require(play.sites?.source.snapshots.last)
+        play.requests.restores[0].status.report?.artifact = snapshot.artifact
+        play.requests.restores[0].status.report?.revision = 640
+        play.requests.restores[0].spec.approved = true
+        let action = try #require(decide(play.input).action)
+        guard case .resolveTarget(let query) = action else {
+            Issue.record("unexpected action: \(action)")
+            return
+        }
+        #expect(query.target == .latest && query.plannedRevision == nil)
+        snapshot.uri += ".later"
+        for isSameTimeline in [true, false] {
+            if !isSameTimeline { snapshot.labels.clusterID = "c" }
+            let resolved = ResolvedTarget(revision: 656, snapshot: snapshot, meaning: "")
+            var input = play.input
+            input.memory.resolved["promote"] = TargetQueryResult(
+                question: action.id, resolution: .restorable(resolved), time: play.now)
+            let status = try #require(decide(input).restores.last).status
+            #expect(isSameTimeline ? status.report?.revision == 656 : status.reason == "Outdated")
+        }
+    }
+
+    @Test(arguments: [false, true]) func aPlanDoesNotOutlastTheSourcesTimeline(hasSnapshot: Bool) throws {
+        var play = try self.planned()
+        if hasSnapshot {
+            play.sites?.source.snapshots[0].labels.clusterID = "c"
+        } else {
+            play.sites?.source.newTimelineID = "c"
+        }
+        play.requests.restores[0].spec.approved = true
+        #expect(play.step().restores.map(\.status.reason) == ["Outdated"])
+    }
+
+    @Test func aPromotionSkipsTheRevisionsOfATimelineWithoutASnapshot() throws {
+        var play = try self.planned { $0.newTimelineID = "c" }
+        play.requests.restores[0].spec.approved = true
+        play.expect { $0.status.operation?.type == .restore }
+        #expect(play.status.operation?.details["highestRevision"] == "1000000630")
+    }
+
+    @Test func aPlanCountsTheSourcesRevisionsAndLacksNoIdentity() throws {
+        let play = try self.planned { $0.missingIdentities = ["a"] }
+        let report = try #require(play.requests.restores[0].status.report)
+        #expect(report.possiblyLost?.upperBound == 630 && !report.summary.contains("An identity"))
     }
 
     @Test func aClusterDoesNotWakeOnceTheOtherSiteArchives() {

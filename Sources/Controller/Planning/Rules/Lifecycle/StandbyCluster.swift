@@ -28,7 +28,8 @@ extension MembershipRules {
         standby.sourceTime = self.sourceHead?.time
         standby.lagSeconds = self.sourceHead?.lag(at: self.now)?.components.seconds
         standby.isSourceHibernated = self.sourceHead?.record != nil
-        standby.missing = (standby.isSourceHibernated ? [] : [self.missingWrites]) + self.missingForPromotion
+        standby.missing =
+            (standby.isSourceHibernated ? [] : [self.missingWrites]) + self.missingIdentity + self.missingForPromotion
         self.state.standby = standby
     }
 
@@ -64,7 +65,9 @@ extension RestoreRules {
         // The source may have stopped just before the request, or started while the data was built.
         let due = [restore.metadata.creationTimestamp, self.memory.resolved[name]?.time].compactMap(\.self).max() ?? self.now
         let startedAt = self.sourceHead == nil ? nil : self.input.observed.site?.startedAt
-        let isFresh = startedAt.map { source.isFenced || $0 >= due } ?? (source.isFenced && !isUnplanned)
+        // A lost site's store must not delay a restore of other data.
+        let isIndependent = source.isFenced && (source.from != nil || source.isUndo)
+        let isFresh = startedAt.map { isIndependent || $0 >= due } ?? (isIndependent && !isUnplanned)
         if self.spec.standby != nil, !isFresh { return self.awaitSource() }
         let own = self.input.observed.snapshots.map { $0.snapshots + $0.others } ?? []
         let fingerprint = self.fingerprint(of: source, named: name)
@@ -89,8 +92,8 @@ extension RestoreRules {
                         : "it, and confirm that (in a spec: fenced: true) with: \(restore.planCommand) --fenced"))
             return false
         }
-        if restore.spec.approved, let shown = restore.status.basis, shown.sourceEnd != self.sourceEnd {
-            _ = self.outdate(restore, "the source has started or stopped since the plan was made")
+        if restore.spec.approved, let shown = restore.status.basis, let state = self.sourceState, shown.sourceEnd != state {
+            _ = self.outdate(restore, "the source has started, stopped or been restored since the plan was made")
             return false
         }
         return true
@@ -120,6 +123,26 @@ extension RestoreRules {
         return nil
     }
 
+    /// Ends a failed promotion. A standby creates no empty cluster, so the operation need not stay until another replaces it.
+    mutating func resumeStandby(after restoration: Restoration, because failure: String) -> RuleResult {
+        if var request = self.openRestores.first(where: { $0.metadata.name == restoration.request }) {
+            let aside = restoration.movedAside.joined(separator: ", ")
+            request.status.reason = ActionError.unrestorable
+            self.write(
+                request, .failed,
+                "\(failure). \(self.name) stays a standby: \(self.cluster.howTo(.planRestore, "", " plans another promotion"))."
+                    + (aside.isEmpty ? "" : " Its previous data is in \(aside)."))
+            return self.wait("The promotion failed.", for: .milliseconds(10))
+        }
+        if self.view[restoration.member]?.process != nil {
+            let why = "The data of the failed promotion is moved aside."
+            return self.act(.retire(member: restoration.member, label: "broken-restore"), why: why) ?? self.wait(why)
+        }
+        self.forgetReplacedCluster(newToken: restoration.token)
+        self.state.running = nil
+        return self.wait("\(self.name) follows its source again.", for: .milliseconds(10))
+    }
+
     private mutating func awaitSource() -> Bool {
         self.block(
             StandbyStatus.sourceCheck, "a promotion needs the source's current state", until: "its store has been read",
@@ -134,6 +157,31 @@ extension RuleContext {
     /// Identifies the last entry of a standby's source; nil unless that is hibernated.
     var sourceEnd: String? {
         self.status.standby == nil ? nil : self.sourceHead?.record.map { "\($0.clusterID)/\($0.raftIndex)" }
+    }
+
+    /// What a promotion's plan is valid for: the last entry of a hibernated source, or else the source's newest timeline.
+    /// Nil if neither is known.
+    var sourceState: String? {
+        guard self.status.standby != nil else { return nil }
+        return self.sourceEnd ?? self.sourceHead?.newTimelineID ?? self.sourceHead?.snapshots.last?.labels.clusterID
+    }
+
+    /// Whether a promotion restores all that the store has at its approval, which may be more than its plan showed.
+    func isOpenEndedPromotion(_ restore: EtcdRestore) -> Bool {
+        self.status.standby != nil && restore.spec.source.target == .latest && !restore.spec.source.isUndo
+            && !self.isSwitchover(restore)
+    }
+
+    /// Counts the source's revisions among those that a promotion may lose, and must continue above.
+    func addSourceRevisions(to restoration: inout Restoration) {
+        guard self.status.standby != nil, !restoration.isLossless else { return }
+        let inSnapshots = self.sourceHead?.snapshots.map(\.contents.revision).max() ?? 0
+        restoration.lastSeen = max(restoration.lastSeen, inSnapshots, self.input.observed.replica?.revision ?? 0)
+        guard let id = self.sourceHead?.newTimelineID else { return }
+        // A WAL has no revisions, so this assumes that the source's restore used the larger of the two margins.
+        let bump: Int64 = 1_000_000_000
+        restoration.highestRevision = min(max(restoration.highestRevision, restoration.lastSeen), .max - bump) + bump
+        restoration.omitted.append("the source's later cluster \(id) has no snapshot yet, so its writes are not restored")
     }
 
     /// What a request restores: on a standby, the source's store unless it names other data.
@@ -182,6 +230,12 @@ extension RuleContext {
             ?? "The source's data: no backup of it has been read."
     }
 
+    /// Not for plans: a plan exists only once its data has been read.
+    fileprivate var missingIdentity: [String] {
+        guard let ids = self.sourceHead?.missingIdentities, !ids.isEmpty else { return [] }
+        return ["An identity for \(ids.joined(separator: ", ")) in spec.backup.encryption."]
+    }
+
     /// What a promoted cluster would lack, apart from writes.
     fileprivate var missingForPromotion: [String] {
         let observed = self.input.observed
@@ -190,9 +244,6 @@ extension RuleContext {
             missing.append("The writes since this site's earlier promotion, which are in \(self.storePath).")
         } else if !self.isOwnStoreRead {
             missing.append("Any newer writes in \(self.storePath), which has not been read in full.")
-        }
-        if let ids = self.sourceHead?.missingIdentities, !ids.isEmpty {
-            missing.append("An identity for \(ids.joined(separator: ", ")) in spec.backup.encryption.")
         }
         if let snapshot = self.sourceHead?.snapshots.last {
             if snapshot.contents.isAuthEnabled == true, self.spec.auth == nil, self.spec.tls == nil {

@@ -265,6 +265,9 @@ extension RestoreRules {
     }
 
     private mutating func awaitReplacement(because failure: String) -> RuleResult {
+        if self.status.standby != nil, let restoration = self.restoration {
+            return self.resumeStandby(after: restoration, because: failure)
+        }
         let undo =
             self.undoSources.isEmpty ? "" : "; \(self.cluster.howTo(.undoRestore, "", " brings back the old members' data"))"
         let remedy = "\(self.cluster.howTo(.planRestore, "", " plans another restore"))\(undo)"
@@ -407,6 +410,7 @@ extension RuleContext {
         restoration.omitted = resolved.omitted
         restoration.replacedClusterID = self.replacedClusterID
         restoration.undone = question.aside
+        self.addSourceRevisions(to: &restoration)
         if question.aside.isEmpty || self.restoration == nil { restoration.since = self.startRevision }
         // The members' logs do not continue the backups of an earlier cluster. Without an id, all that is left is restored.
         if question.includesLaterWrites, question.clusterID.isEmpty || ["", question.clusterID].contains(resolved.clusterID) {

@@ -94,7 +94,7 @@ extension RuleContext {
             question.damagedSnapshots = self.status.backup.verification?.results(for: []).damagedSnapshots ?? [:]
             guard !listing.snapshots.isEmpty || !question.survivors.isEmpty else { return .missing(self.noSnapshot(source)) }
         }
-        if let restore { Self.pin(&question, to: restore) }
+        if let restore, !self.isOpenEndedPromotion(restore) { Self.pin(&question, to: restore) }
         // The entries after the last revision, such as new leases, belong to a switchover too.
         if self.isSwitchover(restore) { question.target = .latest }
         if question.isOpenEnded {
@@ -258,13 +258,16 @@ extension RestoreRules {
     /// The same of the data that a restore would begin with.
     func difference(since restore: EtcdRestore, to choice: RestoreChoice) -> String? {
         guard restore.spec.approved, restore.status.basis != nil, let shown = restore.status.report else { return nil }
+        // Such a promotion may start from a later snapshot of the same timeline.
+        let mayAdvance = self.isOpenEndedPromotion(restore)
         if let artifact = shown.artifact, let manifest = choice.resolved.snapshot, choice.question.target == .latest,
-            artifact.uri != manifest.uri || artifact.sha256 != manifest.sha256
+            artifact.uri == manifest.uri
+                ? artifact.sha256 != manifest.sha256 : !mayAdvance || artifact.clusterID != manifest.labels.clusterID
         {
             return "it would start from \(manifest.uri), and not from the snapshot in the plan: \(artifact.uri)"
         }
         guard shown.revision > 0, choice.resolved.revision != shown.revision else { return nil }
-        if choice.question.isOpenEnded, choice.resolved.revision > shown.revision { return nil }
+        if choice.question.isOpenEnded || mayAdvance, choice.resolved.revision > shown.revision { return nil }
         return "revision \(choice.resolved.revision) would be restored, and not \(shown.revision) as planned"
     }
 

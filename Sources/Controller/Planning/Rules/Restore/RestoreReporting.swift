@@ -45,6 +45,9 @@ extension RestoreRules {
         report.usesReplica = choice.resolved.usesReplica
         if report.usesReplica { report.summary += " The data comes from the warm replica, so no snapshot was read." }
         report.summary += self.usersNote(of: choice) + self.quotaNote(of: choice) + self.copiesNote(on: choice)
+        if self.isOpenEndedPromotion(restore), restore.spec.source.from == nil {
+            report.summary += " Writes that reach the source's store before the approval are restored too."
+        }
         report.summary += self.promotionNote
         let unreachable = self.view.members.filter(\.isUnreachable).map(\.name)
         if !unreachable.isEmpty {
@@ -55,7 +58,7 @@ extension RestoreRules {
         }
         restore.status.report = report
         restore.status.basis = self.basis
-        restore.status.basis?.sourceEnd = self.sourceEnd
+        restore.status.basis?.sourceEnd = self.sourceState
         restore.status.basis?.specHash = restore.spec.source.specHash
         restore.status.basis?.generation = restore.metadata.generation
         // However long it took to read the snapshot, a person has time to read this.
