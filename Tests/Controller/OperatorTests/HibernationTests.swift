@@ -105,6 +105,44 @@ struct ModelSites {
         play.expect { $0.isSettled }
     }
 
+    @Test(arguments: [false, true]) func aLostSiteDoesNotReturnAfterAPromotion(keepsData: Bool) throws {
+        var play = self.play()
+        try play.runOtherSite(from: play.status.clusterID ?? "")
+        play.loseSite(keepsData: keepsData)
+        play.expect { $0.status.blocked.contains { $0.action == (keepsData ? "Start" : "Restore") } }
+        play.step(for: .seconds(20))
+        #expect(play.actions.isEmpty && play.requests.restores.isEmpty && play.reportsSplitBrain)
+        play.cluster.spec.hibernated = true
+        play.expect { $0.status.standby != nil }
+    }
+
+    @Test(arguments: [false, true]) func anUnreadableSiteHoldsUpOnlyARestore(keepsData: Bool) {
+        var play = self.play()
+        play.nameOtherSite()
+        play.sites?.source.failure = "timeout"
+        play.loseSite(keepsData: keepsData)
+        play.step(for: .seconds(30))
+        #expect(play.isSettled == keepsData && play.requests.restores.isEmpty)
+        play.sites?.source.failure = nil
+        play.expect { $0.isSettled }
+    }
+
+    @Test(arguments: [false, true]) func twoBranchesAreReportedUntilOneStops(isGivenUp: Bool) throws {
+        var play = self.play()
+        try play.runOtherSite(from: "a")
+        play.step()
+        #expect(play.reportsSplitBrain && play.holds("Available"))
+        if isGivenUp {
+            play.cluster.spec.hibernated = true
+            play.expect { $0.status.phase == .hibernated }
+            play.cluster.spec.hibernated = false
+            play.expect { $0.status.blocked.contains { $0.action == "Wake" } }
+            try play.runOtherSite(from: "a")
+        }
+        play.step(for: .seconds(isGivenUp ? 10 : 320))
+        #expect(!play.reportsSplitBrain && play.status.phase == (isGivenUp ? .standby : .running))
+    }
+
     @Test func aSupersededClusterStartsOnlyByARestore() throws {
         var play = self.hibernated()
         var snapshot = try #require(play.model.snapshots.last)
@@ -304,6 +342,28 @@ extension Play {
     fileprivate mutating func expect(at location: SourceLocation = #_sourceLocation, _ isDone: (Play) -> Bool) {
         let isReached = self.run(until: isDone)
         #expect(isReached, "\(self.status.phase): \(self.status.blocked)", sourceLocation: location)
+    }
+
+    fileprivate var reportsSplitBrain: Bool {
+        self.status.reportedBackupFindings.contains { $0.reason == "SplitBrain" && $0.severity.isFailure }
+    }
+
+    fileprivate mutating func runOtherSite(from ancestor: String) throws {
+        var snapshot = try #require(self.model.snapshots.first)
+        snapshot.labels.ancestorClusterIDs = [ancestor]
+        snapshot.labels.clusterID = "b"
+        let time = self.now
+        self.sites?.source.snapshots = [snapshot]
+        self.sites?.source.time = time
+        self.nameOtherSite()
+    }
+
+    fileprivate mutating func loseSite(keepsData: Bool) {
+        for index in self.model.nodes.indices { self.model.nodes[index].pid = nil }
+        if !keepsData { self.model.nodes = [] }
+        self.cluster.spec.recovery.quorumLossWaitFor = .seconds(5)
+        self.memory = ClusterMemory()
+        self.actions = []
     }
 
     fileprivate mutating func nameOtherSite() {

@@ -15,7 +15,9 @@ extension LiveExecutor {
         guard status.hibernation != nil || paths.standbySource != nil else { return nil }
         let isAwaited = status.blocked.contains { $0.action == StandbyStatus.sourceCheck }
         let isChanging = status.hibernation.map { $0.step != .hibernated } ?? false
-        let steadySeconds = !status.isDormant ? 60 : paths.standbySource == nil ? 30 : 5
+        // An automatic restore must not miss a recent promotion.
+        let activeSeconds = status.phase == .quorumLost ? 2 : 60
+        let steadySeconds = !status.isDormant ? activeSeconds : paths.standbySource == nil ? 30 : 5
         let interval: Duration = isAwaited ? .milliseconds(200) : .seconds(isChanging ? 1 : steadySeconds)
         // A paused cluster's round withdraws no record, so its result must not count for the hibernation after a resume.
         let hibernation = cluster.spec.paused ? nil : status.hibernation

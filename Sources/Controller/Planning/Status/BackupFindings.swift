@@ -25,7 +25,14 @@ extension DecisionBuilder {
         writer.rollbackNotice = self.rollbackNotice
         writer.archiveDamage = self.archiveDamage
         writer.lacksBase = self.lacksBase
-        return BackupVerdict.findings(in: writer.stores(self.catalog, divergences: self.divergences), writer: writer)
+        let splitBrain = self.blocked.filter { $0.action == Self.splitBrainAction }.map {
+            // The backups themselves work, so `BackupReady` does not display it.
+            BackupFinding(
+                .critical, "SplitBrain", "Possible split brain: \($0.reason). This lasts until \($0.unblockedWhen).",
+                condition: StandbyStatus.condition)
+        }
+        return splitBrain
+            + BackupVerdict.findings(in: writer.stores(self.catalog, divergences: self.divergences), writer: writer)
     }
 
     private var stalledSnapshot: ClusterMemory.Failure? {

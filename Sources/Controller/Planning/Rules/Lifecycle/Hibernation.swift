@@ -161,6 +161,12 @@ extension MembershipRules {
                     until: "its first snapshot makes this site the standby; or, if that site is lost, spec.standby is removed")
                 return self.wait(why, for: .seconds(1))
             }
+            if checksSource, let other = self.concurrentTimeline {
+                self.block(
+                    "Wake", "the other site may still run, as cluster \(other.id)",
+                    until: "its next upload makes this site the standby; or it is hibernated; or spec.standby is removed")
+                return self.wait(why, for: .seconds(1))
+            }
             if checksSource, let failure = progress.source?.failure {
                 self.block(
                     "Wake", "the standby may have been promoted, and its store cannot be read: \(failure)",

@@ -11,14 +11,7 @@ extension MembershipRules {
         if self.status.standby == nil {
             guard self.spec.standby != nil, self.input.observed.runtimeFailure == nil else { return }
             if self.status.clusterID != nil || self.operation != nil || !self.retainedMembers.isEmpty {
-                guard let successor = self.successor else { return }
-                let cause = "the other site was promoted, and continues this cluster's data as cluster \(successor)"
-                // A site that was promoted as a test must not stop production.
-                guard self.status.hibernation != nil else {
-                    return self.block(
-                        "Standby", "\(cause), so both sites may accept writes",
-                        until: "spec.hibernated is true, which makes this site the standby; or spec.standby is removed")
-                }
+                guard let cause = self.resolveSplitBrain() else { return }
                 self.event("Superseded", "\(self.name) is a standby now, and will not wake on its own data: \(cause).")
             }
         }
@@ -34,7 +27,7 @@ extension MembershipRules {
     }
 
     /// The other site's timeline, if it has replaced this cluster's.
-    private var successor: String? {
+    var successor: String? {
         guard let snapshots = self.sourceHead?.snapshots, let newest = snapshots.last?.labels else { return nil }
         let own = self.input.observed.snapshots.flatMap { $0.snapshots.last ?? $0.others.last }?.labels
         guard let id = self.status.clusterID ?? own?.clusterID, newest.clusterID != id, self.operation?.type != .restore,

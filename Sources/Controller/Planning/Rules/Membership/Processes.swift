@@ -6,7 +6,7 @@ internal import Resources
 internal import Runtimes
 
 extension MembershipRules {
-    /// Starts every member of the cluster that does not run. This is always safe: the member's own data, or the cluster's list,
+    /// Starts every member that does not run, unless another site has taken over. The member's own data, or the cluster's list,
     /// says which member it is.
     mutating func startMembers() -> RuleResult? {
         guard !self.status.isDormant else { return nil }
@@ -39,6 +39,7 @@ extension MembershipRules {
             }
         }
         if !starts.isEmpty {
+            if let result = self.yieldToOtherSite(isRestore: false) { return result }
             let names = starts.map(\.name).joined(separator: ", ")
             return self.act(.start(members: starts), why: "Not running: \(names).", yielding: self.view.isQuorate)
         }

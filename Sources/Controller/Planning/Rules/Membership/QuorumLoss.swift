@@ -50,7 +50,7 @@ extension MembershipRules {
         case .automatic:
             guard overdue else { break }
             if let turn = self.leaveRestoreToPerson() { return turn }
-            if self.isLossProven(survivors) { return self.requestAutomaticRestore() }
+            if self.isLossProven(survivors) { return self.yieldToOtherSite(isRestore: true) ?? self.requestAutomaticRestore() }
             if let turn = self.restartSilent(survivors) { return turn }
             self.block(
                 "Restore", "a majority of the members still have their data, and may only be slow",
@@ -112,6 +112,7 @@ extension MembershipRules {
         guard self.versionRefusal == nil else { return nil }
         for member in survivors
         where member.isRunning && !member.isUnreachable && self.longSilence(of: member)?.isAfterStart == false {
+            if let result = self.yieldToOtherSite(isRestore: false) { return result }
             let start = self.memberStart(member.name, self.joinOptions(for: member))
             let action = Action.restart(member: start, changes: "because it is unresponsive", grace: .seconds(5))
             // The member has responded since its last restart, so that one helped and must not count against this one.
