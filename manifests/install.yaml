@@ -3795,7 +3795,7 @@ spec:
                     description: The members whose data was available, if the cluster had no quorum.
                   sourceEnd:
                     type: string
-                    description: "The cluster ID and last entry of a standby's hibernated source."
+                    description: "The cluster ID of a standby's source, and its last entry if hibernated."
                   specHash:
                     type: string
                     description: Identifies the source and target that the plan was computed from.

@@ -75,7 +75,7 @@ public struct RestoreBasis: Sendable, Hashable {
     package var specHash: String?
     /// The request's `metadata.generation` when the plan was computed. Nil in the plans of earlier versions.
     package var generation: Int64?
-    /// Identifies the last entry of a standby's source; nil unless that was hibernated.
+    /// The timeline of a standby's source, with its last entry if it was hibernated.
     package var sourceEnd: String?
 
     public init(clusterID: String, isQuorate: Bool, survivors: [String]) {

@@ -83,7 +83,8 @@ extension RestoreBasis: Fielded {
             "survivors", &self.survivors, .list(of: .text),
             "The members whose data was available, if the cluster had no quorum."
         )
-        list.field("sourceEnd", &self.sourceEnd, .text, "The cluster ID and last entry of a standby's hibernated source.")
+        list.field(
+            "sourceEnd", &self.sourceEnd, .text, "The cluster ID of a standby's source, and its last entry if hibernated.")
         list.field("specHash", &self.specHash, .text, "Identifies the source and target that the plan was computed from.")
         list.field("generation", &self.generation, .integer, "The metadata.generation that the plan was computed from.")
     }

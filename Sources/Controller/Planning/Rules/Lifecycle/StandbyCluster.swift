@@ -170,10 +170,12 @@ extension RuleContext {
         guard self.status.standby != nil, !restoration.isLossless else { return }
         let inSnapshots = self.sourceHead?.snapshots.map(\.contents.revision).max() ?? 0
         restoration.lastSeen = max(restoration.lastSeen, inSnapshots, self.input.observed.replica?.revision ?? 0)
-        guard let id = self.sourceHead?.newTimelineID else { return }
-        // A WAL has no revisions, so this assumes that the source's restore used the larger of the two margins.
+        // A WAL has no revisions, so this assumes that the source's restore used the larger of the two margins. An undo needs
+        // that margin too: a majority of this site's old members says nothing of the source's unarchived writes.
+        guard self.sourceHead?.newTimelineID != nil || !restoration.undone.isEmpty else { return }
         let bump: Int64 = 1_000_000_000
         restoration.highestRevision = min(max(restoration.highestRevision, restoration.lastSeen), .max - bump) + bump
+        guard let id = self.sourceHead?.newTimelineID else { return }
         restoration.omitted.append("the source's later cluster \(id) has no snapshot yet, so its writes are not restored")
     }
 
