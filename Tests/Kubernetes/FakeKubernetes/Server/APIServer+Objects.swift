@@ -18,9 +18,6 @@ extension APIServer {
         let key = route.key(object.name)
         try self.checkPlace(object, route, key)
         try self.checkNamespace(route)
-        if self.table[key] != nil {
-            throw Refusal(409, "AlreadyExists", "\(key.resource) \"\(key.name)\" already exists", object: key)
-        }
         object.set(route.namespace.map { .string($0) }, "metadata", "namespace")
         object.set(.string(self.uid()), "metadata", "uid")
         object.set(.string("\(self.now)"), "metadata", "creationTimestamp")
@@ -31,6 +28,10 @@ extension APIServer {
         if route.kind.hasStatus { object.set(nil, "status") }
         self.fill(&object, route.kind.kind.kind, stored: nil)
         object = try self.admitted(object, route, stored: nil, write)
+        // A real server validates first, which lets a dry run check the replacement of an existing object.
+        if self.table[key] != nil {
+            throw Refusal(409, "AlreadyExists", "\(key.resource) \"\(key.name)\" already exists", object: key)
+        }
         if let owners { return self.store(key, object, owners) }
         var creator = FieldOwners()
         let fields = FieldPaths.leaves(object, route.kind.schema)
@@ -109,7 +110,7 @@ extension APIServer {
         }
         self.fill(&object, route.kind.kind.kind, stored: stored)
         object = try self.admitted(object, route, stored: stored, write)
-        if route.kind.hasGeneration, Self.isOtherWish(object, stored) {
+        if route.kind.hasGeneration, route.subresource == nil, Self.isOtherWish(object, stored) {
             object.set(.int((stored.metadata["generation"]?.int ?? 0) + 1), "metadata", "generation")
         }
         return object
