@@ -28,11 +28,12 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("WriteAheadLog", "EtcdWire Platform"),
         Module("Store", "Bolt EtcdWire Platform YAML"),
         Module("EtcdClient", "Certificates EtcdAPI EtcdWire Platform NIOCore NIOHPACK NIOHTTP2 NIOPosix"),
-        Module("MemberCore", "Bolt Digests Domain EtcdWire Platform Raft Store WriteAheadLog YAML"),
+        Module("MemberCore", "Bolt Digests Domain EtcdWire MemberConfig Platform Raft Store WriteAheadLog YAML"),
         Module(
             "Member",
             "Bolt Certificates Digests Domain EtcdWire Gateway HTTPServer MemberCore Platform Store WriteAheadLog NIOCore",
             "NIOHTTP1 NIOPosix NIOSSL"),
+        Module("MemberConfig", "Platform YAML"),
     ],
     "Backup": [
         Module("KubernetesStorage", "EtcdWire Platform YAML"),
@@ -49,6 +50,9 @@ let sources: KeyValuePairs<String, [Module]> = [
             "Backups Bolt Digests Domain EtcdWire KineTable KubernetesStorage Platform Store WALArchive WriteAheadLog YAML"),
         Module(
             "ExternalBackups", "Backups Codecs Digests KubernetesStorage Platform YAML", isCore ? "" : "Crypto CryptoExtras"),
+    ],
+    "Runtimes": [
+        Module("Runtimes", "Backups CPlatform Domain MemberConfig Platform")
     ],
     "Controller": [
         Module("Resources", "Codecs Domain Platform YAML"),
@@ -68,9 +72,11 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("EmbeddedStore", "Bolt EtcdAPI EtcdWire Platform Store WriteAheadLog DequeModule"),
         Module(
             "Operator",
-            "Backups ClusterState Codecs ControllerRuntime Digests Domain EtcdAPI EtcdWire ExternalBackups KubernetesStorage",
-            "ObjectRecovery Planning Platform Recovery Resources Runtimes WALArchive WarmReplica Logging"),
-        Module("PKI", "Certificates ClusterState ControllerRuntime EtcdAPI Operator Platform Resources Runtimes"),
+            "Backups ClusterState Codecs ControllerRuntime Domain EtcdAPI EtcdWire ExternalBackups MemberAccess",
+            "ObjectRecovery Planning Platform Recovery Resources Runtimes StateStore WALArchive WarmReplica Logging"),
+        Module(
+            "PKI",
+            "Certificates ClusterState ControllerRuntime EtcdAPI MemberAccess Platform Resources Runtimes StateStore"),
         Module(
             "DisasterRecovery",
             "Agents Backups Certificates ClusterState ControllerRuntime Domain EtcdAPI Operator PKI Platform Resources",
@@ -79,13 +85,12 @@ let sources: KeyValuePairs<String, [Module]> = [
             "APIServer",
             "Certificates ClusterState ControllerRuntime Domain EtcdAPI EtcdWire ExternalBackups HTTPServer ObjectRecovery",
             "Operator Planning Platform Resources Runtimes YAML Logging NIOCore NIOHTTP1 NIOPosix ServiceLifecycle"),
-    ],
-    "Runtimes": [
-        Module("Runtimes", "Backups CPlatform Domain MemberCore Platform"),
+        Module("MemberAccess", "ClusterState EtcdAPI Platform Resources Runtimes"),
+        Module("StateStore", "ControllerRuntime EtcdAPI EtcdWire Platform Resources"),
         Module(
             "Agents",
-            "Certificates ClusterState ControllerRuntime Domain EtcdAPI HTTPClients HTTPServer Operator Platform Resources",
-            "Runtimes AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix NIOSSL ServiceLifecycle"),
+            "Certificates ClusterState ControllerRuntime Domain EtcdAPI HTTPClients HTTPServer Platform Resources Runtimes",
+            "StateStore AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix NIOSSL ServiceLifecycle"),
     ],
     "Kubernetes": [
         Module("ManifestGenerator", "Resources YAML"),
@@ -171,11 +176,12 @@ let tests: KeyValuePairs<String, [Module]> = [
             "StoreTests", "Bolt EtcdAPI EtcdWire Platform Store TestSupport WriteAheadLog", isCore ? "" : "EtcdClient",
             exclude: isCore ? ["DifferentialTests.swift", "ReplayTests.swift", "ReplayWorkload.swift"] : []),
         Module("WriteAheadLogTests", "EtcdWire Platform TestSupport WriteAheadLog"),
+        Module("MemberConfigTests", "MemberConfig Platform"),
     ],
     "Backup": [
         Module("KubernetesStorageTests", "KubernetesStorage Mutations Platform YAML", exclude: ["Served"]),
         Module("FakeBackupStore", "Backups Platform"),
-        Module("BackupsTests", "Backups Codecs Digests Domain FakeBackupStore Platform WALArchive"),
+        Module("BackupsTests", "Backups Digests Domain FakeBackupStore Platform WALArchive"),
         Module("KineTableTests", "Bolt CSQLite Domain EtcdWire KineTable Platform Recovery TestSupport"),
         Module(
             "RecoveryTests",
@@ -186,6 +192,9 @@ let tests: KeyValuePairs<String, [Module]> = [
             "Backups Bolt Domain EtcdAPI EtcdClient EtcdWire Platform Recovery Store TestSupport WALArchive"),
         Module("ExternalBackupsTests", "Backups Codecs ExternalBackups FakeBackupStore Platform TestSupport"),
         Module("S3Tests", "Backups HelperPrograms Platform S3 TestSupport"),
+    ],
+    "Runtimes": [
+        Module("RuntimesTests", "Domain Platform Runtimes TestSupport")
     ],
     "Controller": [
         Module("ControllerTestSupport", "EtcdAPI EtcdWire Logging"),
@@ -207,13 +216,10 @@ let tests: KeyValuePairs<String, [Module]> = [
             "Domain EmbeddedStore EtcdAPI EtcdWire KubernetesStorage ObjectRecovery Platform Recovery Resources TestSupport",
             "WriteAheadLog YAML"),
         Module("ResourcesTests", "Domain ManifestGenerator Platform Resources YAML"),
-    ],
-    "Runtimes": [
         Module(
             "AgentsTests",
             "Agents BackupClients Backups Certificates ClusterState ControllerRuntime DisasterRecovery Domain EmbeddedStore",
             "EtcdAPI Operator PKI Platform Resources Runtimes TestSupport Logging"),
-        Module("RuntimesTests", "Domain Platform Runtimes TestSupport"),
     ],
     "Kubernetes": [
         Module("FakeKubernetes", "KubernetesClient Platform YAML"),
@@ -230,7 +236,7 @@ let tests: KeyValuePairs<String, [Module]> = [
             "WriteAheadLog YAML"),
         Module("TestSupport", "Platform"),
         Module("LinearizabilityTests", "EtcdWire Linearizability Platform Store", exclude: ["Histories"]),
-        Module("SimulationTests", "ControllerRuntime Domain Operator Platform Resources Simulation TestSupport"),
+        Module("SimulationTests", "ClusterState ControllerRuntime Domain Operator Platform Resources Simulation TestSupport"),
     ],
     "CLI": [
         Module(
@@ -287,7 +293,7 @@ let isUnoptimised = Context.environment["QUORATE_UNOPTIMISED"] != nil
 /// as long to compile.
 let hotModules = names(
     "Platform YAML EtcdWire Digests Bolt WriteAheadLog Raft Linearizability Store HTTPServer EmbeddedStore WALArchive Recovery",
-    "Backups Codecs MemberCore Member Simulation KubernetesStorage ObjectRecovery FakeBackupStore",
+    "Backups Codecs MemberConfig MemberCore Member Simulation KubernetesStorage ObjectRecovery FakeBackupStore",
     "TidyTests EtcdWireTests BoltTests WriteAheadLogTests StoreTests EmbeddedStoreTests S3Tests")
 
 let products: [Product] = [

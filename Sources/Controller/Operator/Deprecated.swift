@@ -3,10 +3,12 @@ public import Backups
 public import ControllerRuntime
 public import EtcdAPI
 public import Logging
+@_exported public import MemberAccess
 @_exported public import Planning
 public import Platform
 public import Resources
 public import Runtimes
+@_exported public import StateStore
 @_exported public import WALArchive
 
 @_exported public import struct Backups.ArchiveObservation

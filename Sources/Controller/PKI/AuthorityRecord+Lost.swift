@@ -1,4 +1,4 @@
-package import Operator
+package import StateStore
 
 // The key file may be lost together with the controller's memory. Then nothing can be issued by the old authority. Its members
 // still run with certificates by it, and one of those is on this machine: with that one the controller calls them until they

@@ -1,7 +1,7 @@
 internal import Certificates
 package import ClusterState
 package import EtcdAPI
-internal import Operator
+internal import MemberAccess
 package import Platform
 package import Resources
 

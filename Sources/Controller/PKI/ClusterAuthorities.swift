@@ -2,10 +2,11 @@ internal import Certificates
 package import ClusterState
 internal import ControllerRuntime
 package import EtcdAPI
-internal import Operator
+internal import MemberAccess
 package import Platform
 package import Resources
 internal import Runtimes
+internal import StateStore
 internal import Synchronization
 
 /// Makes certificate authorities for clusters, keeps them in the controller's store, and issues certificates by them.

@@ -1,7 +1,7 @@
 internal import Certificates
 package import ClusterState
-package import Operator
 package import Resources
+package import StateStore
 
 /// A copy of a cluster's CAs and former root passwords that outlives the controller's store, with its secrets in plaintext.
 package protocol KeysBackup: Sendable {

@@ -1,5 +1,5 @@
 internal import Glibc
-internal import MemberCore
+internal import MemberConfig
 
 /// How an etcd was started that runs on this machine, whoever did it: read from `/proc`.
 struct FoundCommand: Sendable, Hashable {

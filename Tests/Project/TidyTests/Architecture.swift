@@ -1,9 +1,9 @@
 /// The rules of `docs/internals/architecture.md` that a test can check.
 enum Architecture {
-    /// A module imports only from layers with the same or a lower rank. SwiftPM rejects cycles between modules.
+    /// A module imports only from its own layer and those with a lower rank. SwiftPM rejects cycles between modules.
     static let ranks: [String: Int] = [
-        "Base": 0, "Etcd": 1, "Backup": 2, "Controller": 3, "Runtimes": 3, "Kubernetes": 4, "Testing": 4, "CLI": 5,
-        "Deprecated": 6,
+        "Base": 0, "Etcd": 1, "Backup": 2, "Runtimes": 3, "Controller": 4, "Kubernetes": 5, "Testing": 6, "CLI": 7,
+        "Deprecated": 8,
     ]
 
     /// The controller sees a cluster only through etcd's API and its disk formats, whatever the engine.
@@ -18,10 +18,16 @@ enum Architecture {
         "Simulation": ["EtcdClient", "KubernetesClient"], "Drills": ["EtcdClient", "KubernetesClient"],
     ]
 
+    /// What a module must not depend on, even through other modules.
+    static let independent: [String: Set<String>] = [
+        "Planning": ["MemberCore", "Raft", "Store", "Bolt"], "Operator": ["MemberCore", "NIOCore"],
+        "PKI": ["Operator"], "Agents": ["Operator"],
+    ]
+
     /// The modules that may import FoundationEssentials.
     static let usesFoundation: Set<String> = [
         "ExternalBackups",
-        "Agents", "Certificates", "Codecs", "KubernetesOperator", "ObjectRecovery", "Operator", "Runtimes",
+        "Agents", "Certificates", "Codecs", "KubernetesOperator", "ObjectRecovery", "Operator", "Runtimes", "StateStore",
     ]
 
     /// Modules that come with the toolchain.

@@ -11,6 +11,16 @@ struct Manifest {
         }
     }
 
+    /// Everything that is built before a target.
+    func transitiveDependencies(of target: String) -> Set<String> {
+        var found: Set<String> = []
+        var pending = [target]
+        while let name = pending.popLast() {
+            pending += self.dependencies[name, default: []].filter { found.insert($0).inserted }
+        }
+        return found
+    }
+
     /// Whether a target names a module, or the product that it comes with.
     func offers(_ module: String, to target: String) -> Bool {
         let names = self.dependencies[target] ?? []

@@ -34,6 +34,20 @@ struct TidyTests {
         self.expect { Rules.layering($0, manifest: self.manifest, layers: layers) }
     }
 
+    @Test("Each layer has its own rank")
+    func ranks() {
+        #expect(Set(Architecture.ranks.values).count == Architecture.ranks.count)
+    }
+
+    @Test("No module has a forbidden dependency, even indirectly")
+    func indirectDependencies() {
+        #expect(self.manifest.transitiveDependencies(of: "quorate").contains("Raft"))
+        for (module, forbidden) in Architecture.independent {
+            let found = self.manifest.transitiveDependencies(of: module)
+            #expect(!found.isEmpty && found.isDisjoint(with: forbidden), "\(module): \(found.intersection(forbidden))")
+        }
+    }
+
     @Test("The executable has fewer than 100 lines")
     func executableSize() {
         let lines = self.files.filter { $0.isSwift && $0.module == "quorate" }.reduce(0) { $0 + $1.lines.count - 1 }

@@ -2,7 +2,7 @@ package import ClusterState
 package import EtcdAPI
 internal import EtcdWire
 internal import Planning
-package import Resources
+internal import Resources
 internal import Runtimes
 
 /// The outcome of an HTTP request to a member.
@@ -32,12 +32,6 @@ extension HTTPProbe {
         case .response, .certificateRejected, .failed: nil
         }
     }
-}
-
-/// Issues short-lived peer certificates with the CA of a cluster that is to be adopted, and stores nothing.
-package protocol TrialCertificateIssuer: Sendable {
-    /// - Returns: Nil if the spec names no CA.
-    func trialPeerCredentials(for cluster: EtcdCluster, hosts: [String]) async throws(ActionError) -> ClientCredentials?
 }
 
 extension LiveObserver {

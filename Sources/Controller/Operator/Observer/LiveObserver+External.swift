@@ -1,21 +1,12 @@
 internal import ExternalBackups
 internal import Backups
-package import ClusterState
-package import EtcdAPI
+internal import ClusterState
+internal import EtcdAPI
 internal import EtcdWire
-package import Platform
-package import Resources
+internal import Platform
+internal import Resources
 internal import Runtimes
 internal import WALArchive
-
-/// Reads the credentials of external clusters.
-package protocol ExternalCredentialsReader: Sendable {
-    /// Reads the files and Secrets of `spec.external` as they are now.
-    /// - Returns: Also when each certificate expires, by where it is stored.
-    func credentials(
-        _ spec: ExternalSpec, of cluster: EtcdCluster
-    ) async throws(ActionError) -> (credentials: ClientCredentials, expiry: [String: Timestamp])
-}
 
 extension LiveObserver {
     func observeExternal(_ spec: ExternalSpec, of cluster: EtcdCluster) async -> ObservedCluster {

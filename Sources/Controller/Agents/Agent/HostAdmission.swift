@@ -1,6 +1,6 @@
 public import ControllerRuntime
-internal import Operator
 public import Resources
+internal import StateStore
 
 /// Which machine an ``EtcdHost`` is about: the id that its agent made for its directory. A name and an address may pass to
 /// another machine.

@@ -1,9 +1,9 @@
 public import ControllerRuntime
 internal import Logging
-internal import Operator
 public import Platform
 internal import Resources
 public import Runtimes
+internal import StateStore
 internal import Synchronization
 
 /// Issues the certificates by which controllers and agents know each other.

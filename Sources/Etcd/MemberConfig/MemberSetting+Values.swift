@@ -84,7 +84,7 @@ func initialMembers(_ text: String) throws(MemberSetting.Expected) -> [MemberCon
 }
 
 /// The name that a slip of the hand may have turned into `word`; nil where none is near.
-func nearestName(_ word: String, in names: [String]) -> String? {
+package func nearestName(_ word: String, in names: [String]) -> String? {
     guard word.utf8.count <= 64 else { return nil }
     let most = max(1, min(3, word.utf8.count / 3))
     let near = names.map { (name: $0, slips: slips(Array(word.utf8), Array($0.utf8))) }.min { $0.slips < $1.slips }

@@ -1,4 +1,4 @@
-internal import MemberCore
+internal import MemberConfig
 internal import Testing
 
 @Suite("The settings of a running etcd")

@@ -1,5 +1,4 @@
-internal import Member
-internal import MemberCore
+internal import MemberConfig
 internal import Platform
 internal import Testing
 

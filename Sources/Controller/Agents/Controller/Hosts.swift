@@ -2,10 +2,10 @@ internal import ControllerRuntime
 public import Domain
 public import EtcdAPI
 public import Logging
-internal import Operator
 public import Platform
 internal import Resources
 public import Runtimes
+internal import StateStore
 internal import Synchronization
 
 /// Members on machines that joined, through the agents there: of clusters whose spec has `runtime.hosts`.

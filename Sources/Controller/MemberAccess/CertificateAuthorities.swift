@@ -122,3 +122,18 @@ public struct NoAuthorities: CertificateAuthorities {
     public func credentials(from files: CertificateFiles) throws(ActionError) -> ClientCredentials { throw Self.missing }
     public func expiry(of file: String) throws(ActionError) -> Timestamp { throw Self.missing }
 }
+
+/// Issues short-lived peer certificates with the CA of a cluster that is to be adopted, and stores nothing.
+package protocol TrialCertificateIssuer: Sendable {
+    /// - Returns: Nil if the spec names no CA.
+    func trialPeerCredentials(for cluster: EtcdCluster, hosts: [String]) async throws(ActionError) -> ClientCredentials?
+}
+
+/// Reads the credentials of external clusters.
+package protocol ExternalCredentialsReader: Sendable {
+    /// Reads the files and Secrets of `spec.external` as they are now.
+    /// - Returns: Also when each certificate expires, by where it is stored.
+    func credentials(
+        _ spec: ExternalSpec, of cluster: EtcdCluster
+    ) async throws(ActionError) -> (credentials: ClientCredentials, expiry: [String: Timestamp])
+}

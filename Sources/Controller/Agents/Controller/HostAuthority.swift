@@ -1,9 +1,9 @@
 internal import Certificates
 internal import ControllerRuntime
 public import EtcdAPI
-internal import Operator
 public import Platform
 public import Runtimes
+internal import StateStore
 internal import Synchronization
 
 /// The authority by which controllers and the agents of other machines know each other, in the controllers' store. Its key is

@@ -55,7 +55,7 @@ extension MemberSettings {
 
 extension MemberConfiguration {
     /// What etcd 3.6 calls its experiments, and whether the member does it.
-    var features: [(name: String, isOn: Bool)] {
+    package var features: [(name: String, isOn: Bool)] {
         [
             ("CompactHashCheck", false), ("InitialCorruptCheck", self.initialCorruptCheck),
             ("LeaseCheckpoint", self.leaseCheckpoint), ("LeaseCheckpointPersist", self.leaseCheckpoint),

@@ -1,9 +1,9 @@
 public import ControllerRuntime
 internal import Logging
-internal import Operator
 internal import Platform
 internal import Resources
 public import Runtimes
+internal import StateStore
 internal import Synchronization
 
 /// A cluster's record, and when each machine was last given it, as an uptime.

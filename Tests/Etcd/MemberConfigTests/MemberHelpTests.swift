@@ -1,6 +1,6 @@
 import Testing
 
-@testable import MemberCore
+@testable import MemberConfig
 
 @Suite struct MemberHelpTests {
     @Test("The help lists exactly the flags that have an effect")
