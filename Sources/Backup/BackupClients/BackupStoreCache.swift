@@ -69,7 +69,7 @@ package final class BackupStoreCache: BackupStores {
         if let known, let place = buckets[known] { return place }
         let parts = uri.split(separator: "/", maxSplits: 3, omittingEmptySubsequences: false)
         guard parts.count >= 3, parts[0] == "s3:", parts[1].isEmpty, !parts[2].isEmpty else {
-            throw BackupError(.refused, "\(uri): expected s3://BUCKET/NAME")
+            throw BackupError(.refused, at: uri, "expected s3://BUCKET/NAME")
         }
         // Another part of a bucket that a spec names is reached in the same way, but not with one namespace's keys.
         let same = buckets.sorted { $0.key < $1.key }.map(\.value).first {

@@ -22,13 +22,13 @@ public struct SnapshotLocation: Sendable, Hashable {
         if let kind = BucketKind(uri: text) {
             let uri = try Self.inBucket(text)
             guard uri.dropFirst(kind.uriPrefix.count).contains("/") else {
-                throw BackupError(.refused, "\(text): names a bucket and no file in it: \(kind.uriPrefix)BUCKET/NAME.snapshot")
+                throw BackupError(.refused, at: text, "names a bucket and no file in it: \(kind.uriPrefix)BUCKET/NAME.snapshot")
             }
             return SnapshotLocation(path: uri)
         }
         guard let path = try Self.path(of: text) else { return SnapshotLocation(path: try Self.checked(text[...], text)) }
         guard path.hasPrefix("/") else {
-            throw BackupError(.refused, "\(text): a file URI names an absolute path of this host: file:///…")
+            throw BackupError(.refused, at: text, "a file URI names an absolute path of this host: file:///…")
         }
         return SnapshotLocation(path: try Self.checked(path[...], text))
     }
@@ -39,15 +39,16 @@ public struct SnapshotLocation: Sendable, Hashable {
         let scheme = text[..<colon].lowercased()
         guard scheme == "file" else {
             throw BackupError(
-                .refused, "\(text): snapshots are read from paths, file:// and \(BucketKind.uriPrefixes), not from \(scheme)://"
+                .refused, at: text,
+                "snapshots are read from paths, file:// and \(BucketKind.uriPrefixes), not from \(scheme)://"
             )
         }
         var rest = text[colon...].dropFirst(3)
         if rest.hasPrefix("localhost/") { rest = rest.dropFirst("localhost".count) }
         let (decoded, isValid) = PercentEncoding.decode(rest.utf8)
-        guard isValid else { throw BackupError(.refused, "\(text): % must be followed by two hexadecimal digits") }
+        guard isValid else { throw BackupError(.refused, at: text, "% must be followed by two hexadecimal digits") }
         guard let path = String(validating: decoded, as: UTF8.self) else {
-            throw BackupError(.refused, "\(text): the path is not valid UTF-8")
+            throw BackupError(.refused, at: text, "the path is not valid UTF-8")
         }
         return path
     }
@@ -61,7 +62,7 @@ public struct SnapshotLocation: Sendable, Hashable {
     /// in URIs of buckets nothing is percent-encoded.
     public static func inBucket(_ text: String) throws(BackupError) -> String {
         guard let scheme = BucketKind(uri: text)?.uriPrefix else {
-            throw BackupError(.refused, "\(text): expected a URI that begins with \(BucketKind.uriPrefixes)")
+            throw BackupError(.refused, at: text, "expected a URI that begins with \(BucketKind.uriPrefixes)")
         }
         var parts = text.dropFirst(scheme.count).split(separator: "/", omittingEmptySubsequences: false)[...]
         let (bucket, time) = Self.splitBucket(parts.popFirst() ?? "")
@@ -69,12 +70,13 @@ public struct SnapshotLocation: Sendable, Hashable {
         guard !bucket.isEmpty, bucket.utf8.allSatisfy(self.isOfBucketName), bucket != ".", bucket != ".." else {
             throw BackupError(
                 .refused,
-                "\(text): \(scheme) must be followed by a bucket's name: letters, digits, \"-\", \".\" and \"_\""
+                at: text,
+                "\(scheme) must be followed by a bucket's name: letters, digits, \"-\", \".\" and \"_\""
                     + (bucket.contains("@") ? ". To read it as it was: \(scheme)BUCKET@2026-11-22T14:03:22Z/PREFIX" : ""))
         }
         while parts.last?.isEmpty == true { parts.removeLast() }
         for part in parts where ["", ".", ".."].contains(part) {
-            throw BackupError(.refused, "\(text): expected a name between two \"/\", not \"\(part)\"")
+            throw BackupError(.refused, at: text, "expected a name between two \"/\", not \"\(part)\"")
         }
         let uri = scheme + ([bucket + (time.map(Self.timeSuffix) ?? "")[...]] + parts).joined(separator: "/")
         guard !uri.utf8.contains(where: { $0 < 0x20 || $0 == 0x7F }), uri.utf8.count <= 1024 else {

@@ -271,11 +271,20 @@ public struct BackupError: Error, Hashable, CustomStringConvertible {
     public var isLasting: Bool
     /// Whether a write on this host failed for lack of space. No backup may be skipped because of that.
     package var isOutOfSpace = false
+    /// The file or store that the error is about, and the message without it; nil unless they were given separately.
+    private(set) var path: String?
+    private(set) var cause: String?
 
     public init(_ code: Code, _ message: String, isLasting: Bool = false) {
         self.code = code
         self.message = message
         self.isLasting = isLasting
+    }
+
+    package init(_ code: Code, at path: String, _ cause: String, isLasting: Bool = false) {
+        self.init(code, "\(path): \(cause)", isLasting: isLasting)
+        self.path = path
+        self.cause = cause
     }
 
     /// Whether it is of no use to wait: a person has to do what the message says.

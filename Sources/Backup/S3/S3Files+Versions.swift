@@ -67,7 +67,7 @@ extension S3Files {
             guard let page = response.document, response.code.isEmpty || hasPlainRoot else {
                 throw self.client.error(request, response, .unavailable)
             }
-            guard page["Contents"] == nil else { throw BackupError(.refused, "\(self.uri): the store does not list versions") }
+            guard page["Contents"] == nil else { throw BackupError(.refused, at: self.uri, "the store does not list versions") }
             for element in page.children where ["Version", "DeleteMarker"].contains(element.name) {
                 guard var version = ObjectVersion(element) else { throw self.client.error(request, response, .unavailable) }
                 guard let file = self.ours([version.file]).first else { continue }
@@ -90,7 +90,7 @@ extension S3Files {
                 : [("key-marker", "NextKeyMarker"), ("version-id-marker", "NextVersionIdMarker")]
             let next = names.map { page[$0.element] ?? "" }
             guard next != marker, !next[0].isEmpty else {
-                throw BackupError(.unavailable, "\(self.uri): LIST of versions: the store keeps returning the same page")
+                throw BackupError(.unavailable, at: self.uri, "LIST of versions: the store keeps returning the same page")
             }
             marker = next
             request.query = query + zip(names.map(\.parameter), next).filter { !$0.1.isEmpty }

@@ -60,7 +60,7 @@ public final class S3Files: BackupFiles {
     /// The whole name of a file in the bucket.
     func key(_ name: String) throws(BackupError) -> String {
         guard isFileName(name) else {
-            throw BackupError(.refused, "\(self.uri): \(name.debugDescription) is not a file's name")
+            throw BackupError(.refused, at: self.uri, "\(name.debugDescription) is not a file's name")
         }
         return self.client.place.key(name)
     }
@@ -116,7 +116,7 @@ public final class S3Files: BackupFiles {
             }
             guard take(page), let next = page.next else { return }
             guard next != token else {
-                throw BackupError(.unavailable, "\(self.uri): LIST: the store keeps returning the same page")
+                throw BackupError(.unavailable, at: self.uri, "LIST: the store keeps returning the same page")
             }
             token = next
         }
@@ -162,7 +162,7 @@ public final class S3Files: BackupFiles {
         response = try self.client.call(request, accepting: ["NoSuchKey"])
         if response.code == "NoSuchKey" { return nil }
         guard let size = response.headers["content-length"].flatMap({ Int64($0) }), size >= 0 else {
-            throw BackupError(.unavailable, "\(self.client.uri(request.key)): HEAD: the store's response has no size")
+            throw BackupError(.unavailable, at: self.client.uri(request.key), "HEAD: the store's response has no size")
         }
         return try self.file(name, size, response)
     }
@@ -170,7 +170,7 @@ public final class S3Files: BackupFiles {
     /// What an answer says of a file.
     func file(_ name: String, _ size: Int64, _ response: S3Response) throws(BackupError) -> BackupFile {
         guard let tag = response.tag ?? response.document?["ETag"].map(unquoted), !tag.isEmpty else {
-            throw BackupError(.unavailable, "\(self.uri)/\(name): the store's response has no ETag")
+            throw BackupError(.unavailable, at: "\(self.uri)/\(name)", "the store's response has no ETag")
         }
         let modified = response.headers["last-modified"].flatMap { Timestamp(httpDate: $0) } ?? response.date ?? self.client.now
         return BackupFile(name: name, size: size, modified: modified.wholeSeconds, tag: tag)
@@ -198,7 +198,7 @@ public final class S3Files: BackupFiles {
         _ name: String, at offset: Int64, count: Int, tag: String?, version: ObjectVersion? = nil
     ) throws(BackupError) -> (bytes: [UInt8], isProven: Bool) {
         guard offset >= 0, count >= 0 else {
-            throw BackupError(.refused, "\(self.uri)/\(name): no \(count) bytes can be read at \(offset)")
+            throw BackupError(.refused, at: "\(self.uri)/\(name)", "no \(count) bytes can be read at \(offset)")
         }
         var (bytes, isProven): ([UInt8], Bool) = ([], tag != nil)
         while bytes.count < count {
@@ -258,7 +258,7 @@ public final class S3Files: BackupFiles {
         }
         throw BackupError(
             .unavailable,
-            "\(self.client.uri(request.key)): GET: asked for \(count) bytes at \(offset), got \(response.body.count) others"
+            at: self.client.uri(request.key), "GET: asked for \(count) bytes at \(offset), got \(response.body.count) others"
         )
     }
 
@@ -267,7 +267,7 @@ public final class S3Files: BackupFiles {
         var request = S3Request(method: "PUT", key: try self.key(name), body: body, right: "s3:PutObject")
         let support = try self.conditions.support(of: condition)
         let what = condition == .absent ? "it already exists" : "it was changed concurrently"
-        let conflict = BackupError(.conflict, "\(self.client.uri(request.key)): PUT: \(what)")
+        let conflict = BackupError(.conflict, at: self.client.uri(request.key), "PUT: \(what)")
         // Without the store's help the check is not atomic; see ``limitation``.
         if support == .missing, try self.stat(name).map({ PutCondition.unchanged($0.tag) }) ?? .absent != condition {
             throw conflict

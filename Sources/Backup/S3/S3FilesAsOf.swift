@@ -35,7 +35,7 @@ package final class S3FilesAsOf: BackupFiles {
             if isNewer, version.file.modified <= self.time { chosen[version.file.name] = version }
         }
         guard self.time <= self.bucket.client.now else {
-            throw BackupError(.refused, "\(self.uri): that time is in the future")
+            throw BackupError(.refused, at: self.uri, "that time is in the future")
         }
         let needed = folders.filter { folder in
             guard let segment = S3Files.segment(ofFolder: folder),
@@ -64,7 +64,7 @@ package final class S3FilesAsOf: BackupFiles {
 
     package func read(_ name: String, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
         guard let version = try self.folder(FileName(name).folder).files[name] else {
-            throw BackupError(.notFound, "\(self.uri)/\(name): there was no such file at that time")
+            throw BackupError(.notFound, at: "\(self.uri)/\(name)", "there was no such file at that time")
         }
         return try self.bucket.read(name, version: version, at: offset, count: count)
     }
@@ -82,5 +82,5 @@ package final class S3FilesAsOf: BackupFiles {
         throw self.readOnly
     }
 
-    private var readOnly: BackupError { BackupError(.refused, "\(self.uri): an earlier state of a bucket is read-only") }
+    private var readOnly: BackupError { BackupError(.refused, at: self.uri, "an earlier state of a bucket is read-only") }
 }

@@ -169,10 +169,9 @@ package enum ControllerLog {
             else { return nil }
             let isWarning = ["warning", "error", "critical"].contains(node["level"]?.string)
             if let why = node["why"]?.string { return .init(time: when, action: message, why: why, isWarning: isWarning) }
-            // Events are logged as `MemberAdded: orders-4 joined as a learner.`
-            guard let colon = message.firstRange(of: ": "), !message[..<colon.lowerBound].contains(" ") else { return nil }
-            let reason = String(message[..<colon.lowerBound])
-            return .init(time: when, action: reason, why: String(message[colon.upperBound...]), isWarning: isWarning)
+            // The reason of an event is one word, which its line repeats: `MemberAdded: orders-4 joined as a learner.`
+            guard let reason = node["reason"]?.string, !reason.contains(" ") else { return nil }
+            return .init(time: when, action: reason, why: String(message.trimmingPrefix("\(reason): ")), isWarning: isWarning)
         }
     }
 }

@@ -48,7 +48,8 @@ struct RecoveryAudit: Sendable {
     private func record(_ reason: String, _ message: String, _ cluster: EtcdCluster, isWarning: Bool = false) async {
         let metadata = cluster.metadata
         self.logger.notice(
-            "\(reason): \(message)", metadata: ["cluster": "\(metadata.name)", "namespace": "\(metadata.namespace)"])
+            "\(reason): \(message)",
+            metadata: ["cluster": "\(metadata.name)", "namespace": "\(metadata.namespace)", "reason": "\(reason)"])
         var event = Event(
             regarding: "\(EtcdCluster.kind)/\(metadata.name)", type: isWarning ? .warning : .normal, reason: reason,
             message: message,

@@ -385,7 +385,7 @@ public final class ClusterReconciler: Sendable {
             message: draft.message, time: self.clock.now())
         event.uid = cluster.metadata.uid
         let level: Logger.Level = draft.type == .warning ? .warning : .info
-        self.log.log(level: level, "\(draft.reason): \(draft.message)", metadata: .cluster(cluster))
+        self.log.log(level: level, "\(draft.reason): \(draft.message)", metadata: .cluster(cluster, reason: draft.reason))
         await self.events.record(event, namespace: cluster.metadata.namespace, series: draft.series)
     }
 

@@ -8,4 +8,9 @@ extension Logger.Metadata {
     }
 
     static func cluster(_ cluster: EtcdCluster) -> Self { .cluster(cluster.metadata.name, in: cluster.metadata.namespace) }
+
+    /// The fields of a line `REASON: MESSAGE`, which reports an event or a problem.
+    static func cluster(_ cluster: EtcdCluster, reason: String) -> Self {
+        Self.cluster(cluster).merging(["reason": .string(reason)]) { $1 }
+    }
 }

@@ -38,14 +38,13 @@ final class ProblemLog: Sendable {
         let due = all.filter { $0.begins.map { $0 <= now } ?? true }
         let entry = Entry(
             conditions: conditions, logged: Set(due.map(\.what)), nextAt: all.compactMap(\.begins).filter { $0 > now }.min())
-        let metadata: Logger.Metadata = .cluster(cluster)
         for problem in due where last?.logged.contains(problem.what) != true {
             if events.contains(where: { $0.type == .warning && $0.message == problem.message }) { continue }
             let remedy = problem.remedy.isEmpty ? "" : " (\(problem.remedy))"
-            self.log.warning("\(problem.what): \(problem.message)\(remedy)", metadata: metadata)
+            self.log.warning("\(problem.what): \(problem.message)\(remedy)", metadata: .cluster(cluster, reason: problem.what))
         }
         for name in (last?.logged ?? []).subtracting(entry.logged).sorted() where cluster.metadata.deletionTimestamp == nil {
-            self.log.info("No longer reported: \(name)", metadata: metadata)
+            self.log.info("No longer reported: \(name)", metadata: .cluster(cluster))
         }
         self.entries.withLock { $0[cluster.storeKey] = entry }
     }

@@ -71,7 +71,7 @@ final class BucketFiles: BackupFiles, BackupStores {
             state.reads.append((name, range))
             return Array(bytes[range])
         }
-        guard let bytes else { throw BackupError(.notFound, "\(self.uri)/\(name): there is no such file") }
+        guard let bytes else { throw BackupError(.notFound, at: "\(self.uri)/\(name)", "there is no such file") }
         return bytes
     }
 
@@ -87,7 +87,7 @@ final class BucketFiles: BackupFiles, BackupStores {
 
     func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String) {
         guard uri == self.uri || uri.hasPrefix("\(self.uri)/") else {
-            throw BackupError(.refused, "\(uri): no such bucket is described")
+            throw BackupError(.refused, at: uri, "no such bucket is described")
         }
         return (self, String(uri.dropFirst(self.uri.count + 1)))
     }

@@ -93,7 +93,7 @@ package final class MemoryFiles: BackupFiles {
     package func read(_ name: String, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
         try self.call(.read, name) { state throws(BackupError) in
             guard let bytes = state.files[name]?.bytes else { throw self.missing(name) }
-            guard state.files[name]?.info.coldStorageClass == nil else { throw BackupError(.refused, "\(name): is archived") }
+            guard state.files[name]?.info.coldStorageClass == nil else { throw BackupError(.refused, at: name, "is archived") }
             guard offset >= 0, offset < bytes.count, count > 0 else { return [] }
             return Array(bytes[Int(offset)...].prefix(count))
         }
@@ -157,7 +157,7 @@ package final class MemoryFiles: BackupFiles {
     // MARK: Helpers
 
     private func missing(_ name: String) -> BackupError {
-        BackupError(.notFound, "\(self.uri)/\(name): there is no such file")
+        BackupError(.notFound, at: "\(self.uri)/\(name)", "there is no such file")
     }
 
     private func store(
@@ -165,7 +165,7 @@ package final class MemoryFiles: BackupFiles {
     ) throws(BackupError) -> BackupFile {
         _ = try FileName(checking: name)
         guard !state.files.keys.contains(where: { $0.hasPrefix("\(name)/") || name.hasPrefix("\($0)/") }) else {
-            throw BackupError(.refused, "\(self.uri)/\(name): one file's name would be the folder of another's")
+            throw BackupError(.refused, at: "\(self.uri)/\(name)", "one file's name would be the folder of another's")
         }
         let present = state.files[name]?.info.tag
         let isMet =
@@ -174,7 +174,7 @@ package final class MemoryFiles: BackupFiles {
             case .absent: present == nil
             case .unchanged(let tag): present == tag
             }
-        guard isMet else { throw BackupError(.conflict, "\(self.uri)/\(name): was written by another writer") }
+        guard isMet else { throw BackupError(.conflict, at: "\(self.uri)/\(name)", "was written by another writer") }
         state.count += 1
         let info = BackupFile(name: name, size: Int64(bytes.count), modified: state.now, tag: "\"\(state.count)\"")
         state.files[name] = File(bytes: bytes, info: info)
@@ -190,10 +190,10 @@ package final class MemoryFiles: BackupFiles {
         }
         // Asked without the lock, so that it may use the store itself.
         let fault = decide?(operation, name)
-        if case .refusal(let code) = fault { throw BackupError(code, "\(self.uri)/\(name): \(operation): was refused") }
+        if case .refusal(let code) = fault { throw BackupError(code, at: "\(self.uri)/\(name)", "\(operation): was refused") }
         let result = self.state.withLock { state in Result { () throws(BackupError) in try work(&state) } }
         if fault == .lostAnswer {
-            throw BackupError(.unavailable, "\(self.uri)/\(name): \(operation): no answer came")
+            throw BackupError(.unavailable, at: "\(self.uri)/\(name)", "\(operation): no answer came")
         }
         return try result.get()
     }

@@ -144,7 +144,7 @@ private final class DirectoryBucket: BackupFiles, BackupStores {
             state.reads.append((name, offset..<offset + Int64(count)))
             return state.refusal
         }
-        if let refusal { throw BackupError(refusal, "\(self.uri)/\(name): the key may not read this") }
+        if let refusal { throw BackupError(refusal, at: "\(self.uri)/\(name)", "the key may not read this") }
         return try self.onDisk { () throws(DiskError) in
             try self.disk.open("\(self.path)/\(name)", .read).read(at: offset, count: count)
         }

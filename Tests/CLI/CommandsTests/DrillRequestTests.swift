@@ -51,7 +51,8 @@ import Testing
         let log = """
             {"level":"info","ts":"2026-12-18T05:13:36.000Z","logger":"q","msg":"Stop a","cluster":"a","why":"early"}
             {"level":"info","ts":"2026-12-18T05:13:37.100Z","logger":"q","msg":"Start a","cluster":"a","why":"It is down."}
-            {"level":"warning","ts":"2026-12-18T05:13:38.000Z","logger":"q","msg":"QuorumLost: 1 of 3","cluster":"orders"}
+            {"level":"warning","ts":"2026-12-18T05:13:38.000Z","msg":"QuorumLost: 1 of 3","cluster":"a","reason":"QuorumLost"}
+            {"level":"info","ts":"2026-12-18T05:13:38.500Z","logger":"q","msg":"Note: not an event","cluster":"a"}
             {"level":"info","ts":"2026-12-18T05:13:39.000Z","logger":"q","msg":"listening","address":"unix:/x"}
             no json
             """

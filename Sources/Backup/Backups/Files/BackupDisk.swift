@@ -321,8 +321,7 @@ extension DiskError {
             case .incomplete, .damaged, .disk: error.isOutOfSpace ? ENOSPC : EIO
             }
         // Whoever prints this names the path already.
-        let place = "\(path): "
-        let reason = error.message.hasPrefix(place) ? String(error.message.dropFirst(place.count)) : error.message
+        let reason = (error.path == path ? error.cause : nil) ?? error.message
         self.init(operation: operation, path: path, code: code, reason: reason)
     }
 

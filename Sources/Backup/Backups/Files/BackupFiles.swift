@@ -112,7 +112,7 @@ extension BackupFiles {
 extension BackupError {
     /// A file is not the one any more of which the first part was read.
     public static func changed(_ uri: String) -> BackupError {
-        BackupError(.conflict, "\(uri): the file was changed or removed while it was read; try again")
+        BackupError(.conflict, at: uri, "the file was changed or removed while it was read; try again")
     }
 }
 

@@ -33,7 +33,7 @@ final class S3Client: Sendable {
         let configured = files.variable("AWS_REGION") ?? files.variable("AWS_DEFAULT_REGION") ?? profile.region
         let region = place.region.isEmpty ? configured ?? "us-east-1" : place.region
         guard isRegion(region) else {
-            throw BackupError(.refused, "\(place.uri): the region is not a name such as eu-central-1: \(region.prefix(40))")
+            throw BackupError(.refused, at: place.uri, "the region is not a name such as eu-central-1: \(region.prefix(40))")
         }
         let address = try S3Address(of: place, region: region, environment: environment, profile: profile)
         self.place = place
@@ -73,7 +73,7 @@ final class S3Client: Sendable {
             switch try self.send(request, hashes, credentials) {
             case .failure(let problem) where problem.isUntrusted:
                 let host = self.state.withLock { $0.address.host }
-                throw BackupError(.denied, "\(self.uri(request.key)): \(request.action): \(host): \(problem.reason)")
+                throw BackupError(.denied, at: self.uri(request.key), "\(request.action): \(host): \(problem.reason)")
             case .failure(let problem):
                 (error, isDoubtful, asked) = (self.error(request, problem), true, nil)
             case .success(let response):
@@ -180,7 +180,7 @@ extension S3Client {
     func error(_ request: S3Request, _ silence: S3TransportError) -> BackupError {
         let host = self.state.withLock { $0.address.host }
         let reason = "\(host) does not respond: \(silence.reason)"
-        return BackupError(.unavailable, "\(self.uri(request.key)): \(request.action): \(reason)")
+        return BackupError(.unavailable, at: self.uri(request.key), "\(request.action): \(reason)")
     }
 
     /// Names the action, the file, and what to do.
@@ -189,7 +189,7 @@ extension S3Client {
             response.code == "Status\(response.status)" ? "\(response.status)" : "\(response.status) \(response.code)"
         let remedy = self.remedy(request, response)
         return BackupError(
-            code, "\(self.uri(request.key)): \(request.action): \(answered): \(remedy)",
+            code, at: self.uri(request.key), "\(request.action): \(answered): \(remedy)",
             isLasting: response.code == "NoSuchBucket")
     }
 

@@ -21,7 +21,7 @@ struct ProfileSettings: Sendable {
             profiles = try files.profiles(in: named.map { [$0] } ?? files.profilePaths())
         } catch {
             if !place.endpoint.isEmpty || ProfileSettings().endpoint(of: "s3", environment: files.environment) != nil { return }
-            throw BackupError(.denied, "\(place.uri): \(error)")
+            throw BackupError(.denied, at: place.uri, "\(error)")
         }
         let profile = profiles.all[files.profileName] ?? [:]
         self.region = profile["region"]

@@ -91,7 +91,7 @@ final class S3Identity: Sendable {
         do {
             return try CredentialChain(place: self.place, readSecret: self.readSecret, services: services).resolve()
         } catch let error as CredentialsError {
-            throw BackupError(error.isTransient ? .unavailable : .denied, "\(self.place.uri): \(error)")
+            throw BackupError(error.isTransient ? .unavailable : .denied, at: self.place.uri, "\(error)")
         } catch {
             throw BackupError(wrapping: error)
         }
@@ -107,7 +107,7 @@ final class S3Identity: Sendable {
         var authorities: [UInt8]
         do throws(BackupError) {
             guard let text = try readSecret(name)["ca.crt"], text.contains("-----BEGIN CERTIFICATE-----") else {
-                throw BackupError(.denied, "\(self.place.uri): \(name) needs the key ca.crt, with certificates in PEM")
+                throw BackupError(.denied, at: self.place.uri, "\(name) needs the key ca.crt, with certificates in PEM")
             }
             authorities = Array(text.utf8)
         } catch {
@@ -137,7 +137,7 @@ final class S3Identity: Sendable {
             }
             return bytes
         } catch {
-            throw BackupError(.unavailable, "\(self.place.uri): \(error)")
+            throw BackupError(.unavailable, at: self.place.uri, "\(error)")
         }
     }
 }

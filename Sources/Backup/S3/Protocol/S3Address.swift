@@ -37,14 +37,15 @@ struct S3Address: Sendable, Hashable {
             let source = isNamed ? "the endpoint" : configured?.source ?? "the endpoint"
             throw BackupError(
                 .refused,
-                "\(place.uri): \(source) is \"\(Self.printable(endpoint))\"; expected one such as https://s3.example.com:9000")
+                at: place.uri, "\(source) is \"\(Self.printable(endpoint))\"; expected one such as https://s3.example.com:9000")
         }
         self.scheme = parsed.scheme
         self.host = parsed.host
         if parsed.scheme == "http", !isNamed, !Self.isLoopback(parsed.name) {
             throw BackupError(
                 .refused,
-                "\(place.uri): \(configured?.source ?? "") is \(endpoint), which is not encrypted; use https, or give the "
+                at: place.uri,
+                "\(configured?.source ?? "") is \(endpoint), which is not encrypted; use https, or give the "
                     + "endpoint in the spec or with --s3-endpoint"
             )
         }
@@ -52,7 +53,7 @@ struct S3Address: Sendable, Hashable {
         if place.addressing == nil, parsed.name.hasPrefix("\(place.bucket).s3") {
             throw BackupError(
                 .refused,
-                "\(place.uri): the endpoint \(endpoint) contains the bucket's name; remove \"\(place.bucket).\" from it")
+                at: place.uri, "the endpoint \(endpoint) contains the bucket's name; remove \"\(place.bucket).\" from it")
         }
         // A certificate for *.s3.… does not cover a name with further dots.
         let addressing = place.addressing ?? (isAWS && !place.bucket.contains(".") ? .host : .path)
@@ -85,7 +86,8 @@ struct S3Address: Sendable, Hashable {
         guard place.prefix.isEmpty || isFileName(place.prefix) else {
             throw BackupError(
                 .refused,
-                "s3://\(place.bucket): the prefix \"\(Self.printable(place.prefix))\" is not valid; expected one like "
+                at: "s3://\(place.bucket)",
+                "the prefix \"\(Self.printable(place.prefix))\" is not valid; expected one like "
                     + "backups/etcd"
             )
         }

@@ -98,7 +98,7 @@ extension ArchivePiece {
     /// - Parameter path: Where the bytes are from, for errors.
     public init(decoding bytes: [UInt8], of path: String) throws(BackupError) {
         guard let end = bytes.prefix(Self.maximumHead).firstIndex(of: UInt8(ascii: "\n")) else {
-            throw BackupError(.damaged, "\(path): is not a piece of a WAL archive: it does not start with a line of JSON")
+            throw BackupError(.damaged, at: path, "is not a piece of a WAL archive: it does not start with a line of JSON")
         }
         let head = try SealedText.read(Array(bytes[...end]), of: path, isOneLine: true)
         let reader = FieldReader(object: head, path: path)
@@ -125,7 +125,7 @@ extension ArchivePiece {
         self.omitsRest = kind == Self.closingKind
         guard rest.isEmpty, try reader.text("sha256") == sha256(body) else {
             throw BackupError(
-                .damaged, "\(path): its \(body.count) bytes after byte \(end + 1) do not match its first line")
+                .damaged, at: path, "its \(body.count) bytes after byte \(end + 1) do not match its first line")
         }
     }
 }

@@ -190,7 +190,7 @@ final class SentArchive {
 
     private func read(_ name: String) throws(BackupError) -> [UInt8] {
         guard let bytes = try self.readIfThere(name) else {
-            throw BackupError(.notFound, "\(self.uri(name)): there is no such file")
+            throw BackupError(.notFound, at: self.uri(name), "there is no such file")
         }
         return bytes
     }
