@@ -101,8 +101,7 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module(
             "KubernetesOperator",
             "APIServer Agents Backups Certificates ClusterState ControllerRuntime Digests Domain EtcdAPI EtcdWire",
-            "KubernetesClient Operator PKI Planning Platform Resources Runtimes S3 YAML AsyncHTTPClient Logging NIOCore",
-            "NIOHTTP1 NIOPosix"),
+            "KubernetesClient Operator PKI Planning Platform Resources Runtimes S3 YAML Logging NIOCore NIOPosix"),
     ],
     "Testing": [
         Module("Linearizability", "EtcdWire"),
@@ -121,24 +120,30 @@ let sources: KeyValuePairs<String, [Module]> = [
             "Backups ClusterState Codecs Domain ExternalBackups HelperPrograms KubernetesStorage Platform Resources YAML"),
         Module(
             "ControllerService",
-            "APIServer Agents BackupClients Backups CMalloc Certificates ControllerRuntime DisasterRecovery Domain",
-            "EmbeddedStore EtcdAPI EtcdClient HTTPClients KubernetesOperator Operator PKI Platform Recovery Rendering",
-            "Resources Runtimes WALArchive YAML AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOSSL ServiceLifecycle UnixSignals"),
+            "APIClient APIServer Agents BackupClients Backups CMalloc Certificates ControllerRuntime DisasterRecovery Domain",
+            "EmbeddedStore EtcdAPI EtcdClient HTTPClients KubernetesClient KubernetesOperator Operator PKI Platform Recovery",
+            "Rendering Resources Runtimes WALArchive YAML AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOSSL ServiceLifecycle",
+            "UnixSignals"),
         Module(
-            "APIClient",
-            "Backups Certificates ControllerService Domain HTTPClients KubernetesOperator Platform Rendering Resources YAML",
-            "ArgumentParser AsyncHTTPClient NIOCore NIOHTTP1 NIOPosix NIOSSL"),
+            "APIClient", "Backups Certificates Domain EtcdAPI HTTPClients KubernetesClient Platform Rendering Resources YAML",
+            "ArgumentParser AsyncHTTPClient NIOCore NIOHTTP1 NIOPosix NIOSSL UnixSignals"),
         Module(
-            "DrillRuns",
-            "APIClient APIServer BackupClients Backups Certificates ClusterState ControllerRuntime ControllerService Domain",
-            "Drills EtcdAPI EtcdClient Operator Pages Platform Rendering Resources Runtimes YAML Logging"),
+            "DrillRuns", "APIClient APIServer BackupClients Backups Certificates ClusterState ControlPlane ControllerRuntime",
+            "ControllerService Domain Drills EtcdAPI EtcdClient EtcdWire ExternalBackups HTTPClients KubernetesStorage",
+            "OfflineBackups Operator Pages Platform Recovery Rendering Resources Runtimes YAML AsyncHTTPClient Logging",
+            "NIOCore NIOHTTP1 NIOPosix NIOSSL"),
+        Module(
+            "OfflineBackups",
+            "BackupHealth Backups ClusterState Codecs ControlPlane Domain ExternalBackups Operator Platform Recovery",
+            "Rendering Resources WALArchive YAML"),
+        Module("SupportBundle", "CZlib Domain Operator Platform Rendering Resources Runtimes YAML"),
         Module(
             "Commands",
-            "APIClient APIServer Adoption Agents BackupClients BackupHealth Backups CZlib Certificates ClusterState Codecs ControlPlane",
-            "ControllerRuntime ControllerService Domain DrillRuns Drills EtcdAPI EtcdClient EtcdWire ExternalBackups",
-            "HTTPClients HTTPServer KubernetesOperator KubernetesStorage Member MemberCore ObjectRecovery Operator PKI Pages",
-            "Planning Platform Recovery Rendering Resources Runtimes Simulation WALArchive YAML ArgumentParser",
-            "AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix NIOSSL ServiceLifecycle UnixSignals"),
+            "APIClient APIServer Adoption Agents BackupClients Backups Certificates ClusterState Codecs ControlPlane",
+            "ControllerService Domain DrillRuns Drills EtcdAPI EtcdClient EtcdWire ExternalBackups HTTPServer",
+            "KubernetesClient KubernetesOperator KubernetesStorage Member MemberCore ObjectRecovery OfflineBackups Operator",
+            "PKI Pages Planning Platform Recovery Rendering Resources Runtimes Simulation SupportBundle WALArchive YAML",
+            "ArgumentParser AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix ServiceLifecycle UnixSignals"),
         Module("quorate", "Commands"),
     ],
     "Deprecated": [
@@ -226,9 +231,9 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("KubernetesClientTests", "FakeKubernetes KubernetesClient Platform TestSupport YAML"),
         Module(
             "KubernetesOperatorTests",
-            "APIServer Agents Certificates ClusterState Commands ControllerRuntime ControllerTestSupport Domain EmbeddedStore",
-            "EtcdAPI EtcdWire FakeKubernetes KubernetesClient KubernetesOperator ManifestGenerator Operator PKI Planning",
-            "Platform Resources Runtimes TestSupport YAML Logging", exclude: ["Stored"]),
+            "APIServer Agents Certificates ClusterState ControllerRuntime ControllerTestSupport Domain EmbeddedStore EtcdAPI",
+            "EtcdWire FakeKubernetes KubernetesClient KubernetesOperator ManifestGenerator Operator PKI Planning Platform",
+            "Resources Runtimes TestSupport YAML Logging", exclude: ["Stored"]),
     ],
     "Testing": [
         Module(
@@ -239,13 +244,18 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("SimulationTests", "ClusterState ControllerRuntime Domain Operator Platform Resources Simulation TestSupport"),
     ],
     "CLI": [
+        Module("AdoptionTests", "Adoption CLITestSupport Domain EtcdAPI EtcdWire Resources Runtimes"),
+        Module("CLITestSupport", "Domain EtcdAPI EtcdWire Platform Rendering Resources"),
+        Module("OfflineBackupsTests", "Domain OfflineBackups Platform Recovery Rendering TestSupport"),
+        Module("RenderingTests", "CLITestSupport Domain Platform Rendering Resources"),
+        Module("SupportBundleTests", "CLITestSupport Domain Platform Resources SupportBundle TestSupport YAML"),
         Module(
             "CommandsTests",
-            "APIClient APIServer Adoption BackupClients Backups Certificates ClusterState Commands ControllerRuntime",
-            "ControllerService DisasterRecovery Domain DrillRuns Drills EmbeddedStore EtcdAPI EtcdClient EtcdWire",
-            "FakeBackupStore FakeKubernetes HTTPClients HTTPServer KubernetesClient KubernetesOperator ManifestGenerator",
-            "Operator PKI Platform Recovery Rendering Resources Runtimes S3 TestSupport YAML ArgumentParser Logging NIOCore",
-            "NIOHTTP1 NIOPosix"),
+            "APIClient APIServer Adoption BackupClients Backups CLITestSupport Certificates ClusterState Commands",
+            "ControllerRuntime ControllerService DisasterRecovery Domain DrillRuns Drills EmbeddedStore EtcdAPI EtcdClient",
+            "EtcdWire FakeBackupStore FakeKubernetes HTTPClients HTTPServer KubernetesClient KubernetesOperator",
+            "ManifestGenerator OfflineBackups Operator PKI Platform Recovery Rendering Resources Runtimes S3 SupportBundle",
+            "TestSupport YAML ArgumentParser Logging NIOCore NIOHTTP1 NIOPosix"),
         Module(
             "ControlPlaneTests", "Backups Codecs ControlPlane Domain ExternalBackups FakeBackupStore Platform Resources YAML"),
         Module("DrillsTests", "Domain Drills EtcdAPI EtcdWire Linearizability Platform Resources TestSupport YAML"),

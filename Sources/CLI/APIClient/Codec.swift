@@ -27,20 +27,11 @@ package enum Codec {
         }
     }
 
-    package static func events(_ bytes: [UInt8]) throws(CommandError) -> [Event] {
-        try self.items(self.node(bytes))
-    }
-
     package static func plan(_ bytes: [UInt8]) throws(CommandError) -> Plan {
         let node = try self.node(bytes)
         // Unknown fields are passed over, so that any object would read as an empty plan.
         guard node["summary"]?.string != nil else { throw self.strange("something that is not a plan") }
         return try self.read(node)
-    }
-
-    /// One line of what is told while keys are brought back.
-    package static func news(_ line: [UInt8]) throws(CommandError) -> UndeleteEvent {
-        try self.read(self.node(line))
     }
 
     package static func certificate(_ bytes: [UInt8]) throws(CommandError) -> IssuedCertificate {
@@ -60,16 +51,8 @@ package enum Codec {
         return (node["reason"]?.string ?? "", message)
     }
 
-    package static func jsonText(_ object: some NamedObject) -> String {
-        String(decoding: object.document.json(isPretty: true), as: UTF8.self)
-    }
-
     package static func list(_ objects: [any NamedObject]) -> Node {
         .mapping(Mapping([("apiVersion", "v1"), ("kind", "List"), ("items", .sequence(objects.map { $0.document }))]))
-    }
-
-    package static func listText(_ objects: [any NamedObject]) -> String {
-        String(decoding: self.list(objects).json(isPretty: true), as: UTF8.self)
     }
 
     /// Reads a file of specs. Of one with an error no object is taken.
@@ -123,7 +106,7 @@ package enum Codec {
         }
     }
 
-    private static func items<Value: Documented>(_ list: Node) throws(CommandError) -> [Value] {
+    static func items<Value: Documented>(_ list: Node) throws(CommandError) -> [Value] {
         var values: [Value] = []
         for item in list["items"]?.sequence ?? [] { values.append(try self.read(item)) }
         return values

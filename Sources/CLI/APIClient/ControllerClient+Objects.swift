@@ -1,3 +1,5 @@
+internal import AsyncHTTPClient
+internal import NIOCore
 internal import NIOHTTP1
 package import Platform
 package import Resources
@@ -17,6 +19,16 @@ extension ControllerClient {
     package func get(_ kind: ResourceKind, _ name: String) async throws -> any NamedObject {
         func open<Object: NamedObject>(_ type: Object.Type) async throws -> any NamedObject { try await self.get(type, name) }
         return try await open(kind.type)
+    }
+
+    /// Nil if there is no such object.
+    package func find<Object: NamedObject>(_ type: Object.Type, _ name: String) async throws -> Object? {
+        do { return try await self.get(type, name) } catch let error as RefusedRequest where error.code == 404 { return nil }
+    }
+
+    /// The current state of an object; nil once it is gone. What has its name then is another one.
+    package func current<Object: NamedObject>(_ object: Object) async throws -> Object? {
+        try await self.find(Object.self, object.metadata.name).flatMap { $0.metadata.uid == object.metadata.uid ? $0 : nil }
     }
 
     package func list<Object: NamedObject>(_: Object.Type) async throws -> ObjectList<Object> {
@@ -62,6 +74,14 @@ extension ControllerClient {
                 .PATCH, self.path(Object.plural, name), body: Array(patch.utf8), type: "application/merge-patch+json"))
     }
 
+    /// Sets annotations of a cluster, and removes those whose value is nil.
+    @discardableResult
+    package func annotate(_ cluster: String, _ values: [(name: String, value: String?)]) async throws -> EtcdCluster {
+        let annotations = Mapping(values.map { ($0.name, $0.value.map { Node.string($0) } ?? .null) })
+        let patch = Node.mapping(["metadata": .mapping(["annotations": .mapping(annotations)])]).json()
+        return try await self.patch(EtcdCluster.self, cluster, String(decoding: patch, as: UTF8.self))
+    }
+
     /// Deletes this very object: one that was made anew under its name stays.
     package func delete<Object: NamedObject>(_ object: Object) async throws {
         let options = Node.mapping([
@@ -85,7 +105,7 @@ extension ControllerClient {
     package func events(kind: String, name: String) async throws -> [Event] {
         let about = PercentEncoding.component("\(kind)/\(name)")
         let place = PercentEncoding.component(self.namespace ?? "default")
-        return try Codec.events(await self.send(.GET, "/api/v1/namespaces/\(place)/events?regarding=\(about)"))
+        return try Codec.items(Codec.node(await self.send(.GET, "/api/v1/namespaces/\(place)/events?regarding=\(about)")))
     }
 
     /// Has the controller certify the public key (PEM) of a cluster's client.
@@ -109,6 +129,49 @@ extension ControllerClient {
     package func plan(_ cluster: EtcdCluster) async throws -> Plan {
         let path = self.path(EtcdCluster.plural, cluster.metadata.name, "plan")
         return try Codec.plan(await self.send(.POST, path, body: cluster.json()))
+    }
+
+    package func backups(of cluster: String) async throws -> BackupReport {
+        let node = try Codec.node(await self.send(.GET, self.path(EtcdCluster.plural, cluster, "backups")))
+        return try Codec.read(node)
+    }
+
+    /// What members of a cluster wrote, in whole lines.
+    ///
+    /// - Parameters:
+    ///   - query: As the controller's API takes it.
+    ///   - warn: Told whose log is not there.
+    package func logs(
+        of cluster: String, _ query: [(name: String, value: String)], warn: (String) -> Void, receive: (String) -> Void
+    ) async throws {
+        let words = query.map { "\($0.name)=\(PercentEncoding.component($0.value))" }
+        let path = self.path(EtcdCluster.plural, cluster, "log") + (words.isEmpty ? "" : "?\(words.joined(separator: "&"))")
+        // It lasts as long as someone reads.
+        try await self.exchange(.GET, path, body: nil, type: "", timeout: .hours(24 * 365)) { response in
+            for warning in response.headers["warning"] { warn(Self.text(ofWarning: warning)) }
+            var rest: [UInt8] = []
+            for try await part in response.body {
+                rest += part.readableBytesView
+                guard let end = rest.lastIndex(of: UInt8(ascii: "\n")) else { continue }
+                receive(String(decoding: rest[...end], as: UTF8.self))
+                rest.removeSubrange(...end)
+            }
+        }
+    }
+
+    /// `299 - "text"`, the text quoted as in JSON.
+    static func text(ofWarning warning: String) -> String {
+        guard let start = warning.firstIndex(of: "\"") else { return warning }
+        return (try? Node.read(json: Array(warning[start...].utf8)))?.string ?? warning
+    }
+
+    /// Has missing keys found, and written where that is approved.
+    package func undelete(_ order: UndeleteRequest, in cluster: String, receive: (UndeleteEvent) throws -> Void) async throws {
+        let path = self.path(EtcdCluster.plural, cluster, "undelete")
+        try await self.follow(.POST, path, body: order.json()) { line in
+            try receive(Codec.read(Codec.node(line)))
+            return true
+        }
     }
 }
 

@@ -1,10 +1,9 @@
 package import AsyncHTTPClient
 internal import Certificates
-internal import ControllerService
 internal import Domain
 internal import Glibc
 internal import HTTPClients
-internal import KubernetesOperator
+internal import KubernetesClient
 package import NIOCore
 package import NIOHTTP1
 internal import NIOPosix
@@ -214,4 +213,30 @@ package struct ControllerClient: Sendable {
             it closed the connection without a response: \(causes). If the controller uses TLS, use https://HOST:PORT
             """
     }
+}
+
+extension ServerAddress {
+    /// The response to one request; nil if it fails. Blocks the calling thread.
+    package func get(_ path: String, timeout: Duration) -> [UInt8]? {
+        var identity: ClientIdentity?
+        if let files = self.files {
+            identity = try? ClientIdentity(files) { _ in }
+            if identity == nil { return nil }
+        }
+        guard let request = try? HTTPClient.Request(url: self.url(path), tlsConfiguration: identity?.configuration) else {
+            return nil
+        }
+        let deadline = NIODeadline.now() + TimeAmount(timeout)
+        let answer = MultiThreadedEventLoopGroup.singleton.any().makePromise(of: [UInt8]?.self)
+        // Whichever comes first counts.
+        answer.futureResult.eventLoop.scheduleTask(deadline: deadline) { answer.succeed(nil) }
+        Self.http.execute(request: request, deadline: deadline).whenComplete { result in
+            let response = try? result.get()
+            answer.succeed(response?.status == .ok ? response?.body.map { Array($0.readableBytesView) } : nil)
+        }
+        return (try? answer.futureResult.wait()) ?? nil
+    }
+
+    /// Never shut down: the program ends after the answer.
+    private static let http = HTTPClient.make(retriesConnection: false)
 }

@@ -6,7 +6,7 @@ package import Resources
 /// Files that a person names on the command line.
 package enum Files {
     /// The path that a `file://` URI names, as the controller and the commands print it; of an `s3://` URI itself, which
-    /// ``backupDisk()`` reads. Any other text stays.
+    /// `BackupDisk` reads. Any other text stays.
     package static func local(_ text: String) throws(CommandError) -> String {
         do throws(BackupError) {
             if SnapshotLocation.isInBucket(text) { return try SnapshotLocation.inBucket(text) }

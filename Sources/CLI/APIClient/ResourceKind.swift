@@ -54,6 +54,24 @@ extension NamedObject {
     /// `etcdcluster/orders`
     package var reference: String { "\(Self.kind.lowercased())/\(self.metadata.name)" }
 
+    /// How a condition stands; nil where it is as wanted.
+    package func state(of type: String, _ status: String) -> String? {
+        let document = self.document
+        let conditions = document["status"]?["conditions"]?.sequence ?? []
+        let types = conditions.compactMap { $0["type"]?.string }
+        guard let condition = conditions.first(where: { $0["type"]?.string?.lowercased() == type.lowercased() }) else {
+            let near = OneTimeRequests.nearest(type, in: types).map { "; did you mean \($0)?" }
+            return "it has no condition \(type)" + (near ?? (types.isEmpty ? "" : "; it has \(types.joined(separator: ", "))"))
+        }
+        let present = condition["status"]?.string ?? "Unknown"
+        // What was found of an older spec says nothing about this one.
+        if let seen = condition["observedGeneration"]?.int, seen < Int128(self.metadata.generation) {
+            return "the controller has not observed its latest spec yet"
+        }
+        if present.lowercased() == status.lowercased() { return nil }
+        return "\(type) is \(present): \(condition["message"]?.string ?? "")"
+    }
+
     package static func table(_ objects: [Self], now: Timestamp, wide: Bool) -> TextTable {
         Columns.table(Self.rows, of: objects, now: now, wide: wide)
     }

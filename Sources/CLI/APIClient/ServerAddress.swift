@@ -1,6 +1,6 @@
 package import Certificates
 package import Domain
-package import KubernetesOperator
+package import KubernetesClient
 internal import Platform
 
 /// Where a controller listens, as people write it: in the forms of `run --listen`, `127.0.0.1:7300` and

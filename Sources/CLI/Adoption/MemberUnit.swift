@@ -1,3 +1,5 @@
+internal import Resources
+
 /// A member's process as it runs, and the systemd unit that starts the same.
 package struct MemberUnit: Sendable, Hashable {
     var cluster: String
@@ -115,12 +117,7 @@ package struct MemberUnit: Sendable, Hashable {
 
     /// A value of an environment file, or a word of a command (systemd.exec(5), systemd.service(5)).
     private static func quoted(_ text: String) -> String {
-        let isPlain =
-            !text.isEmpty
-            && text.utf8.allSatisfy { byte in
-                (0x30...0x39).contains(byte) || (0x41...0x5A).contains(byte) || (0x61...0x7A).contains(byte)
-                    || "/:.,=_-+@%".utf8.contains(byte)
-            }
+        let isPlain = EtcdRestore.quoted(text) == text
         return isPlain ? text : "\"\(text.replacing("\\", with: "\\\\").replacing("\"", with: "\\\""))\""
     }
 

@@ -1,11 +1,5 @@
 internal import APIClient
 internal import ArgumentParser
-internal import AsyncHTTPClient
-internal import ControllerService
-internal import HTTPClients
-internal import NIOCore
-internal import NIOHTTP1
-internal import NIOPosix
 internal import Resources
 internal import YAML
 
@@ -32,7 +26,7 @@ struct NamesOnOffer {
     }
 
     /// How long a shell is kept waiting.
-    static let timeout: TimeAmount = .milliseconds(400)
+    static let timeout: Duration = .milliseconds(400)
 
     /// The words before the one that is typed, and that one.
     private let before: [String]
@@ -114,25 +108,6 @@ struct NamesOnOffer {
         guard !self.before.contains("--kubernetes"), let address = try? ServerOptions.parse(options).address(),
             address.place == nil
         else { return nil }
-        var identity: ClientIdentity?
-        if let files = address.files {
-            identity = try? ClientIdentity(files) { _ in }
-            if identity == nil { return nil }
-        }
-        guard let request = try? HTTPClient.Request(url: address.url(path), tlsConfiguration: identity?.configuration) else {
-            return nil
-        }
-        let deadline = NIODeadline.now() + Self.timeout
-        let answer = MultiThreadedEventLoopGroup.singleton.any().makePromise(of: [UInt8]?.self)
-        // Whichever comes first counts.
-        answer.futureResult.eventLoop.scheduleTask(deadline: deadline) { answer.succeed(nil) }
-        Self.http.execute(request: request, deadline: deadline).whenComplete { result in
-            let response = try? result.get()
-            answer.succeed(response?.status == .ok ? response?.body.map { Array($0.readableBytesView) } : nil)
-        }
-        return (try? answer.futureResult.wait()) ?? nil
+        return address.get(path, timeout: Self.timeout)
     }
-
-    /// Never shut down: the program ends after the answer.
-    private static let http = HTTPClient.make(retriesConnection: false)
 }

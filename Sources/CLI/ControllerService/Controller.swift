@@ -1,3 +1,4 @@
+internal import APIClient
 internal import APIServer
 internal import Agents
 internal import BackupClients
@@ -9,6 +10,7 @@ internal import EmbeddedStore
 package import EtcdAPI
 internal import EtcdClient
 internal import Glibc
+internal import KubernetesClient
 internal import KubernetesOperator
 package import Logging
 internal import Operator

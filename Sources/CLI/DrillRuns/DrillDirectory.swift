@@ -1,6 +1,5 @@
-internal import ControllerService
-internal import Domain
 internal import Glibc
+internal import OfflineBackups
 package import Platform
 internal import Runtimes
 

@@ -1,6 +1,7 @@
 internal import APIClient
 package import Domain
 package import Drills
+internal import NIOHTTP1
 internal import Pages
 internal import Platform
 package import Rendering
@@ -95,5 +96,16 @@ package final class DrillOutputs: Sendable {
 
     package func output(of drill: ResourceIdentity) -> DrillOutput? {
         self.entries.withLock { entries in entries.last { $0.drills.contains(drill) }?.output }
+    }
+}
+
+extension ControllerClient {
+    /// Nil if the controller has not run the drill, or no longer has its output.
+    package func output(ofDrill name: String) async throws -> DrillOutput? {
+        do {
+            return DrillOutput(try Node.read(json: try await self.send(.GET, self.path(EtcdDrill.plural, name, "output"))))
+        } catch let error as RefusedRequest where error.code == 404 {
+            return nil
+        }
     }
 }

@@ -35,8 +35,8 @@ package struct DrillRequest: Sendable {
             throw CommandError(.usage, "the files have \(drills.count) drills; run one at a time")
         }
         let name = names.first ?? drills.first?.spec.clusterRef ?? (clusters.count == 1 ? clusters[0].metadata.name : nil)
+        let found = clusters.map(\.metadata.name).joined(separator: ", ")
         guard let name else {
-            let found = clusters.map(\.metadata.name).joined(separator: ", ")
             throw CommandError(
                 .usage,
                 clusters.isEmpty ? "name the cluster: quorate drill SCENARIO CLUSTER" : "name one of the clusters: \(found)")
@@ -51,7 +51,6 @@ package struct DrillRequest: Sendable {
         }
         let cluster = clusters.first { $0.metadata.name == name }
         if cluster == nil, !clusters.isEmpty {
-            let found = clusters.map(\.metadata.name).joined(separator: ", ")
             throw CommandError(
                 .usage,
                 "the files have no cluster \"\(name)\", only \(found); if \"\(name)\" is meant as a scenario, see --list")

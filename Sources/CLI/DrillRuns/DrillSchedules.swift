@@ -5,12 +5,13 @@ internal import Drills
 package import Logging
 package import Operator
 internal import Platform
-internal import Resources
+package import Resources
 internal import Runtimes
+package import YAML
 
 /// Starts the drills that are due or were requested, one at a time. A drill on a local copy runs in a process of its own, and
 /// any other in the ``DrillRunner``.
-package struct DrillSchedules: Sendable {
+package struct DrillSchedules: DrillService {
     /// Where drills find this controller and need no certificate, as `--server` takes it.
     package let server: String
     package let runner: DrillRunner
@@ -160,4 +161,6 @@ package struct DrillSchedules: Sendable {
         event.uid = drill.metadata.uid
         await EventRecorder(objects: objects).record(event, namespace: drill.metadata.namespace)
     }
+
+    package func output(of drill: ResourceIdentity) -> Node? { self.runner.outputs.output(of: drill)?.document }
 }

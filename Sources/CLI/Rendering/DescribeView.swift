@@ -35,14 +35,14 @@ package struct DescribeView {
             ("Leader", status.leader ?? "-"),
             ("Revision", status.revision > 0 ? String(status.revision) : "-"),
             ("Generation", self.generation()),
-            ("Created", self.moment(meta.creationTimestamp)),
+            ("Created", Human.time(meta.creationTimestamp, at: self.now)),
             ("Deletion", spec.deletionPolicy.rawValue),
         ]
         if let timeline = status.timelineID { fields.append(("Timeline", timeline)) }
-        if let deleted = meta.deletionTimestamp { fields.append(("Being deleted", self.moment(deleted))) }
+        if let deleted = meta.deletionTimestamp { fields.append(("Being deleted", Human.time(deleted, at: self.now))) }
         if let note = SpecFileNote(meta.annotations[SpecFileNote.annotation]) { fields.append(("File", self.file(note))) }
         if spec.paused { fields.append(("Paused", "yes: nothing is changed until  quorate resume \(meta.name)")) }
-        return fields.map { self.field($0.0, $0.1) }
+        return fields.map { Self.field($0.0, $0.1) }
     }
 
     /// What a person should act on, the most urgent first, each with what to do.
@@ -57,7 +57,7 @@ package struct DescribeView {
                     ?? (trouble.remedy.isEmpty ? nil : "    do       \(trouble.remedy)"),
             ].compactMap(\.self)
         }
-        return self.section("Needs attention", lines)
+        return self.style.section("Needs attention", lines)
     }
 
     private func file(_ note: SpecFileNote) -> String {
@@ -73,23 +73,23 @@ package struct DescribeView {
     private func operation() -> [String] {
         let jobs = self.cluster.status.jobs.map { "  \($0.summary(at: self.now))" }
         guard let operation = self.cluster.status.operation else {
-            return self.section("In progress", jobs.isEmpty ? ["  nothing"] : jobs)
+            return self.style.section("In progress", jobs.isEmpty ? ["  nothing"] : jobs)
         }
         var lines = [
             "  \(operation.type.rawValue): \(operation.intent)",
-            "  step \(operation.step), since \(self.moment(operation.startedAt))",
+            "  step \(operation.step), since \(Human.time(operation.startedAt, at: self.now))",
         ]
         if let member = operation.member { lines.append("  member \(member)") }
         if jobs.isEmpty, let progress = operation.details["progress"] { lines.append("  \(progress)") }
         let (ready, wanted) = (self.cluster.status.readyReplicas, self.cluster.desiredReplicas)
         if ready < wanted { lines.append("  \(ready) of \(Human.count(wanted, "member")) ready (\(ready * 100 / wanted) %)") }
-        return self.section("In progress", lines + jobs)
+        return self.style.section("In progress", lines + jobs)
     }
 
     private func blocked() -> [String] {
         let blocked = self.cluster.status.blocked
         guard !blocked.isEmpty else { return [] }
-        return self.section("Blocked", Self.blocked(blocked, now: self.now))
+        return self.style.section("Blocked", Self.blocked(blocked, now: self.now))
     }
 
     /// What waits, why, since when, and until when.
@@ -105,19 +105,19 @@ package struct DescribeView {
 
     private func members() -> [String] {
         let members = self.cluster.status.members
-        guard !members.isEmpty else { return self.section("Members", ["  none yet"]) }
+        guard !members.isEmpty else { return self.style.section("Members", ["  none yet"]) }
         var lines = Columns.members(members, now: self.now, wide: true).lines(style: self.style, indent: 2)
         for member in members {
             for error in member.errors { lines.append(self.style.paint("  \(member.name): \(error)", .red)) }
             if let since = member.unhealthySince {
-                lines.append(self.style.paint("  \(member.name): unhealthy since \(self.moment(since))", .yellow))
+                lines.append(self.style.paint("  \(member.name): unhealthy since \(Human.time(since, at: self.now))", .yellow))
             }
         }
         lines += members.filter(\.runsOldProgram).map {
             self.style.paint("  \($0.name): runs a binary that was replaced after it started", .yellow)
         }
         lines += members.filter { !$0.dataDirectory.isEmpty }.map { "  \($0.name): data in \($0.dataDirectory)" }
-        return self.section("Members", lines)
+        return self.style.section("Members", lines)
     }
 
     /// The members of a cluster that is being adopted, and who uses them.
@@ -137,7 +137,7 @@ package struct DescribeView {
                 "    do       give them the new endpoints as well:  quorate endpoints \(self.cluster.metadata.name)",
             ]
         }
-        return lines.isEmpty ? [] : self.section("Connected to old members", lines)
+        return lines.isEmpty ? [] : self.style.section("Connected to old members", lines)
     }
 
     private func conditions() -> [String] {
@@ -165,12 +165,12 @@ package struct DescribeView {
             let pending = measuring == 0 ? "" : ", of which \(measuring) are still being measured"
             lines.append("  For all \(all.count)\(pending): quorate get ec \(self.cluster.metadata.name) -o yaml")
         }
-        return self.section("Conditions", lines)
+        return self.style.section("Conditions", lines)
     }
 
     private func backup() -> [String] {
         guard let spec = self.cluster.spec.backup else {
-            return self.section("Backup", ["  none: add spec.backup to be able to restore this cluster"])
+            return self.style.section("Backup", ["  none: add spec.backup to be able to restore this cluster"])
         }
         let status = self.cluster.status.backup
         var lines: [String] = []
@@ -178,34 +178,35 @@ package struct DescribeView {
         let schedule = spec.schedule.map { "\($0)\(zone)\(spec.suspend ? " (suspended)" : "")" }
         if let writer = status.writer {
             let standby = "; this controller stands by, and sees changes to the backups up to a minute late"
-            lines.append(self.field("Writer", writer.host + (writer.isStandby ? standby : ""), indent: 2))
+            lines.append(Self.field("Writer", writer.host + (writer.isStandby ? standby : ""), indent: 2))
         }
-        lines.append(self.field("Schedule", schedule ?? "none, only on request", indent: 2))
-        if let next = status.nextScheduledTime, !spec.suspend { lines.append(self.field("Next", "\(next)", indent: 2)) }
-        if status.missedRuns > 0 { lines.append(self.field("Missed runs", "\(status.missedRuns)", indent: 2)) }
+        lines.append(Self.field("Schedule", schedule ?? "none, only on request", indent: 2))
+        if let next = status.nextScheduledTime, !spec.suspend { lines.append(Self.field("Next", "\(next)", indent: 2)) }
+        if status.missedRuns > 0 { lines.append(Self.field("Missed runs", "\(status.missedRuns)", indent: 2)) }
         if let window = status.recoveryWindow {
             // Rounded up, so that the time as printed is in the window. A window may have no whole second yet.
             let earliest = window.earliest + .nanoseconds(999_999_999)
             let period = earliest.seconds > window.latest.seconds ? window.latest.rfc3339 : "\(earliest) to \(window.latest)"
             let all = "for earlier and later times: quorate backups \(self.cluster.metadata.name)"
-            lines.append(self.field("Restorable", "\(period); \(all)", indent: 2))
+            lines.append(Self.field("Restorable", "\(period); \(all)", indent: 2))
             if let start = window.byRevision {
-                lines.append(self.field("By revision", "from revision \(start.revision), of \(start.time)", indent: 2))
+                lines.append(Self.field("By revision", "from revision \(start.revision), of \(start.time)", indent: 2))
             }
         }
         if let lag = status.archiveLag, lag.revisions > 0 {
             let entries = "\(lag.revisions) \(lag.revisions == 1 ? "entry" : "entries")"
-            lines.append(self.field("Archive lag", "\(entries), \(lag.seconds) s", indent: 2))
+            lines.append(Self.field("Archive lag", "\(entries), \(lag.seconds) s", indent: 2))
         }
         if let proof = status.verification?.proofs.last {
-            lines.append(self.field("Verified", "\(proof.snapshot), \(self.moment(proof.time)): \(proof.words)", indent: 2))
+            lines.append(
+                Self.field("Verified", "\(proof.snapshot), \(Human.time(proof.time, at: self.now)): \(proof.words)", indent: 2))
         }
-        if let replica = status.replica { lines.append(self.field("Replica", replica.summary(at: self.now), indent: 2)) }
-        if let failure = status.lastFailure { lines.append(self.field("Last failure", failure, indent: 2)) }
+        if let replica = status.replica { lines.append(Self.field("Replica", replica.summary(at: self.now), indent: 2)) }
+        if let failure = status.lastFailure { lines.append(Self.field("Last failure", failure, indent: 2)) }
         guard let last = status.lastSnapshot else {
-            return self.section("Backup", lines + [self.field("Last", "none yet", indent: 2)])
+            return self.style.section("Backup", lines + [Self.field("Last", "none yet", indent: 2)])
         }
-        lines += Self.artifact(last, now: self.now).map { self.field($0.0, $0.1, indent: 2) }
+        lines += Self.artifact(last, now: self.now).map { Self.field($0.0, $0.1, indent: 2) }
         if !self.snapshots.isEmpty {
             let newest = self.snapshots.sorted {
                 ($0.metadata.creationTimestamp ?? self.now, $0.metadata.name) > (
@@ -215,7 +216,7 @@ package struct DescribeView {
             let table = Columns.table(EtcdSnapshot.rows, of: Array(newest), now: self.now, wide: false)
             lines += [""] + table.lines(style: self.style, indent: 2)
         }
-        return self.section("Backup", lines)
+        return self.style.section("Backup", lines)
     }
 
     /// One snapshot, as names and values.
@@ -235,13 +236,13 @@ package struct DescribeView {
         let status = self.cluster.status.maintenance
         var lines: [String] = []
         if status.lastCompactedRevision > 0 {
-            let moment = self.moment(status.lastCompactionTime)
-            lines.append(self.field("Compacted", "to revision \(status.lastCompactedRevision), \(moment)", indent: 2))
+            let moment = Human.time(status.lastCompactionTime, at: self.now)
+            lines.append(Self.field("Compacted", "to revision \(status.lastCompactedRevision), \(moment)", indent: 2))
         }
         for (member, time) in status.lastDefragmentation.sorted(by: { $0.key < $1.key }) {
-            lines.append(self.field("Defragment", "\(member), \(self.moment(time))", indent: 2))
+            lines.append(Self.field("Defragment", "\(member), \(Human.time(time, at: self.now))", indent: 2))
         }
-        return lines.isEmpty ? [] : self.section("Maintenance", lines)
+        return lines.isEmpty ? [] : self.style.section("Maintenance", lines)
     }
 
     private func history() -> [String] {
@@ -256,23 +257,10 @@ package struct DescribeView {
         return title + Columns.events(Array(newest), now: now).lines(style: style, indent: 2)
     }
 
-    private func section(_ title: String, _ lines: [String]) -> [String] {
-        ["", self.style.paint(title, .bold)] + lines
-    }
-
-    private func field(_ name: String, _ value: String, indent: Int = 0) -> String {
-        Self.field(name, value, indent: indent)
-    }
-
     /// A name, padded, and its value.
     package static func field(_ name: String, _ value: String, indent: Int = 0) -> String {
         let pad = String(repeating: " ", count: max(2, 15 - indent - name.count))
         return String(repeating: " ", count: indent) + name + pad + value
-    }
-
-    private func moment(_ time: Timestamp?) -> String {
-        guard let time else { return "-" }
-        return "\(time) (\(Human.age(self.now - time)) ago)"
     }
 }
 

@@ -35,10 +35,11 @@ package struct HostView {
             ("Last seen", self.lastSeen),
             ("Free", status.free > 0 ? Human.bytes(status.free) : "-"),
             ("Labels", Columns.orDash(labels.joined(separator: ", "))),
-            ("Created", self.moment(meta.creationTimestamp)),
+            ("Created", Human.time(meta.creationTimestamp, at: self.now)),
         ]
         if let deleted = meta.deletionTimestamp {
-            fields.append(("Being deleted", "\(self.moment(deleted)); it is removed once it responds and has no members"))
+            fields.append(
+                ("Being deleted", "\(Human.time(deleted, at: self.now)); it is removed once it responds and has no members"))
         }
         return fields.map { DescribeView.field($0.0, $0.1) }
     }
@@ -55,7 +56,8 @@ package struct HostView {
     /// The status has when the machine last began, or ceased, to answer.
     private var lastSeen: String {
         guard let since = self.host.status.since else { return "-" }
-        return self.host.status.ready ? "now; responding since \(self.moment(since))" : self.moment(since)
+        return self.host.status.ready
+            ? "now; responding since \(Human.time(since, at: self.now))" : Human.time(since, at: self.now)
     }
 
     private func members() -> [String] {
@@ -74,7 +76,7 @@ package struct HostView {
         // A former member has a place there, and no cluster names it.
         let told = self.host.status.members
         if told != table.rows.count { lines.append("  the host itself last reported \(Human.count(told, "member"))") }
-        return self.section("Members", lines.isEmpty ? ["  none"] : lines)
+        return self.style.section("Members", lines.isEmpty ? ["  none"] : lines)
     }
 
     /// In the words that Kubernetes has for nodes.
@@ -101,14 +103,6 @@ package struct HostView {
                     .init(obstacle ?? "new members may be placed there"),
                 ],
             ])
-        return self.section("Conditions", table.lines(style: self.style, indent: 2))
-    }
-
-    private func section(_ title: String, _ lines: [String]) -> [String] {
-        ["", self.style.paint(title, .bold)] + lines
-    }
-
-    private func moment(_ time: Timestamp?) -> String {
-        time.map { "\($0) (\(Human.age(self.now - $0)) ago)" } ?? "-"
+        return self.style.section("Conditions", table.lines(style: self.style, indent: 2))
     }
 }

@@ -22,6 +22,11 @@ package enum Human {
         time.map { Self.age(now - $0) } ?? "-"
     }
 
+    /// A time with its age, or `-`.
+    static func time(_ time: Timestamp?, at now: Timestamp) -> String {
+        time.map { "\($0) (\(Self.age(now - $0)) ago)" } ?? "-"
+    }
+
     /// Bytes in binary units: `512 B`, `20 KiB`, `1.5 GiB`.
     package static func bytes(_ count: Int64) -> String {
         guard count >= 1024 else { return "\(count) B" }

@@ -21,4 +21,6 @@ package struct Style: Sendable, Hashable {
         guard self.isColoured, let colour, !text.isEmpty else { return text }
         return "\u{1B}\(Self.tag)[\(colour.rawValue)m\(text)\u{1B}\(Self.tag)[0m"
     }
+
+    func section(_ title: String, _ lines: [String]) -> [String] { ["", self.paint(title, .bold)] + lines }
 }

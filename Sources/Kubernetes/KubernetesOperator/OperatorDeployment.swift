@@ -13,9 +13,6 @@ internal import YAML
 
 /// The operator's own resources on Kubernetes: its state store, its Lease, and the runtime for member pods.
 package final class OperatorDeployment: Sendable {
-    /// Another operator of the same namespace waits for it.
-    static let lease = "quorate"
-
     package let client: KubernetesClient
     /// Where the operator's own records are.
     let namespace: String
@@ -149,7 +146,7 @@ package final class OperatorDeployment: Sendable {
         let name = ProcessEnvironment.variable("POD_NAME") ?? ProcessEnvironment.hostName
         let identity = "\(name)-\(getpid())-\(UInt32.random(in: 0...UInt32.max))"
         let lease = KubernetesLease(
-            self.client, namespace: self.namespace, name: Self.lease, identity: identity, clock: self.clock
+            self.client, namespace: self.namespace, name: OperatorLocation.lease, identity: identity, clock: self.clock
         ) { log.info("\($0)") }
         // Without an answer nobody may stand: the next term could be one that agents have heard of already.
         guard let first = await self.highestTerm() else { return }

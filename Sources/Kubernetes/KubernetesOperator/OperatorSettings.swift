@@ -1,3 +1,4 @@
+package import KubernetesClient
 package import Operator
 
 /// The settings of `quorate run --kubernetes`.

@@ -3,15 +3,9 @@ internal import Glibc
 internal import Testing
 
 @testable internal import Commands
+@testable import ControllerService
 
 @Suite struct AgentCommandTests {
-    @Test(arguments: [(EADDRINUSE, "another agent"), (EADDRNOTAVAIL, "join again"), (EACCES, "Permission denied")])
-    func whoCannotListenSaysWhere(code: CInt, reason: String) {
-        let message = AgentCommand.cannotListen(on: "10.0.0.11:7302", code)
-        #expect(message.hasPrefix("cannot listen on 10.0.0.11:7302: "))
-        #expect(message.contains(reason))
-    }
-
     @Test(
         "An agent is of a machine that joined, or of a pod",
         arguments: [

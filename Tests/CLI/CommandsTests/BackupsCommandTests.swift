@@ -1,3 +1,4 @@
+internal import CLITestSupport
 import Platform
 import Resources
 import Testing

@@ -1,4 +1,5 @@
 @testable import APIClient
+internal import CLITestSupport
 internal import NIOHTTP1
 internal import Platform
 internal import Resources
@@ -435,6 +436,19 @@ struct CommandTests {
                 #expect(await recorder.run(arguments, at: address) == .failed)
                 #expect(recorder.notes.contains("the controller sent"), "\(arguments): \(recorder.notes)")
             }
+        }
+    }
+
+    @Test("describe host asks for the clusters of all namespaces")
+    func describeHost() async throws {
+        try await FakeController.run { request in
+            if request.path.hasSuffix("/etcdhosts/b") { return .ok(Samples.host().json()) }
+            return .ok(#"{"metadata":{"resourceVersion":"7"},"items":[]}"#)
+        } _: { controller, address in
+            let recorder = Recorder()
+            #expect(await recorder.run(["describe", "host", "b"], at: address) == .done)
+            #expect(recorder.out.hasPrefix("Name           b\n"))
+            #expect(controller.requests.map(\.path).contains("/apis/quorate.dev/v1alpha1/etcdclusters"))
         }
     }
 }

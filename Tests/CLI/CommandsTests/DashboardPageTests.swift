@@ -1,3 +1,4 @@
+internal import CLITestSupport
 internal import Platform
 internal import Resources
 internal import TestSupport

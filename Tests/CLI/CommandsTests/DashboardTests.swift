@@ -1,4 +1,5 @@
 @testable import APIClient
+internal import CLITestSupport
 internal import Glibc
 internal import NIOHTTP1
 internal import Resources
@@ -155,40 +156,11 @@ struct DashboardTests {
         }
     }
 
-    @Test("Clusters come with their troubles, ranked as for get ec; what tells of none stays as it is")
-    func ranks() throws {
-        let lost = Self.cluster("c", [("BackupReady", .false, "SnapshotFailed"), ("Quorate", .false, "QuorumLost")])
-        let text = String(decoding: lost, as: UTF8.self)
-        let list = try Codec.node(RankedClusters().list(Array(#"{"kind":"List","items":[\#(text)]}"#.utf8)))
-        let changed = try Codec.node(RankedClusters().change(Array(#"{"type":"MODIFIED","object":\#(text)}"#.utf8)))
-        for cluster in [list["items"]?[0], changed["object"]] {
-            let troubles = cluster?["troubles"]?.sequence ?? []
-            #expect(troubles.map { $0["what"]?.string } == ["No quorum", "Backups failing"])
-            #expect(troubles.map { $0["isGrave"]?.bool } == [true, false])
-            #expect(cluster?["metadata"]?["name"]?.string == "c" && cluster?["status"]?["leader"]?.string == "orders-1")
-        }
-        let line = Array(#"{"type":"DELETED","object":{}}"#.utf8)
-        #expect(try RankedClusters().change(line) == line)
-        let strange = try Codec.node(RankedClusters().list(Array(#"{"items":[{"kind":"EtcdCluster"}]}"#.utf8)))
-        #expect(strange["items"]?[0]?["troubles"]?[0]?["what"]?.string == "Unknown health")
-    }
-
-    /// A cluster with these conditions: type, status and reason; the message is the reason too.
-    private static func cluster(_ name: String, _ conditions: [(String, Condition.Status, String)]) -> [UInt8] {
-        var cluster = Samples.cluster(name)
-        cluster.status.conditions = conditions.map { type, status, reason in
-            Condition(
-                type: type, status: status, reason: reason, message: reason, observedGeneration: 2,
-                lastTransitionTime: Samples.now)
-        }
-        return cluster.json()
-    }
-
     @Test(
         "Nobody is alarmed by what is well, changes, is advised, or is new to the page",
         .enabled(if: Browser.isEnabled, "no chromium is installed"))
     func isCalm() async throws {
-        let well = Self.cluster(
+        let well = Samples.clusterJSON(
             "well",
             [
                 ("Available", .true, "QuorumAvailable"), ("Progressing", .false, "AsSpecified"),
@@ -196,7 +168,7 @@ struct DashboardTests {
                 ("CertificateExpiry", .false, "NoCertificates"), ("AlarmsActive", .false, "NoAlarm"),
                 ("Recovering", .false, "NotNeeded"), ("Paused", .false, "NotPaused"), ("Synced", .true, "AsFile"),
             ])
-        let advised = Self.cluster(
+        let advised = Samples.clusterJSON(
             "advised",
             [
                 ("Available", .true, "QuorumAvailable"),
@@ -217,11 +189,11 @@ struct DashboardTests {
         .enabled(if: Browser.isEnabled, "no chromium is installed"))
     func alarms() async throws {
         let clusters = [
-            Self.cluster("a", [("Synced", .false, "SpecRejected")]),
-            Self.cluster("b", [("BackupReady", .false, "SnapshotFailed")]),
-            Self.cluster("c", [("Quorate", .false, "QuorumLost"), ("Available", .false, "QuorumLost")]),
-            Self.cluster("d", [("ClusterIDMismatch", .true, "AnotherCluster")]),
-            Self.cluster("e", [("CertificateExpiry", .true, "Expired")]),
+            Samples.clusterJSON("a", [("Synced", .false, "SpecRejected")]),
+            Samples.clusterJSON("b", [("BackupReady", .false, "SnapshotFailed")]),
+            Samples.clusterJSON("c", [("Quorate", .false, "QuorumLost"), ("Available", .false, "QuorumLost")]),
+            Samples.clusterJSON("d", [("ClusterIDMismatch", .true, "AnotherCluster")]),
+            Samples.clusterJSON("e", [("CertificateExpiry", .true, "Expired")]),
         ]
         try await Self.run { request in
             request.path == Self.clusters ? Self.list(clusters) : Self.list([])

@@ -1,4 +1,5 @@
 @testable import APIClient
+internal import CLITestSupport
 internal import NIOHTTP1
 internal import Platform
 internal import Resources

@@ -1,10 +1,10 @@
 @testable import DrillRuns
+internal import CLITestSupport
 import Drills
 import Platform
 import Resources
 import Testing
 
-@testable import Commands
 @testable import Domain
 
 @Suite struct DrillRequestTests {

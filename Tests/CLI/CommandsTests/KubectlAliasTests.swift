@@ -1,5 +1,6 @@
 @testable import APIClient
 internal import ArgumentParser
+internal import CLITestSupport
 internal import Domain
 internal import NIOHTTP1
 internal import Platform
@@ -195,7 +196,7 @@ struct KubectlAliasTests {
         #expect(try await Self.run("wait", "orders", "--for=ready").status == .usage)
         var cluster = Samples.cluster()
         cluster.metadata.generation += 1
-        #expect(Wait.state(of: "Quorate", "True", in: cluster)?.contains("latest spec") == true)
+        #expect(cluster.state(of: "Quorate", "True")?.contains("latest spec") == true)
     }
 
     @Test(

@@ -1,3 +1,4 @@
+internal import CLITestSupport
 internal import Logging
 internal import Platform
 internal import Synchronization
@@ -5,7 +6,7 @@ internal import TestSupport
 internal import Testing
 internal import YAML
 
-@testable internal import Commands
+@testable import ControllerService
 
 @Suite("Log lines")
 struct LogTests {
@@ -17,7 +18,8 @@ struct LogTests {
 
     private func logger(_ format: LogFormat, _ lines: Lines, level: Logger.Level = .info) -> Logger {
         Logger(label: "controller") { label in
-            LineLogHandler(label: label, level: level, format: format, clock: TestClock(now: Samples.now + .milliseconds(7))) {
+            LineLogHandler(label: label, logLevel: level, format: format, clock: TestClock(now: Samples.now + .milliseconds(7)))
+            {
                 lines.append($0)
             }
         }

@@ -1,5 +1,6 @@
 @testable import APIClient
 internal import ArgumentParser
+internal import CLITestSupport
 internal import NIOHTTP1
 internal import Resources
 internal import Testing

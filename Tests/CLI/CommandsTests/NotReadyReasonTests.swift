@@ -4,7 +4,6 @@ internal import Platform
 internal import Testing
 
 @testable internal import ControllerService
-@testable internal import Commands
 
 @Suite("Why a controller is not ready")
 struct NotReadyReasonTests {

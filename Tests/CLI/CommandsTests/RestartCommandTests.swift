@@ -1,3 +1,4 @@
+internal import CLITestSupport
 internal import NIOHTTP1
 internal import Resources
 internal import Synchronization

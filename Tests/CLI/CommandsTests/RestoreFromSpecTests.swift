@@ -7,6 +7,7 @@ internal import TestSupport
 internal import Testing
 
 @testable internal import Commands
+@testable import OfflineBackups
 @testable import Rendering
 
 @Suite("restore-files --spec")

@@ -3,7 +3,6 @@ internal import TestSupport
 internal import Testing
 
 @testable internal import ControllerService
-@testable internal import Commands
 @testable import Domain
 
 /// Hears what a service manager hears.

@@ -1,5 +1,6 @@
 @testable import APIClient
 internal import ArgumentParser
+internal import CLITestSupport
 internal import NIOHTTP1
 internal import Platform
 internal import Resources
@@ -8,6 +9,7 @@ internal import Testing
 
 @testable internal import Commands
 @testable import Domain
+@testable import KubernetesClient
 @testable import KubernetesOperator
 
 /// Commands that ask an operator by way of an API server.

@@ -1,4 +1,5 @@
 internal import APIClient
+internal import CLITestSupport
 internal import NIOHTTP1
 internal import Platform
 internal import Rendering

@@ -15,19 +15,6 @@ private func pipeOutput() -> Int32 {
 
 @Suite("Pipes and terminals")
 struct TerminalTests {
-    @Test("Control characters are escaped, except line feeds, tabs and our own colors")
-    func escaping() {
-        let red = Style(isColoured: true).paint("é", .red)
-        #expect(Terminal.escaped("\(red)\t\u{1B}[2J\r\u{9B}\u{7}\n") == "\u{1B}[31mé\u{1B}[0m\t\\x1b[2J\\x0d\\x9b\\x07\n")
-    }
-
-    @Test("A color sequence in a path or key is escaped, also inside our own colors")
-    func foreignColors() {
-        let key = "/a\u{1B}[31mb\u{1B}[0m"
-        #expect(Terminal.escaped(key) == #"/a\x1b[31mb\x1b[0m"#)
-        #expect(Terminal.escaped(Style(isColoured: true).paint(key, .bold)) == "\u{1B}[1m/a\\x1b[31mb\\x1b[0m\u{1B}[0m")
-    }
-
     @Test("Who writes to a pipe that nobody reads ends by SIGPIPE, also where the signal is ignored")
     func write() async {
         await #expect(processExitsWith: .signal(SIGPIPE)) {

@@ -16,7 +16,6 @@ internal import Testing
 internal import YAML
 
 @testable internal import Agents
-@testable internal import Commands
 @testable import KubernetesOperator
 @testable import PKI
 

@@ -20,6 +20,7 @@ enum Architecture {
 
     /// What a module must not depend on, even through other modules.
     static let independent: [String: Set<String>] = [
+        "APIClient": ["ControllerService", "KubernetesOperator", "APIServer", "Operator"],
         "Planning": ["MemberCore", "Raft", "Store", "Bolt"], "Operator": ["MemberCore", "NIOCore"],
         "PKI": ["Operator"], "Agents": ["Operator"],
     ]

@@ -2,7 +2,7 @@ internal import APIClient
 internal import ArgumentParser
 internal import Certificates
 internal import Domain
-internal import KubernetesOperator
+internal import KubernetesClient
 internal import Platform
 internal import YAML
 
@@ -96,6 +96,32 @@ extension ServerOptions {
         var options = self
         options.namespace = namespace
         return options
+    }
+
+    /// The commands that talk to a controller.
+    private static let commands: Set<String> = {
+        let all = Quorate.configuration.groupedSubcommands.flatMap(\.subcommands).filter { $0 is any ControllerCommand.Type }
+        let others: [any ParsableCommand.Type] = [
+            CertificatesCommand.self, Dashboard.self, DrillCommand.self, HostCommand.self,
+        ]
+        return Set((all + others).map { $0._commandName })
+    }()
+
+    /// Whether an operator in Kubernetes is asked.
+    var meansOperator: Bool { self.kubernetes || Caller.isPlugin && self.server == nil }
+
+    func caller(isPlugin: Bool = Caller.isPlugin, isSudo: Bool = Caller.isSudo) -> Caller {
+        guard self.kubernetes || isPlugin else {
+            return Caller(
+                words: (isSudo ? ["sudo"] : []) + ["quorate"] + (self.namespace.map { ["-n", $0] } ?? []),
+                commands: Self.commands)
+        }
+        var words = isPlugin ? ["kubectl", "quorate"] : ["quorate", "--kubernetes"]
+        if let kubeconfig { words += ["--kubeconfig", kubeconfig] }
+        if let context { words += ["--context", context] }
+        if let operatorNamespace { words += ["--operator-namespace", operatorNamespace] }
+        if let namespace { words += ["-n", namespace] }
+        return Caller(words: words, commands: Self.commands)
     }
 }
 

@@ -222,19 +222,15 @@ struct Adopt: ControllerCommand {
     /// A cluster of this name that waits for the approval.
     /// - Throws: `CommandError` where the name is another cluster's, or it was approved before.
     private func present(_ old: OldCluster, in context: Context) async throws -> EtcdCluster? {
-        do {
-            let cluster = try await context.client.get(EtcdCluster.self, self.name)
-            guard let adopt = cluster.spec.bootstrap?.adopt, cluster.metadata.deletionTimestamp == nil else {
-                throw CommandError(.usage, "a cluster named \(self.name) already exists: choose another name")
-            }
-            guard adopt.clusterID == nil else {
-                let state = adopt.clusterID == old.id ? "this adoption was already approved" : "it is for another cluster"
-                throw CommandError(.unsafe, "\(cluster.reference): \(state). To see its state:  quorate describe \(self.name)")
-            }
-            return cluster
-        } catch let error as RefusedRequest where error.code == 404 {
-            return nil
+        guard let cluster = try await context.client.find(EtcdCluster.self, self.name) else { return nil }
+        guard let adopt = cluster.spec.bootstrap?.adopt, cluster.metadata.deletionTimestamp == nil else {
+            throw CommandError(.usage, "a cluster named \(self.name) already exists: choose another name")
         }
+        guard adopt.clusterID == nil else {
+            let state = adopt.clusterID == old.id ? "this adoption was already approved" : "it is for another cluster"
+            throw CommandError(.unsafe, "\(cluster.reference): \(state). To see its state:  quorate describe \(self.name)")
+        }
+        return cluster
     }
 
     private func propose(_ cluster: EtcdCluster, _ obstacles: [AdoptionFinding], in context: Context) async throws {

@@ -3,15 +3,9 @@ internal import ArgumentParser
 internal import ControllerService
 internal import Domain
 internal import Glibc
-internal import Logging
-internal import NIOCore
 internal import Platform
-internal import Recovery
 internal import Rendering
 internal import Runtimes
-internal import ServiceLifecycle
-internal import UnixSignals
-internal import WALArchive
 
 /// `quorate agent`: runs members on this machine for a controller on another.
 struct AgentCommand: AsyncParsableCommand {
@@ -119,7 +113,7 @@ struct AgentCommand: AsyncParsableCommand {
 
     func run() async throws {
         Terminal.writeFromBackground()
-        let (disk, clock) = (RealDisk(), SystemClock())
+        let disk = RealDisk()
         let directory = absolutePath(self.dataDir)
         let identity = AgentIdentity(directory: directory)
         do {
@@ -140,29 +134,10 @@ struct AgentCommand: AsyncParsableCommand {
                     run:  quorate host token
                     """)
             }
-            let log = Logger(label: "quorate") { label in
-                LineLogHandler(label: label, level: .info, format: .text, clock: clock) {
-                    Terminal.write($0, to: STDERR_FILENO)
-                }
-            }
             var configuration = Agent.Configuration(
                 directory: directory, host: host, port: port, version: Version.number)
             configuration.pod = self.pod(disk)
-            var members = ProcessRuntime.Settings()
-            members.clusterID = { LogIdentity.clusterID(ofData: $0, disk) }
-            members.prepareData = { StoppedMember.prepare($0, for: $1, disk: disk) }
-            members.checkData = { StoppedMember.check($0, for: $1, disk: disk) }
-            members.listenAddresses = configuration.pod?.listenAddresses
-            let news = ServiceNotifier(.own, servers: 1) { log.warning("\($0)") }
-            let agent = try Agent(
-                configuration, identity: identity, runtime: ProcessRuntime(disk: disk, clock: clock, settings: members),
-                disk: disk, clock: clock, log: log, onRunning: { news.serverRuns() })
-            do {
-                try await ServiceGroup(services: [agent, news], gracefulShutdownSignals: [.sigterm, .sigint], logger: log).run()
-            } catch let error as IOError {
-                let address = HostAndPort(host: configuration.pod?.listenAddresses.address ?? host, port: port)
-                throw CommandError(.failed, Self.cannotListen(on: "\(address)", error.errnoCode))
-            }
+            try await AgentService.run(configuration, identity: identity)
         } catch let error as RuntimeError {
             throw CommandError(.failed, error.message)
         }
@@ -180,15 +155,5 @@ struct AgentCommand: AsyncParsableCommand {
         pod.output = { Terminal.write(String(decoding: $0, as: UTF8.self), to: STDOUT_FILENO) }
         pod.clusterUID = self.clusterUID
         return pod
-    }
-
-    static func cannotListen(on address: String, _ code: CInt) -> String {
-        let reason =
-            switch code {
-            case EADDRINUSE: "another agent or program is listening there"
-            case EADDRNOTAVAIL: "this host does not have that address; if its address has changed permanently, join again"
-            default: unsafe String(cString: strerror(code))
-            }
-        return "cannot listen on \(address): \(reason)"
     }
 }

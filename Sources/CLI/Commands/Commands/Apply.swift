@@ -138,12 +138,8 @@ struct Apply: ControllerCommand {
                 throw StillThere(message: "is still being deleted, and was not applied: apply it again after the deletion")
             }
             try await context.clock.sleep(for: .milliseconds(500))
-            do {
-                seen = try await context.client.get(Object.self, old.metadata.name)
-            } catch let error as RefusedRequest where error.code == 404 {
-                return
-            }
-            if seen.metadata.uid != old.metadata.uid { return }
+            guard let current = try await context.client.current(old) else { return }
+            seen = current
         }
     }
 

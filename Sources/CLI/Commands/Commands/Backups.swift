@@ -1,12 +1,11 @@
+internal import ClusterState
+internal import OfflineBackups
 internal import Recovery
 internal import APIClient
 internal import ArgumentParser
-internal import ClusterState
 internal import Domain
-internal import NIOHTTP1
 internal import Rendering
 internal import Resources
-internal import YAML
 
 struct BackupsCommand: ControllerCommand {
     static let configuration = CommandConfiguration(
@@ -130,12 +129,9 @@ struct BackupsCommand: ControllerCommand {
         if self.acceptEmptyStore { return try await self.acceptStore(in: context) }
         let report = try await context.client.backups(of: self.name)
         // `print` adds the caller's options to the commands in a text. A document needs them in its values.
-        let adapted = context.caller.adapt(report)
-        switch self.output {
-        case .json: context.write(String(decoding: adapted.document.json(isPretty: true), as: UTF8.self))
-        case .yaml: context.write(adapted.yaml())
-        case nil: context.print(BackupsView.lines(report, of: self.name, style: context.terminal.style))
-        }
+        context.print(
+            BackupsView.lines(report, of: self.name, style: context.terminal.style), or: context.caller.adapt(report).document,
+            as: self.output)
     }
 
     private func accept(rollback id: String, in context: Context) async throws {
@@ -150,8 +146,7 @@ struct BackupsCommand: ControllerCommand {
             throw CommandError(
                 .unsafe, "nothing was accepted: the last rollback is not \(id). To see it:  quorate describe \(self.name)")
         }
-        _ = try await context.client.patch(
-            EtcdCluster.self, self.name, #"{"metadata":{"annotations":{"\#(RollbackAcceptance.annotation)":"\#(id)"}}}"#)
+        try await context.client.annotate(self.name, [(RollbackAcceptance.annotation, id)])
         context.print("\(cluster.reference): rollback accepted; retention now applies to the earlier backups")
     }
 
@@ -169,8 +164,7 @@ struct BackupsCommand: ControllerCommand {
             return context.print("\(cluster.reference): its backup store is not missing")
         }
         let lost = EmptyStoreAcceptance.value(for: cluster.status.backup.lastSnapshot)
-        _ = try await context.client.patch(
-            EtcdCluster.self, self.name, #"{"metadata":{"annotations":{"\#(EmptyStoreAcceptance.annotation)":"\#(lost)"}}}"#)
+        try await context.client.annotate(self.name, [(EmptyStoreAcceptance.annotation, lost)])
         context.print("\(cluster.reference): empty store accepted; backups begin again with a new snapshot")
     }
 
@@ -193,24 +187,7 @@ struct BackupsCommand: ControllerCommand {
         context.print(BackupsView.removal(of: rows))
         try self.confirm(in: context)
         let text = BackupRemovalRequest.text(for: cluster.metadata, removing: rows)
-        _ = try await context.client.patch(
-            EtcdCluster.self, self.name, #"{"metadata":{"annotations":{"\#(BackupRemovalRequest.annotation)":"\#(text)"}}}"#)
+        try await context.client.annotate(self.name, [(BackupRemovalRequest.annotation, text)])
         context.print("\(cluster.reference): removal requested; to check it:  quorate backups \(self.name)")
-    }
-}
-
-extension Caller {
-    func adapt(_ report: BackupReport) -> BackupReport {
-        var adapted = report
-        adapted.newestCommand = report.newestCommand.map(self.adapt)
-        for index in report.stretches.indices { adapted.stretches[index].command = self.adapt(report.stretches[index].command) }
-        return adapted
-    }
-}
-
-extension ControllerClient {
-    func backups(of cluster: String) async throws -> BackupReport {
-        let node = try Codec.node(await self.send(.GET, self.path(EtcdCluster.plural, cluster, "backups")))
-        return try Codec.read(node)
     }
 }

@@ -1,5 +1,6 @@
 internal import APIClient
 internal import ArgumentParser
+internal import Backups
 internal import Certificates
 internal import ClusterState
 internal import Domain
@@ -115,8 +116,7 @@ struct RotateAuthority: ControllerCommand {
         guard let signer = cluster.signingAuthority else {
             throw CommandError(.failed, "\(self.name) has no CA that the controller manages")
         }
-        _ = try await context.client.patch(
-            EtcdCluster.self, self.name, #"{"metadata":{"annotations":{"\#(rotateAuthorityAnnotation)":"\#(signer.id)"}}}"#)
+        try await context.client.annotate(self.name, [(rotateAuthorityAnnotation, signer.id)])
         context.print(
             "\(cluster.reference): the CA \(signer.id) is being replaced, one member at a time; to watch it:  "
                 + "quorate describe ec \(self.name)")
@@ -124,7 +124,7 @@ struct RotateAuthority: ControllerCommand {
         let rotated = try await context.wait(for: cluster, "Rotating", timeout: nil) { seen in
             guard seen.signingAuthority?.id != signer.id else { return "the members are made to trust the new CA" }
             let pending = seen.status.blocked.first { $0.action == ActionID.Kind.changeAuthority.rawValue }
-            return pending?.reason ?? Wait.state(of: "Ready", "True", in: seen)
+            return pending?.reason ?? seen.state(of: "Ready", "True")
         }
         guard let current = rotated.signingAuthority else { throw CommandError(.failed, "\(self.name) no longer has a CA") }
         context.print("\(cluster.reference): all members use certificates of the CA \(current.id)")
@@ -141,11 +141,7 @@ extension RealDisk {
     fileprivate func write(_ text: String, to path: String) throws(DiskError) {
         let directory = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
         try self.makeDirectory(directory)
-        let file = try self.open(path + ".new", .create)
-        try file.truncate(to: 0)
-        try file.write(Array(text.utf8), at: 0)
-        try file.sync()
-        try file.close()
+        try self.writeAndSync(Array(text.utf8), to: path + ".new")
         Self.copyAccess(from: path, to: path + ".new")
         try self.rename(path + ".new", to: path)
         try self.syncDirectory(directory)

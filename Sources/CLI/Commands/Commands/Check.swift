@@ -1,7 +1,9 @@
 internal import APIClient
 internal import ArgumentParser
 internal import Domain
+internal import OfflineBackups
 internal import Platform
+internal import Rendering
 internal import Resources
 
 struct Check: ControllerCommand {
@@ -49,13 +51,11 @@ struct Check: ControllerCommand {
         if let target, case .cluster(let name)? = try? ClusterOrStore(target) { name } else { nil }
     }
 
-    private var isCluster: Bool { self.cluster != nil }
-
     func validate() throws {
         if self.target == nil, self.keyring.spec == nil {
             throw ValidationError("Give a cluster's name, a backup store or --spec.")
         }
-        if self.isCluster, self.keyring.isGiven {
+        if self.cluster != nil, self.keyring.isGiven {
             throw ValidationError("\(self.keyring.words[0]) is for a store. To name a directory, write ./\(self.target ?? "")")
         }
     }
@@ -65,7 +65,7 @@ struct Check: ControllerCommand {
     }
 
     mutating func run() async throws {
-        guard !self.isCluster else { return try await self.runWithController() }
+        guard self.cluster == nil else { return try await self.runWithController() }
         let access = try self.keyring.open()
         var check = self.makeCheck(at: SystemClock().now())
         check.add(store: try Files.local(self.target ?? access.store ?? ""), access)

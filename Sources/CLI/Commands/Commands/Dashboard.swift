@@ -1,10 +1,5 @@
 internal import APIClient
 internal import ArgumentParser
-internal import Domain
-internal import HTTPServer
-internal import NIOCore
-internal import NIOPosix
-internal import ServiceLifecycle
 
 struct Dashboard: ControllerCommand {
     static let configuration = CommandConfiguration(
@@ -33,19 +28,9 @@ struct Dashboard: ControllerCommand {
         let site = DashboardSite(client: client) { [command = self] namespace in
             command.allNamespaces ? command.server.with(namespace: namespace).caller() : context.caller
         }
-        let server = HTTPServer(
-            configuration: HTTPServerConfiguration(addresses: [.tcp(host: "127.0.0.1", port: Int(self.port))]),
-            methods: MethodTable(), group: .singleton,
-            http1: { request, respond in Task { respond(await site.respond(to: request)) } })
-        let addresses: [SocketAddress]
-        do {
-            addresses = try await server.start()
-        } catch {
-            throw CommandError(.failed, "cannot listen on port \(self.port) of 127.0.0.1: \(error)")
+        try await site.serve(port: self.port) { url in
+            context.print(url)
+            context.note("Open this URL in a browser. Press Ctrl-C to stop.\n")
         }
-        context.print("http://127.0.0.1:\(addresses.first?.port ?? 0)/\(site.token)/")
-        context.note("Open this URL in a browser. Press Ctrl-C to stop.\n")
-        try? await gracefulShutdown()
-        await server.shutdown(grace: .zero)
     }
 }

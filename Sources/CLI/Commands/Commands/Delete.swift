@@ -126,8 +126,7 @@ struct Delete: ControllerCommand {
             }
         }
         if abandons {
-            let request = #"{"metadata":{"annotations":{"\#(AbandonAdoptionRequest.annotation)":"\#(object.metadata.uid)"}}}"#
-            _ = try await context.client.patch(EtcdCluster.self, name, request)
+            try await context.client.annotate(name, [(AbandonAdoptionRequest.annotation, object.metadata.uid)])
         }
         do {
             try await context.client.delete(object)

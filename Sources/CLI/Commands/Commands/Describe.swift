@@ -50,21 +50,15 @@ struct Describe: ControllerCommand {
             let snapshots = try await context.client.list(EtcdSnapshot.self).items.filter { $0.spec.clusterRef == name }
             let view = DescribeView(
                 cluster: cluster, events: events, snapshots: snapshots, now: context.now, style: context.terminal.style)
-            context.print(view.lines())
+            return context.print(view.lines())
         case .snapshot:
             context.write(try await context.client.get(EtcdSnapshot.self, name).yaml())
-            let events = try await context.client.events(kind: EtcdSnapshot.kind, name: name)
-            context.print(DescribeView.history(events, now: context.now, style: context.terminal.style))
         case .restore:
             let restore = try await context.client.get(EtcdRestore.self, name)
             context.write(restore.yaml())
             context.print([""] + RestoreView.report(restore, now: context.now))
-            let events = try await context.client.events(kind: EtcdRestore.kind, name: name)
-            context.print(DescribeView.history(events, now: context.now, style: context.terminal.style))
         case .drill:
             context.write(try await context.client.get(EtcdDrill.self, name).yaml())
-            let events = try await context.client.events(kind: EtcdDrill.kind, name: name)
-            context.print(DescribeView.history(events, now: context.now, style: context.terminal.style))
         case .host:
             let host = try await context.client.get(EtcdHost.self, name)
             let events = try await context.client.events(kind: EtcdHost.kind, name: name)
@@ -74,7 +68,9 @@ struct Describe: ControllerCommand {
             let clusters = try await everywhere.list(EtcdCluster.self).items
             let view = HostView(
                 host: host, clusters: clusters, events: events, now: context.now, style: context.terminal.style)
-            context.print(view.lines())
+            return context.print(view.lines())
         }
+        let events = try await context.client.events(kind: object.kind.type.kind, name: name)
+        context.print(DescribeView.history(events, now: context.now, style: context.terminal.style))
     }
 }

@@ -1,12 +1,5 @@
-internal import ExternalBackups
 internal import ArgumentParser
-internal import ClusterState
-internal import ControllerService
 internal import Domain
-internal import EtcdAPI
-internal import EtcdClient
-internal import KubernetesStorage
-internal import ObjectRecovery
 internal import Operator
 internal import Planning
 internal import Platform
@@ -87,11 +80,11 @@ struct Diagnose: AsyncParsableCommand {
         access.spec.metricsURLs = self.metricsBaseURLs
         access.spec.quota = self.quota.flatMap(ExternalSpec.parseQuota)
         if let distribution = access.distribution { output.note("Using the certificates of \(distribution).\n") }
-        let connector = GRPCConnector()
-        let diagnosis = await self.diagnose(access, connector, output)
-        let largest = self.output == .spec ? [] : await self.largestResources(diagnosis, access, connector, output)
-        let notes = self.output == .spec ? [] : await self.encryptionNotes(diagnosis, access, connector)
-        await connector.close()
+        let examiner = ClusterExaminer(access)
+        let diagnosis = await examiner.diagnose(named: self.name, seconds: self.output == .spec ? nil : self.seconds, output)
+        let largest = self.output == .spec ? [] : await examiner.largestResources(diagnosis, output)
+        let notes = self.output == .spec ? [] : await examiner.encryptionNotes(diagnosis)
+        await examiner.close()
         switch self.output {
         case .spec:
             guard diagnosis.status.clusterID != nil else {
@@ -107,67 +100,5 @@ struct Diagnose: AsyncParsableCommand {
         case nil: output.print(DiagnosisView.lines(diagnosis, largest: largest, notes: notes, style: output.terminal.style))
         }
         if !diagnosis.problems.isEmpty { throw CommandError.quietly(.failed) }
-    }
-
-    private func diagnose(_ access: EtcdctlOptions.Access, _ connector: GRPCConnector, _ output: Output) async -> Diagnosis {
-        var cluster = EtcdCluster(metadata: ObjectMeta(name: self.name), spec: EtcdClusterSpec())
-        cluster.spec.external = access.spec
-        let probe = ExternalProbe(connector: connector, credentials: access.credentials, timeout: .seconds(5))
-        var observed = await probe.observe(access.spec, cluster.status)
-        observed.certificateFiles = access.expiry
-        let members = self.output == .spec ? [] : observed.members.filter { $0.status != nil }
-        var (metrics, data) = ([String: [MemberMetrics]](), DataCheck())
-        if !members.isEmpty {
-            output.note("Measuring \(Human.count(members.count, "member")) for \(self.seconds) s, then comparing their data.\n")
-            // Hashing slows the members down, so it comes second.
-            metrics = await self.measure(members, as: access.credentials)
-            for number in 1...DataCheck.proof where data.proven == nil {
-                data.follow(await probe.compareData(observed, number: number))
-            }
-        }
-        let now = metrics.values.joined().map(\.time).max() ?? SystemClock().now()
-        return Diagnosis(cluster, observed, metrics: metrics, data: data, now: now)
-    }
-
-    private func encryptionNotes(
-        _ diagnosis: Diagnosis, _ access: EtcdctlOptions.Access, _ connector: GRPCConnector
-    ) async -> [String] {
-        let probe = ExternalProbe(connector: connector, credentials: access.credentials, timeout: .seconds(5))
-        guard let member = diagnosis.members.first(where: { $0.status.dbSize > 0 }),
-            let found = await probe.encryptionAtRest(at: member.status.endpoint), !found.keyIDs.isEmpty
-        else { return [] }
-        let note =
-            "Secrets are encrypted at rest (\(found.keyIDs.joined(separator: ", "))), so a backup needs the encryption "
-            + "configuration too. quorate protect stores it, with the CAs."
-        return [note] + [found.kmsAdvice].compactMap(\.self)
-    }
-
-    private func largestResources(
-        _ diagnosis: Diagnosis, _ access: EtcdctlOptions.Access, _ connector: GRPCConnector, _ output: Output
-    ) async -> [UsageReport.Row] {
-        guard let member = diagnosis.members.first(where: { $0.status.dbSize > 0 }) else { return [] }
-        let client = connector.connect(to: [member.status.endpoint], timeout: .seconds(5), as: access.credentials)
-        do {
-            return Array(try await LiveObjects(client, KeyLayout()).largestResources().prefix(5))
-        } catch {
-            output.note("The sizes of Kubernetes resources could not be read: \(error)\n")
-            return []
-        }
-    }
-
-    private func measure(_ members: [ObservedMember], as credentials: ClientCredentials) async -> [String: [MemberMetrics]] {
-        var metrics: [String: [MemberMetrics]] = [:]
-        for pause in [0, self.seconds] {
-            try? await Task.sleep(for: .seconds(pause))
-            var samples: [String: MemberMetrics] = [:]
-            for target in members + self.metricsBaseURLs.map(ObservedMember.init(metricsURL:)) {
-                guard let text = await HTTPMetricsReader().metrics(at: target.endpoint, as: credentials) else { continue }
-                samples[target.name] = MemberMetrics(metrics: text, at: SystemClock().now())
-            }
-            for member in members {
-                if let sample = member.metrics(among: samples) { metrics[member.name, default: []].append(sample) }
-            }
-        }
-        return metrics
     }
 }

@@ -1,7 +1,7 @@
-internal import ControllerService
 internal import APIClient
 internal import ArgumentParser
 internal import Domain
+internal import OfflineBackups
 internal import Platform
 internal import Recovery
 internal import Rendering
@@ -53,13 +53,7 @@ struct DiffCommand: ParsableCommand {
     @Flag(name: .long, help: "With --as-writes: also restore keys whose lease has expired, without a lease.")
     var endedLeases = false
 
-    @Option(name: .shortAndLong, help: .format)
-    var output: DocumentFormat?
-
-    @Flag(name: .long, help: .private)
-    var json = false
-
-    var format: DocumentFormat? { self.json ? .json : self.output }
+    @OptionGroup var document: DocumentOptions
 
     @OptionGroup var keyring: IdentityOptions
 
@@ -93,10 +87,8 @@ struct DiffCommand: ParsableCommand {
                 try diff.writes(extent) { output.write(String(decoding: $0.json(), as: UTF8.self) + "\n") }
             }
             for line in DiffView.notes(notes) { output.note("note: \(line)\n") }
-        } else if let format {
-            output.write(format.text(of: diff.node))
         } else {
-            output.print(DiffView.lines(diff, style: output.terminal.style))
+            output.print(DiffView.lines(diff, style: output.terminal.style), or: diff.node, as: self.document.format)
         }
     }
 

@@ -8,7 +8,6 @@ internal import Glibc
 internal import Platform
 internal import Rendering
 internal import Resources
-internal import YAML
 
 /// `quorate drill`.
 struct DrillCommand: AsyncParsableCommand {
@@ -69,13 +68,7 @@ struct DrillCommand: AsyncParsableCommand {
     @Flag(name: .approveOrYes, help: "Do not ask for confirmation before a live drill.")
     var yes = false
 
-    @Option(name: .shortAndLong, help: .format)
-    var output: DocumentFormat?
-
-    @Flag(name: .long, help: .private)
-    var json = false
-
-    var format: DocumentFormat? { self.json ? .json : self.output }
+    @OptionGroup var document: DocumentOptions
 
     @Option(
         name: .long,
@@ -110,12 +103,9 @@ struct DrillCommand: AsyncParsableCommand {
         let result =
             order.spec.needsController(for: cluster, isLive: self.live)
             ? try await self.runOnController(order.spec) : try await self.runHere(order, on: cluster, output.terminal.style)
-        if let format {
-            output.write(format.text(of: result.outcome.document))
-        } else {
-            let lines = result.outcome.summary
-            output.print(Array(lines.dropLast()) + ["\(lines.last ?? "") Report: \(result.path)"])
-        }
+        let summary = result.outcome.summary
+        let lines = Array(summary.dropLast()) + ["\(summary.last ?? "") Report: \(result.path)"]
+        output.print(lines, or: result.outcome.document, as: self.document.format)
         if !result.outcome.isPassed { throw CommandError.quietly(.failed) }
     }
 }

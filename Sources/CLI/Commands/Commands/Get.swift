@@ -163,7 +163,7 @@ struct Get: ControllerCommand {
         }
         for kind in kinds { try await add(kind.type, kind) }
         switch self.output {
-        case .json: context.write(Codec.listText(objects))
+        case .json: context.write(Codec.list(objects).jsonText)
         case .yaml: context.write(objects.map { $0.yaml() }.joined(separator: "---\n"))
         case .name: context.print(objects.map { $0.reference })
         case .path(let path): context.write(path.text(of: Codec.list(objects)))
@@ -192,7 +192,7 @@ struct Get: ControllerCommand {
     /// Objects in the form asked for.
     func text<Object: NamedObject>(of objects: [Object], isList: Bool, in context: Context) throws -> String {
         switch self.output {
-        case .json: return isList ? Codec.listText(objects) : objects.map { Codec.jsonText($0) }.joined()
+        case .json: return isList ? Codec.list(objects).jsonText : objects.map { $0.document.jsonText }.joined()
         case .yaml: return objects.map { $0.yaml() }.joined(separator: "---\n")
         case .name: return objects.map { "\($0.reference)\n" }.joined()
         case .path(let path):

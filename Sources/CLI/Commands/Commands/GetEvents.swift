@@ -89,7 +89,7 @@ struct EventList {
         switch self.output {
         case .json:
             let documents = isList ? [list] : items.map(\.document)
-            context.write(documents.map { String(decoding: $0.json(isPretty: true), as: UTF8.self) }.joined())
+            context.write(documents.map { $0.jsonText }.joined())
         case .yaml: context.write(items.map { $0.document.yaml() }.joined(separator: "---\n"))
         case .name: context.print(items.map { "event/\($0.text("metadata", "name"))" })
         case .path(let path): context.write(path.text(of: list) + (isList ? "" : "\n"))

@@ -1,6 +1,7 @@
 internal import APIClient
 internal import ArgumentParser
 internal import Domain
+internal import OfflineBackups
 internal import Platform
 internal import Recovery
 internal import Rendering
@@ -43,13 +44,7 @@ struct InspectCommand: ParsableCommand {
     @Option(name: .long, help: ArgumentHelp("With --entries: only this range of indexes, inclusive.", valueName: "a:b"))
     var index: IndexRange?
 
-    @Option(name: .shortAndLong, help: .format)
-    var output: DocumentFormat?
-
-    @Flag(name: .long, help: .private)
-    var json = false
-
-    var format: DocumentFormat? { self.json ? .json : self.output }
+    @OptionGroup var document: DocumentOptions
 
     @OptionGroup var keyring: IdentityOptions
 
@@ -62,7 +57,7 @@ struct InspectCommand: ParsableCommand {
     }
 
     func run() throws {
-        try self.run(Output.standard(), disk: try self.keyring.backupDisk())
+        try self.run(Output.standard(), disk: try self.keyring.open().disk)
     }
 
     func run(_ output: Output, disk: any Disk) throws(CommandError) {
@@ -71,11 +66,7 @@ struct InspectCommand: ParsableCommand {
         let inspection = try output.run { progress throws(RecoveryError) in
             try Inspect.run(self.path, options: options, disk: disk, progress: progress)
         }
-        if let format {
-            output.write(format.text(of: inspection.node))
-        } else {
-            output.print(InspectView.lines(inspection, style: output.terminal.style))
-        }
+        output.print(InspectView.lines(inspection, style: output.terminal.style), or: inspection.node, as: self.document.format)
         if !inspection.isSound { throw .quietly(.failed) }
     }
 
@@ -86,9 +77,9 @@ struct InspectCommand: ParsableCommand {
         // Entries are written as they come: a log may have millions.
         try output.run { _ throws(RecoveryError) in
             try Inspect.entries(self.path, filter, disk: disk) { entry in
-                if self.format == .json {
+                if self.document.format == .json {
                     output.write(String(decoding: entry.node.json(), as: UTF8.self) + "\n")
-                } else if self.format == .yaml {
+                } else if self.document.format == .yaml {
                     output.write("---\n\(entry.node.yaml())")
                 } else {
                     output.print(InspectView.lines(entry))

@@ -1,9 +1,6 @@
 internal import APIClient
 internal import ArgumentParser
-internal import AsyncHTTPClient
 internal import Domain
-internal import NIOCore
-internal import NIOHTTP1
 internal import Platform
 internal import Resources
 internal import YAML
@@ -83,36 +80,5 @@ struct Logs: ControllerCommand {
         let near = OneTimeRequests.nearest(self.name, in: names + clusters.flatMap { $0.status.members.map(\.name) })
         let remedy = near.map { "did you mean \($0)?" } ?? "quorate get ec lists the clusters"
         throw CommandError(.failed, "there is no member or cluster \(quoted(self.name)); \(remedy)")
-    }
-}
-
-extension ControllerClient {
-    /// What members of a cluster wrote, in whole lines.
-    ///
-    /// - Parameters:
-    ///   - query: As the controller's API takes it.
-    ///   - warn: Told whose log is not there.
-    func logs(
-        of cluster: String, _ query: [(name: String, value: String)], warn: (String) -> Void, receive: (String) -> Void
-    ) async throws {
-        let words = query.map { "\($0.name)=\(PercentEncoding.component($0.value))" }
-        let path = self.path(EtcdCluster.plural, cluster, "log") + (words.isEmpty ? "" : "?\(words.joined(separator: "&"))")
-        // It lasts as long as someone reads.
-        try await self.exchange(.GET, path, body: nil, type: "", timeout: .hours(24 * 365)) { response in
-            for warning in response.headers["warning"] { warn(Self.text(ofWarning: warning)) }
-            var rest: [UInt8] = []
-            for try await part in response.body {
-                rest += part.readableBytesView
-                guard let end = rest.lastIndex(of: UInt8(ascii: "\n")) else { continue }
-                receive(String(decoding: rest[...end], as: UTF8.self))
-                rest.removeSubrange(...end)
-            }
-        }
-    }
-
-    /// `299 - "text"`, the text quoted as in JSON.
-    static func text(ofWarning warning: String) -> String {
-        guard let start = warning.firstIndex(of: "\"") else { return warning }
-        return (try? Node.read(json: Array(warning[start...].utf8)))?.string ?? warning
     }
 }

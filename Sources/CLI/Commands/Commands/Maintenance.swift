@@ -160,8 +160,7 @@ struct ChangeOptions: ParsableArguments {
         state: (EtcdCluster) throws -> String?
     ) async throws -> EtcdCluster? {
         let name = cluster.metadata.name
-        let patch = #"{"metadata":{"annotations":{"\#(annotation)":"\#(value)"}}}"#
-        let patched = try await context.client.patch(EtcdCluster.self, name, patch)
+        let patched = try await context.client.annotate(name, [(annotation, value)])
         guard self.waiting == .wait else {
             context.print("\(cluster.reference): requested; to watch it:  quorate describe \(name)")
             return nil
@@ -201,6 +200,11 @@ struct ChangeOptions: ParsableArguments {
 }
 
 extension EtcdCluster {
+    /// Throws if the cluster's mode does not allow the request.
+    func check(_ request: MemberRequest) throws(CommandError) {
+        if let refusal = self.mode.refusal(of: request, cluster: self.metadata.name) { throw CommandError(.unsafe, refusal) }
+    }
+
     /// Refuses a request that the controller would not start on.
     fileprivate func checkAcceptsChanges(_ request: MemberRequest) throws(CommandError) {
         try self.check(request)

@@ -1,13 +1,11 @@
 internal import ArgumentParser
-internal import ControllerService
+internal import Backups
 internal import Domain
 internal import Glibc
 internal import HTTPServer
-internal import Member
 internal import MemberCore
 internal import Platform
 internal import Rendering
-internal import UnixSignals
 #if QUORATE_PLANTED_BUGS
     internal import EtcdWire
 #endif
@@ -53,36 +51,7 @@ struct MemberCommand: AsyncParsableCommand {
         #endif
         OpenFiles.raiseLimit()
         Terminal.writeFromBackground()
-        let settings = try self.settings(of: self.flags)
-        let log = MemberLog(settings.configuration.logLevel)
-        for remark in settings.remarks { log.write(.warning, remark) }
-        let (ended, signal) = AsyncStream.makeStream(of: MemberError.self)
-        let (serving, reportServing) = AsyncStream.makeStream(of: Void.self)
-        let member: MemberServer
-        do {
-            member = try await MemberServer.start(
-                settings.configuration, log: { log.write($0) }, onServing: { reportServing.yield() },
-                onEnd: { signal.yield($0) })
-        } catch let error as MemberError {
-            throw CommandError(error.code == .configuration ? .usage : .failed, error.message)
-        }
-        for remark in member.remarks { log.write(.warning, remark) }
-        log.write(.info, "serving clients on \(member.clientAddresses.joined(separator: ", "))")
-        // Trapped before readiness is announced: a SIGTERM right after that must still stop the member gracefully.
-        let signals = await UnixSignalsSequence(trapping: UnixSignal.sigterm, .sigint)
-        let announcement = Task {
-            guard await serving.contains(where: { _ in true }) else { return }
-            // Scripts and test harnesses wait for this line of etcd's.
-            log.write(.info, "ready to serve client requests")
-            ServiceManager.own.tell(.ready) { log.write(.warning, $0) }
-        }
-        let failure = await Self.wait(for: ended, or: signals)
-        reportServing.finish()
-        await announcement.value
-        if let failure { throw CommandError(.failed, failure.message) }
-        log.write(.info, "ending")
-        ServiceManager.own.tell(.stopping) { log.write(.warning, $0) }
-        try await member.stop()
+        try await runMember(self.settings(of: self.flags))
     }
 
     private func settings(of flags: [String]) throws -> MemberSettings {
@@ -90,30 +59,10 @@ struct MemberCommand: AsyncParsableCommand {
         for name in MemberSettings.variables { environment[name] = ProcessEnvironment.variable(name) }
         do throws(MemberConfigurationError) {
             return try MemberSettings(arguments: flags, environment: environment) { (path) throws(DiskError) in
-                let file = try RealDisk().open(path, .read)
-                let bytes = try file.read(at: 0, count: Int(clamping: try file.size()))
-                try file.close()
-                return bytes
+                try RealDisk().bytes(of: path)
             }
         } catch {
             throw CommandError(.usage, error.description)
-        }
-    }
-
-    /// Until a signal says to end, or the member cannot go on: why.
-    private static func wait(for ended: AsyncStream<MemberError>, or signals: UnixSignalsSequence) async -> MemberError? {
-        await withTaskGroup(of: MemberError?.self) { group in
-            group.addTask {
-                for await _ in signals { break }
-                return nil
-            }
-            group.addTask {
-                for await error in ended { return error }
-                return nil
-            }
-            let first = await group.next() ?? nil
-            group.cancelAll()
-            return first
         }
     }
 }

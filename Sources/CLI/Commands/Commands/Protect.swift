@@ -1,9 +1,10 @@
+internal import APIClient
 internal import ArgumentParser
 internal import Codecs
 internal import ControlPlane
 internal import Domain
 internal import Glibc
-internal import Platform
+internal import OfflineBackups
 internal import Rendering
 internal import Resources
 

@@ -1,12 +1,11 @@
 internal import APIClient
 internal import ArgumentParser
-internal import Backups
 internal import Domain
 internal import DrillRuns
 internal import ExternalBackups
 internal import Glibc
+internal import OfflineBackups
 internal import Platform
-internal import Recovery
 internal import Rendering
 internal import Runtimes
 
@@ -64,13 +63,7 @@ struct Rehearse: AsyncParsableCommand {
         completion: .file())
     var encryptionProviderConfig: String?
 
-    @Option(name: .shortAndLong, help: .format)
-    var output: DocumentFormat?
-
-    @Flag(name: .long, help: .private)
-    var json = false
-
-    var format: DocumentFormat? { self.json ? .json : self.output }
+    @OptionGroup var document: DocumentOptions
 
     @OptionGroup var keyring: IdentityOptions
     @OptionGroup var server: ServerOptions
@@ -105,7 +98,7 @@ struct Rehearse: AsyncParsableCommand {
                 engine: engine, access: access, encryption: encryption, apiServer: apiServer)
             let report = try await rehearsal.run(in: directory)
             let output = Output.standard()
-            output.print(report.lines(style: output.terminal.style), or: report.node, as: command.format)
+            output.print(report.lines(style: output.terminal.style), or: report.node, as: command.document.format)
         }
     }
 

@@ -118,11 +118,10 @@ struct Release: ControllerCommand {
     /// Orders it, and waits until the object is gone. A controller that does not know the order does nothing.
     private func release(_ cluster: EtcdCluster, in context: Context) async throws {
         let annotation = ReleaseRequest.annotation
-        let order = #"{"metadata":{"annotations":{"\#(annotation)":"\#(cluster.metadata.uid)"}}}"#
-        _ = try await context.client.patch(EtcdCluster.self, self.name, order)
+        try await context.client.annotate(self.name, [(annotation, cluster.metadata.uid)])
         let deadline = context.clock.uptime() + Self.timeout
         var progress = Progress(context: context, title: cluster.reference)
-        while let seen = try await self.look(for: cluster, in: context) {
+        while let seen = try await context.client.current(cluster) {
             let obstacle = seen.status.blocked.first { $0.action == "Release" }
             progress.show("Releasing", obstacle?.reason ?? "")
             guard context.clock.uptime() < deadline else {
@@ -130,8 +129,7 @@ struct Release: ControllerCommand {
                     return context.print("\(cluster.reference) will be released when that completes")
                 }
                 // Left there, a later controller would carry it out to everybody's surprise.
-                let back = #"{"metadata":{"annotations":{"\#(annotation)":null}}}"#
-                _ = try await context.client.patch(EtcdCluster.self, self.name, back)
+                try await context.client.annotate(self.name, [(annotation, nil)])
                 throw CommandError(
                     .failed,
                     "the controller did not release it, so the request was withdrawn: it may be older than "
@@ -141,15 +139,5 @@ struct Release: ControllerCommand {
         }
         context.print("\(cluster.reference) released; its members keep running")
         if let file = Delete.file(of: cluster) { context.note("\(file)\n") }
-    }
-
-    /// Nil once it is gone. What has its name then is another one.
-    private func look(for cluster: EtcdCluster, in context: Context) async throws -> EtcdCluster? {
-        do {
-            let seen = try await context.client.get(EtcdCluster.self, self.name)
-            return seen.metadata.uid == cluster.metadata.uid ? seen : nil
-        } catch let error as RefusedRequest where error.code == 404 {
-            return nil
-        }
     }
 }

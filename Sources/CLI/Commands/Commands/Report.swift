@@ -4,6 +4,7 @@ internal import Domain
 internal import Glibc
 internal import Platform
 internal import Resources
+internal import SupportBundle
 
 struct Report: ControllerCommand {
     static let configuration = CommandConfiguration(

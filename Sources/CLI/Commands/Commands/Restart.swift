@@ -58,8 +58,7 @@ struct Restart: ControllerCommand {
         let steps = try await self.steps(for: order, cluster, in: context)
         context.print(RestartView.lines(steps, of: cluster, style: context.terminal.style))
         try context.confirm("Restart?", isApproved: self.yes, refusal: "nothing was restarted")
-        _ = try await context.client.patch(
-            EtcdCluster.self, name, #"{"metadata":{"annotations":{"\#(RestartRequest.annotation)":"\#(order.text)"}}}"#)
+        try await context.client.annotate(name, [(RestartRequest.annotation, order.text)])
         guard self.waiting == .wait else {
             return context.print("\(cluster.reference): restart requested; to watch it:  quorate describe \(name)")
         }

@@ -289,10 +289,8 @@ struct Restore: ControllerCommand {
     // MARK: Plans
 
     private func find(_ plan: String, in context: Context) async throws -> EtcdRestore {
-        do {
-            let restore = try await context.client.get(EtcdRestore.self, EtcdRestore.name(ofPlan: plan))
-            if restore.spec.clusterRef == self.cluster { return restore }
-        } catch let error as RefusedRequest where error.code == 404 {}
+        let restore = try await context.client.find(EtcdRestore.self, EtcdRestore.name(ofPlan: plan))
+        if let restore, restore.spec.clusterRef == self.cluster { return restore }
         throw CommandError(
             .usage, "\(self.cluster) has no plan \(plan); to create one:  quorate restore \(self.cluster)")
     }

@@ -1,11 +1,13 @@
 internal import APIClient
 internal import BackupClients
 internal import ClusterState
+package import ControlPlane
 internal import ExternalBackups
 internal import Codecs
 internal import Backups
 internal import ArgumentParser
 internal import Domain
+internal import OfflineBackups
 internal import Platform
 internal import Recovery
 internal import Rendering
@@ -239,13 +241,9 @@ struct RestoreFileOptions: ParsableArguments {
             if writesSnapshot { return try Recovery.Restore.writeSnapshot(request, disk: disk, progress: progress) }
             return try Recovery.Restore.run(request, disk: disk, progress: progress)
         }
-        if let format = self.json ? .json : self.format {
-            output.write(format.text(of: report.node))
-        } else {
-            output.print(
-                RestoreReportView.lines(report, style: output.terminal.style)
-                    + self.nextSteps(after: report, identities, on: disk))
-        }
+        output.print(
+            RestoreReportView.lines(report, style: output.terminal.style) + self.nextSteps(after: report, identities, on: disk),
+            or: report.node, as: self.json ? .json : self.format)
         if let hostFiles { try self.unpackHostFiles(of: report, into: hostFiles, identities, output) }
     }
 
@@ -260,7 +258,7 @@ struct RestoreFileOptions: ParsableArguments {
 
     private static func hostFiles(of report: RestoreReport, _ identities: [AgeIdentity]) throws(CommandError) -> HostFiles? {
         guard let snapshot = report.snapshot else { return nil }
-        return try OfflineStore(String(FileName(try Files.local(snapshot.uri)).folder.dropLast()))
+        return try OfflineStore(String(FileName(try Files.local(snapshot.uri)).folder.dropLast()), BackupStoreCache.shared)
             .hostFiles(of: snapshot.labels.cluster, at: report.writtenBy, identities)
     }
 
@@ -279,3 +277,5 @@ struct RestoreFileOptions: ParsableArguments {
             + steps.enumerated().map { "  \($0 + 1). \($1)" } + [distribution.keysNotice] + shortcut
     }
 }
+
+extension KubernetesDistribution: ExpressibleByArgument {}

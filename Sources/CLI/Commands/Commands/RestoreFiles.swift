@@ -1,4 +1,5 @@
 internal import ArgumentParser
+internal import Rendering
 
 struct RestoreFiles: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

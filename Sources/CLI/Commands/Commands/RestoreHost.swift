@@ -7,6 +7,7 @@ internal import ClusterState
 internal import ControlPlane
 internal import Domain
 internal import Glibc
+internal import OfflineBackups
 internal import Platform
 internal import Resources
 internal import Runtimes
@@ -173,10 +174,7 @@ struct RestoreHost: AsyncParsableCommand {
         }
         do throws(CommandError) {
             // Without --spec, a store may have this cluster's backups under an earlier name. Their origin is checked later.
-            var reader = BackupAccess(
-                identities: access.identities, identityFiles: access.identityFiles,
-                store: self.keyring.spec == nil ? nil : access.store)
-            reader.clusterName = access.clusterName
+            let reader = access.reopened(store: self.keyring.spec == nil ? nil : access.store, cluster: access.clusterName)
             var source = try StoredControlPlane(at: path, access: reader, timeline: self.moment.timeline)
             source.replicaDirectory =
                 protected.first {

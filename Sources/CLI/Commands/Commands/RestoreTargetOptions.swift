@@ -1,3 +1,4 @@
+internal import APIClient
 internal import ArgumentParser
 internal import Domain
 internal import Platform

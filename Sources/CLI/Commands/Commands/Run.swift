@@ -3,10 +3,10 @@ internal import APIServer
 internal import Agents
 internal import ArgumentParser
 internal import Certificates
-internal import ControllerService
+package import ControllerService
 internal import Domain
+internal import DrillRuns
 internal import HTTPServer
-internal import KubernetesOperator
 internal import Operator
 internal import Platform
 internal import Rendering

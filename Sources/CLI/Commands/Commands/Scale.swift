@@ -2,7 +2,6 @@ internal import APIClient
 internal import ArgumentParser
 internal import ClusterState
 internal import Domain
-internal import Platform
 internal import Rendering
 internal import Resources
 

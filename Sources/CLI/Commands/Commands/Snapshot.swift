@@ -97,26 +97,3 @@ struct Snapshot: ControllerCommand {
                 + "watch it:  quorate get es \(order.metadata.name) --watch")
     }
 }
-
-/// Progress on standard error: a line for each phase, with the time since the start.
-struct Progress {
-    static let interval: Duration = .milliseconds(300)
-
-    private let context: Context
-    private let title: String
-    private let start: Timestamp
-    private var last = ""
-
-    init(context: Context, title: String) {
-        self.context = context
-        self.title = title
-        self.start = context.now
-    }
-
-    mutating func show(_ phase: String, _ message: String) {
-        let text = message.isEmpty ? phase : "\(phase): \(message)"
-        guard text != self.last else { return }
-        self.last = text
-        self.context.note("\(self.title)  \(Human.age(self.context.now - self.start))  \(text)\n")
-    }
-}

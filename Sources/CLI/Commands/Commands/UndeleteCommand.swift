@@ -3,7 +3,6 @@ internal import APIClient
 internal import ArgumentParser
 internal import Domain
 internal import KubernetesStorage
-internal import NIOHTTP1
 internal import Platform
 internal import Rendering
 internal import Resources
@@ -135,24 +134,6 @@ struct UndeleteCommand {
         if let until = self.options.deletedUntil { words += ["--deleted-until", String(until)] }
         if self.options.endedLeases { words.append("--ended-leases") }
         words += self.options.skippedChecks.flatMap { ["--skip-check", $0] }
-        return (words + self.server.words + ["--approve", "--plan", list]).map(Self.quoted).joined(separator: " ")
-    }
-
-    /// A word as a shell takes it for one.
-    static func quoted(_ word: String) -> String {
-        let plain = Set("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-./:@%+=,")
-        guard word.isEmpty || !word.allSatisfy(plain.contains) else { return word }
-        return "'" + word.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "'\\''") + "'"
-    }
-}
-
-extension ControllerClient {
-    /// Has missing keys found, and written where that is approved.
-    func undelete(_ order: UndeleteRequest, in cluster: String, receive: (UndeleteEvent) throws -> Void) async throws {
-        let path = self.path(EtcdCluster.plural, cluster, "undelete")
-        try await self.follow(.POST, path, body: order.json()) { line in
-            try receive(Codec.news(line))
-            return true
-        }
+        return shellCommand(words + self.server.words + ["--approve", "--plan", list])
     }
 }

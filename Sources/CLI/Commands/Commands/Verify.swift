@@ -2,6 +2,7 @@ internal import DrillRuns
 internal import APIClient
 internal import ArgumentParser
 internal import Domain
+internal import OfflineBackups
 internal import Platform
 internal import Recovery
 internal import Rendering
@@ -33,13 +34,7 @@ struct VerifyCommand: AsyncParsableCommand {
         completion: .file(), transform: { try Files.local($0) })
     var path: String?
 
-    @Option(name: .shortAndLong, help: .format)
-    var output: DocumentFormat?
-
-    @Flag(name: .long, help: .private)
-    var json = false
-
-    var format: DocumentFormat? { self.json ? .json : self.output }
+    @OptionGroup var document: DocumentOptions
 
     @OptionGroup var keyring: IdentityOptions
     @OptionGroup var server: ServerOptions
@@ -65,11 +60,8 @@ struct VerifyCommand: AsyncParsableCommand {
         let verdict = try output.run { progress throws(RecoveryError) in
             try Verify.run(path, disk: disk, progress: progress)
         }
-        if let format {
-            output.write(format.text(of: verdict.node))
-        } else {
-            output.print(VerifyView.lines(verdict, of: path, style: output.terminal.style))
-        }
+        output.print(
+            VerifyView.lines(verdict, of: path, style: output.terminal.style), or: verdict.node, as: self.document.format)
         if !verdict.isSound { throw .quietly(.failed) }
     }
 
@@ -80,11 +72,9 @@ struct VerifyCommand: AsyncParsableCommand {
         let result = try output.run { progress throws(RecoveryError) in
             try StoreVerification(store, scratch: "\(scratch.path)/replay", disk: disk, progress: progress)
         }
-        if let format {
-            output.write(format.text(of: StoreVerificationView.node(result)))
-        } else {
-            output.print(StoreVerificationView.lines(result, of: path, style: output.terminal.style))
-        }
+        output.print(
+            StoreVerificationView.lines(result, of: path, style: output.terminal.style), or: StoreVerificationView.node(result),
+            as: self.document.format)
         if !result.problems.isEmpty { throw .quietly(.failed) }
         if !self.keyring.identity.isEmpty, let first = result.unopened.first { throw CommandError(.failed, first) }
     }

@@ -1,5 +1,4 @@
 internal import ArgumentParser
-internal import Domain
 internal import Glibc
 internal import Platform
 internal import Rendering

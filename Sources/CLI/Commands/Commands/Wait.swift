@@ -3,7 +3,6 @@ internal import ArgumentParser
 internal import Domain
 internal import Platform
 internal import Resources
-internal import YAML
 
 struct Wait: ControllerCommand {
     static let configuration = CommandConfiguration(
@@ -77,7 +76,7 @@ struct Wait: ControllerCommand {
                     if let first, first != object.metadata.uid { return context.print("\(reference) deleted") }
                     first = object.metadata.uid
                 case .condition(let condition, let status):
-                    guard let found = Self.state(of: condition, status, in: object) else {
+                    guard let found = object.state(of: condition, status) else {
                         return context.print("\(reference) condition met")
                     }
                     state = found
@@ -90,23 +89,5 @@ struct Wait: ControllerCommand {
             }
             try await context.clock.sleep(for: .milliseconds(500))
         }
-    }
-
-    /// How a condition stands; nil where it is as wanted.
-    static func state(of type: String, _ status: String, in object: some NamedObject) -> String? {
-        let document = object.document
-        let conditions = document["status"]?["conditions"]?.sequence ?? []
-        let types = conditions.compactMap { $0["type"]?.string }
-        guard let condition = conditions.first(where: { $0["type"]?.string?.lowercased() == type.lowercased() }) else {
-            let near = OneTimeRequests.nearest(type, in: types).map { "; did you mean \($0)?" }
-            return "it has no condition \(type)" + (near ?? (types.isEmpty ? "" : "; it has \(types.joined(separator: ", "))"))
-        }
-        let present = condition["status"]?.string ?? "Unknown"
-        // What was found of an older spec says nothing about this one.
-        if let seen = condition["observedGeneration"]?.int, seen < Int128(object.metadata.generation) {
-            return "the controller has not observed its latest spec yet"
-        }
-        if present.lowercased() == status.lowercased() { return nil }
-        return "\(type) is \(present): \(condition["message"]?.string ?? "")"
     }
 }

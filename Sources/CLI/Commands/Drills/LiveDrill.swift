@@ -8,7 +8,6 @@ internal import Platform
 internal import Rendering
 internal import Resources
 internal import Runtimes
-internal import UnixSignals
 
 extension DrillCommand {
     /// Runs a drill on a cluster whose members are processes of this host.
@@ -20,27 +19,11 @@ extension DrillCommand {
             let stage = ControllerStage(
                 client: client, name: cluster.metadata.name, clock: SystemClock(), disk: RealDisk(),
                 members: DrillConnector(GRPCConnector()), directory: nil)
-            return try await Self.untilSignal(or: "the drill was interrupted; its changes to the cluster were undone") {
+            return try await RequestCancellation.untilSignal(
+                or: "the drill was interrupted; its changes to the cluster were undone"
+            ) {
                 try await stage.run(spec, isCopy: false, source: "The drill ran on the cluster itself.", note: note)
             }
-        }
-    }
-
-    /// Cancels a drill on Ctrl-C, so that it can undo what it did.
-    static func untilSignal<Value: Sendable>(
-        or message: String, _ body: @escaping @Sendable () async throws -> Value
-    ) async throws -> Value {
-        try await withThrowingTaskGroup(of: Value?.self) { group in
-            group.addTask { try await body() }
-            group.addTask {
-                for await _ in await UnixSignalsSequence(trapping: .sigint, .sigterm) { break }
-                return nil
-            }
-            defer { group.cancelAll() }
-            guard let report = try await group.next() ?? nil else {
-                throw CommandError(.failed, message)
-            }
-            return report
         }
     }
 

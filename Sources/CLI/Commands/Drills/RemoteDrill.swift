@@ -2,11 +2,9 @@ internal import DrillRuns
 internal import APIClient
 internal import Domain
 internal import Glibc
-internal import NIOHTTP1
 internal import Platform
 internal import Rendering
 internal import Resources
-internal import YAML
 
 extension DrillCommand {
     /// Has the controller run the drill, and prints its progress. Ctrl-C deletes the request, which cancels the drill.
@@ -18,7 +16,9 @@ extension DrillCommand {
         Terminal.write(
             "Requested the drill \(record.name). The controller runs one drill at a time, even if this command loses "
                 + "its connection. To cancel it, press Ctrl-C, or delete that EtcdDrill.\n", to: STDERR_FILENO)
-        let outcome = try await Self.untilSignal(or: "the drill was interrupted; the controller undoes what it has done") {
+        let outcome = try await RequestCancellation.untilSignal(
+            or: "the drill was interrupted; the controller undoes what it has done"
+        ) {
             do {
                 return try await ControllerClient.with(address) { try await Self.follow(record.name, $0, clock) }
             } catch {
@@ -42,17 +42,6 @@ extension DrillCommand {
                 return outcome
             }
             try await clock.sleep(for: .milliseconds(500))
-        }
-    }
-}
-
-extension ControllerClient {
-    /// Nil if the controller has not run the drill, or no longer has its output.
-    func output(ofDrill name: String) async throws -> DrillOutput? {
-        do {
-            return DrillOutput(try Node.read(json: try await self.send(.GET, self.path(EtcdDrill.plural, name, "output"))))
-        } catch let error as RefusedRequest where error.code == 404 {
-            return nil
         }
     }
 }

@@ -1,14 +1,13 @@
 internal import APIClient
 internal import APIServer
+internal import BackupClients
 internal import Backups
 internal import ClusterState
 internal import Codecs
 internal import ControlPlane
-internal import ControllerService
 internal import Domain
-internal import EtcdAPI
-internal import EtcdClient
 internal import ExternalBackups
+internal import OfflineBackups
 internal import Operator
 internal import Platform
 internal import Recovery
@@ -28,7 +27,7 @@ struct LiveProtection: Sendable {
         let clusters = SpecFiles.clusters(in: [ProtectionService.directory], disk: system.disk)
         let spec = try Self.spec(named: command.name, on: system)
         let existing = spec.map { ClusterPaths($0.cluster, base: ProtectionService.workingDirectory) }
-        let access = try Self.access(command.etcd, existing: existing?.external, on: system)
+        let access = try EtcdctlOptions.access(command.etcd, existing: existing?.external, on: system)
         var request = ProtectionRequest(cluster: try Self.cluster(command, access.spec, existing: spec?.cluster))
         request.recipients = command.recipient
         request.supersedes = command.supersedes
@@ -49,7 +48,7 @@ struct LiveProtection: Sendable {
         bucketOptions.identity = []
         _ = try bucketOptions.open(fallback: paths)
 
-        var (host, memberCount) = try await Self.observe(access)
+        var (host, memberCount) = try await ClusterExaminer(access).observe()
         let hasAPIServer = try system.exists("\(StaticPod.directory)/kube-apiserver.yaml")
         let distribution = KubernetesDistribution.detect(on: system.disk) ?? (hasAPIServer ? .kubeadm : nil)
         host.distribution = distribution?.rawValue
@@ -58,7 +57,7 @@ struct LiveProtection: Sendable {
         host.otherClusters = clusters.filter { $0.metadata.name != command.name || $0.metadata.namespace != "default" }
         self.request = request
         self.host = host
-        self.store = try OfflineStore(paths.backups.path)
+        self.store = try OfflineStore(paths.backups.path, BackupStoreCache.shared)
         self.memberCount = memberCount
         self.isApproved = command.approve
     }
@@ -79,52 +78,6 @@ struct LiveProtection: Sendable {
             return .init(path: path, text: String(decoding: try system.read(path) ?? [], as: UTF8.self), cluster: cluster)
         }
         return nil
-    }
-
-    /// A spec that exists decides, because the service uses that. Without one or any flag, an external etcd is reached as
-    /// kube-apiserver reaches it.
-    private static func access(
-        _ given: EtcdctlOptions, existing: ExternalSpec?, on system: any HostSystem
-    ) throws(CommandError) -> EtcdctlOptions.Access {
-        var options = given
-        if let existing {
-            options.endpoints = existing.endpoints
-            (options.cacert, options.cert, options.key) = (existing.caFile, existing.certFile, existing.keyFile)
-            options.user = existing.passwordFile == nil ? nil : existing.user
-            options.passwordFile = existing.passwordFile
-            options.password = nil
-            return try options.access(environment: { _ in nil }, disk: system.disk)
-        }
-        let variables = ["ENDPOINTS", "CACERT", "CERT", "KEY"].map { ProcessEnvironment.variable("ETCDCTL_\($0)") }
-        if (variables + [given.endpoints.first, given.cacert, given.cert, given.key]).allSatisfy({ $0 == nil }),
-            let etcd = try KubeadmHost.externalEtcd(on: system)
-        {
-            options.endpoints = [etcd.endpoints]
-            (options.cacert, options.cert, options.key) = (etcd.caFile, etcd.certFile, etcd.keyFile)
-        }
-        let access = try options.access(environment: ProcessEnvironment.variable, disk: system.disk)
-        guard access.credentials.user == nil || options.passwordFile != nil else {
-            throw CommandError(.usage, "the service needs the password in a file: add --password-file FILE")
-        }
-        return access
-    }
-
-    private static func observe(_ access: EtcdctlOptions.Access) async throws -> (ProtectionHost, memberCount: Int) {
-        let connector = GRPCConnector()
-        let probe = ExternalProbe(connector: connector, credentials: access.credentials, timeout: .seconds(5))
-        let observed = await probe.observe(access.spec, EtcdClusterStatus())
-        var encryption: EncryptionAtRest?
-        if let member = observed.members.first(where: { $0.status != nil }) {
-            encryption = await probe.encryptionAtRest(at: member.endpoint)
-        }
-        await connector.close()
-        guard observed.external?.revision != nil, let fingerprint = observed.fingerprint else {
-            let cause = observed.external?.failure ?? "it has no quorum"
-            throw CommandError(.failed, "the cluster cannot be read: \(cause). For details, run: sudo quorate diagnose")
-        }
-        var host = ProtectionHost(name: ProcessEnvironment.hostName, time: SystemClock().now(), fingerprint: fingerprint)
-        host.encryption = encryption
-        return (host, observed.probes.count)
     }
 
     private static func cluster(
@@ -204,7 +157,8 @@ extension LiveProtection: ProtectionEnvironment {
         defer { try? RealDisk().deleteTree(scratch) }
         var request = RestoreRequest(from: [self.store.path], to: "\(scratch)/data")
         request.timeline = cluster.status.backup.lastSnapshot?.clusterID
-        let disk = BackupAccess(identities: plan.identities, identityFiles: [], store: nil).disk
+        let disk = BackupAccess(identities: plan.identities, identityFiles: [], store: nil, opener: BackupStoreCache.shared)
+            .disk
         let report = try Output.standard().run { progress throws(RecoveryError) in
             try Recovery.Restore.run(request, disk: disk, progress: progress)
         }

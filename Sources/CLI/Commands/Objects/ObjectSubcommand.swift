@@ -1,10 +1,9 @@
 internal import APIClient
-internal import ControllerService
-internal import ArgumentParser
 internal import Domain
 internal import KubernetesStorage
 internal import NIOHTTP1
 internal import ObjectRecovery
+internal import OfflineBackups
 internal import Platform
 internal import Recovery
 internal import Rendering
@@ -21,6 +20,7 @@ protocol ObjectSubcommand: ControllerCommand {
 }
 
 extension ObjectSubcommand {
+    var files: ObjectFileOptions? { nil }
     var server: ServerOptions { self.options.connection.serverOptions(namespace: self.options.clusterNamespace) }
 
     mutating func run() async throws {
@@ -108,7 +108,7 @@ extension ObjectSubcommand {
         case .plan(let report) where self.options.output == .patch: output.write(PatchScript(report).text)
         case .plan(let report): try print(report, view.lines(report))
         case .result(let report):
-            let undo = report.record.map { ["", "To undo these writes:  \(self.undoCommand(forRecord: $0))"] } ?? []
+            let undo = report.record.map { ["", "To undo these writes:  \(self.undoCommand(["--record", $0]))"] } ?? []
             try print(report, undo + view.lines(report))
         }
     }
@@ -154,14 +154,11 @@ extension ObjectSubcommand {
         request.since = times.first.map { $0 - .seconds(1) }
         request.until = request.until == nil ? nil : times.dropFirst().first
         request.isDeletedOnly = true
-        var words = ["objects", "undo"] + Self.words(selecting: request, period)
-        if let cluster = self.options.cluster { words += ["--cluster", cluster] }
-        if request.etcdPrefix != KeyLayout.defaultPrefix { words += ["--etcd-prefix", request.etcdPrefix] }
-        return self.command(words + self.server.words)
+        return self.undoCommand(Self.words(selecting: request, period))
     }
 
-    private func undoCommand(forRecord id: String) -> String {
-        var words = ["objects", "undo", "--record", id]
+    private func undoCommand(_ selection: [String]) -> String {
+        var words = ["objects", "undo"] + selection
         if let cluster = self.options.cluster { words += ["--cluster", cluster] }
         if self.options.etcdPrefix != KeyLayout.defaultPrefix { words += ["--etcd-prefix", self.options.etcdPrefix] }
         return self.command(words + self.server.words)
@@ -182,8 +179,7 @@ extension ObjectSubcommand {
     }
 
     private func command(_ words: [String]) -> String {
-        let program = self.options.connection.serverOptions(namespace: nil).caller().start
-        return ([program] + words.map(UndeleteCommand.quoted)).joined(separator: " ")
+        "\(self.options.connection.serverOptions(namespace: nil).caller().start) \(shellCommand(words))"
     }
 
     /// The command that carries out a plan.

@@ -107,8 +107,6 @@ extension ObjectsCommand {
         @OptionGroup var checks: ObjectCheckOptions
         @OptionGroup var options: ObjectOptions
 
-        var files: ObjectFileOptions? { nil }
-
         var request: ObjectRequest {
             var request = self.options.request(.undo)
             self.filter.apply(to: &request)
@@ -141,8 +139,6 @@ extension ObjectsCommand {
         @Argument(help: "The record whose objects to list.") var id: String?
         @OptionGroup var options: ObjectOptions
 
-        var files: ObjectFileOptions? { nil }
-
         var request: ObjectRequest {
             var request = self.options.request(.records)
             request.record = self.id
@@ -167,8 +163,6 @@ extension ObjectsCommand {
             transform: ObjectsCommand.time)
         var since: Timestamp?
         @OptionGroup var options: ObjectOptions
-
-        var files: ObjectFileOptions? { nil }
 
         var request: ObjectRequest {
             var request = self.options.request(.reindex)

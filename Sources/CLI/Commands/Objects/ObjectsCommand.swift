@@ -1,3 +1,4 @@
+internal import APIClient
 internal import ArgumentParser
 internal import ObjectRecovery
 internal import Platform
@@ -169,7 +170,6 @@ struct ObjectsCommand: ParsableCommand {
         @OptionGroup var checks: ObjectCheckOptions
         @OptionGroup var options: ObjectOptions
 
-        var files: ObjectFileOptions? { nil }
         var request: ObjectRequest {
             var request = self.options.request(.undelete, object: self.object)
             self.target.apply(to: &request)
@@ -201,7 +201,6 @@ struct ObjectsCommand: ParsableCommand {
         @OptionGroup var checks: ObjectCheckOptions
         @OptionGroup var options: ObjectOptions
 
-        var files: ObjectFileOptions? { nil }
         var request: ObjectRequest {
             var request = self.options.request(.revert, object: self.object)
             self.target.apply(to: &request)

@@ -1,3 +1,4 @@
+internal import APIClient
 internal import Adoption
 public import ArgumentParser
 internal import Certificates
@@ -6,7 +7,6 @@ public import Domain
 internal import EtcdAPI
 internal import Platform
 internal import Resources
-internal import YAML
 
 /// The runtime and engine for the new members of an adopted cluster.
 struct AdoptRuntimeOptions: ParsableArguments {
@@ -97,10 +97,7 @@ struct AdoptAccessOptions: ParsableArguments {
     }
 
     /// For connections of the command.
-    var files: TLSFiles? {
-        guard self.cacert != nil || self.cert != nil else { return nil }
-        return TLSFiles(certificate: self.cert, key: self.key ?? self.cert, authorities: self.cacert)
-    }
+    var files: TLSFiles? { try? .ofClient(cacert: self.cacert, cert: self.cert, key: self.key) }
 
     /// For the controller, which may run elsewhere on this machine.
     var client: CertificateFiles? {
@@ -137,11 +134,7 @@ struct AdoptServerOptions: ParsableArguments {
             valueName: "address"))
     var server: String?
 
-    func validate() throws {
-        if let namespace, namespace.isEmpty || namespace.contains("/") {
-            throw ValidationError("\(quoted(namespace)) is not a valid namespace; omit it for the default.")
-        }
-    }
+    func validate() throws { try ServerOptions.validate(namespace: self.namespace) }
 
     var options: ServerOptions { .plain(server: self.server, namespace: self.namespace) }
 }

@@ -1,5 +1,5 @@
 internal import ArgumentParser
-internal import KubernetesOperator
+internal import KubernetesClient
 
 /// Which Kubernetes is meant, and who we are there.
 struct KubeconfigOptions: ParsableArguments {
