@@ -15,6 +15,7 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("YAML", "CLibYAML"),
         Module("Codecs", "CZlib CZstd Platform", isCore ? "" : "Crypto"),
         Module("Domain", "Platform YAML"),
+        Module("Schedules", "Platform"),
         Module("HelperPrograms"),
         Module("HTTPClients", "Platform AsyncHTTPClient NIOCore"),
         Module("Certificates", "Platform Crypto CryptoExtras NIOCore NIOPosix NIOSSL NIOTLS SwiftASN1 X509"),
@@ -55,25 +56,33 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("Runtimes", "Backups CPlatform Domain MemberConfig Platform")
     ],
     "Controller": [
-        Module("Resources", "Codecs Domain Platform YAML"),
+        Module("FieldSchema", "Codecs Domain Platform Schedules YAML"),
+        Module("Resources", "Codecs Domain FieldSchema Platform Schedules YAML"),
         Module("ClusterState", "Backups Codecs Domain EtcdAPI EtcdWire Platform Resources Runtimes YAML"),
         Module("ClusterModel", "Backups ClusterState Domain EtcdWire Platform Resources Runtimes"),
         Module("Detectors", "ClusterState Domain Platform Resources"),
         Module("BackupHealth", "Backups ClusterState Domain Platform Resources"),
         Module(
-            "Planning", "BackupHealth Backups ClusterModel ClusterState Detectors Domain EtcdWire Platform Resources Runtimes"),
+            "Planning",
+            "BackupHealth BackupPlanning Backups ClusterModel ClusterState Detectors Domain EtcdWire PlanningCore Platform",
+            "Resources Runtimes"),
         Module(
             "ObjectRecovery",
             "Backups ClusterState Digests Domain EtcdAPI EtcdWire KubernetesStorage Platform Recovery Resources Runtimes",
             "WALArchive YAML"),
         Module("WarmReplica", "Backups EtcdWire Platform Recovery Resources WALArchive"),
-        Module("Monitoring", "Planning YAML"),
+        Module("PlanningCore", "Backups ClusterState Detectors Domain EtcdWire Platform Resources Runtimes"),
+        Module(
+            "BackupPlanning",
+            "BackupHealth Backups ClusterState Detectors Domain EtcdWire PlanningCore Platform Resources Runtimes"),
+        Module("Monitoring", "Detectors Resources YAML"),
         Module("ControllerRuntime", "EtcdAPI EtcdWire Platform Logging"),
         Module("EmbeddedStore", "Bolt EtcdAPI EtcdWire Platform Store WriteAheadLog DequeModule"),
         Module(
             "Operator",
-            "Backups ClusterState Codecs ControllerRuntime Domain EtcdAPI EtcdWire ExternalBackups MemberAccess",
-            "ObjectRecovery Planning Platform Recovery Resources Runtimes StateStore WALArchive WarmReplica Logging"),
+            "BackupPlanning Backups ClusterState Codecs ControllerRuntime Domain EtcdAPI EtcdWire ExternalBackups",
+            "MemberAccess ObjectRecovery Planning Platform Recovery Resources Runtimes StateStore WALArchive WarmReplica",
+            "Logging"),
         Module(
             "PKI",
             "Certificates ClusterState ControllerRuntime EtcdAPI MemberAccess Platform Resources Runtimes StateStore"),
@@ -162,6 +171,7 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("EtcdWireTests", "EtcdWire Platform"),
         Module("HTTPServerTests", "Certificates HTTPServer Platform TestSupport NIOCore NIOHPACK NIOHTTP1 NIOPosix"),
         Module("PlatformTests", "Platform"),
+        Module("SchedulesTests", "Platform Schedules"),
         Module("YAMLTests", "YAML"),
     ],
     "Etcd": [
@@ -190,8 +200,8 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("KineTableTests", "Bolt CSQLite Domain EtcdWire KineTable Platform Recovery TestSupport"),
         Module(
             "RecoveryTests",
-            "Backups Bolt Codecs Digests Domain EtcdWire FakeBackupStore Mutations Platform Recovery Store TestSupport",
-            "BackupHealth ClusterState ExternalBackups Planning Resources WALArchive WriteAheadLog YAML"),
+            "BackupHealth BackupPlanning Backups Bolt ClusterState Codecs Digests Domain EtcdWire ExternalBackups",
+            "FakeBackupStore Mutations Planning Platform Recovery Resources Store TestSupport WALArchive WriteAheadLog YAML"),
         Module(
             "ExternalArchiveTests",
             "Backups Bolt Domain EtcdAPI EtcdClient EtcdWire Platform Recovery Store TestSupport WALArchive"),
@@ -207,19 +217,36 @@ let tests: KeyValuePairs<String, [Module]> = [
             "APIServerTests",
             "APIServer ClusterState ControllerRuntime ControllerTestSupport Domain EmbeddedStore EtcdAPI EtcdWire Operator",
             "Platform Resources TestSupport YAML AsyncHTTPClient Logging NIOCore NIOHTTP1 ServiceLifecycle"),
-        Module("BackupHealthTests", "BackupHealth Backups ClusterState Domain Planning Platform Resources"),
+        Module("BackupHealthTests", "BackupHealth BackupPlanning Backups ClusterState Domain Planning Platform Resources"),
         Module("ControllerRuntimeTests", "ControllerRuntime EmbeddedStore EtcdAPI EtcdWire Platform TestSupport Logging"),
         Module("EmbeddedStoreTests", "Bolt EmbeddedStore EtcdAPI EtcdWire Platform Store TestSupport"),
         Module("MonitoringTests", "Monitoring Operator Planning Platform Resources TestSupport YAML", exclude: ["Rules"]),
         Module(
             "OperatorTests",
-            "BackupHealth Backups Bolt CSQLite ClusterModel ClusterState Codecs ControllerRuntime Detectors Digests Domain EmbeddedStore",
-            "EtcdAPI EtcdWire FakeBackupStore KubernetesStorage ObjectRecovery Operator Planning Platform Recovery Resources",
-            "ExternalBackups Runtimes Store TestSupport WALArchive WarmReplica WriteAheadLog YAML Logging"),
+            "BackupHealth BackupPlanning Backups Bolt CSQLite ClusterModel ClusterState Codecs ControllerRuntime Detectors",
+            "Digests Domain EmbeddedStore EtcdAPI EtcdWire ExternalBackups FakeBackupStore KubernetesStorage ObjectRecovery",
+            "Operator Planning PlanningCore PlanningTestSupport Platform Recovery Resources Runtimes Store TestSupport",
+            "WALArchive WarmReplica WriteAheadLog YAML Logging"),
         Module(
             "ObjectRecoveryTests",
             "Domain EmbeddedStore EtcdAPI EtcdWire KubernetesStorage ObjectRecovery Platform Recovery Resources TestSupport",
             "WriteAheadLog YAML"),
+        Module("FieldSchemaTests", "FieldSchema YAML"),
+        Module("ClusterStateTests", "ClusterState Platform Resources"),
+        Module("DetectorsTests", "ClusterState Detectors Platform Resources"),
+        Module("PlanningTestSupport", "Backups ClusterState EtcdWire Planning Platform Resources Runtimes"),
+        Module(
+            "PlanningCoreTests",
+            "BackupPlanning Backups ClusterModel ClusterState Domain EtcdAPI Planning PlanningCore PlanningTestSupport",
+            "Platform Resources Runtimes"),
+        Module(
+            "BackupPlanningTests",
+            "BackupHealth BackupPlanning Backups ClusterModel ClusterState Domain EtcdWire FakeBackupStore Planning",
+            "PlanningCore PlanningTestSupport Platform Recovery Resources Runtimes"),
+        Module(
+            "PlanningTests",
+            "BackupPlanning Backups ClusterModel ClusterState Detectors Domain EtcdWire Planning PlanningCore",
+            "PlanningTestSupport Platform Resources Runtimes TestSupport WALArchive WriteAheadLog"),
         Module("ResourcesTests", "Domain ManifestGenerator Platform Resources YAML"),
         Module(
             "AgentsTests",

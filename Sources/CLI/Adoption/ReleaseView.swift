@@ -12,7 +12,7 @@ package enum ReleaseView {
                 "\(name) runs in pods, which cannot start without the operator: restore a snapshot elsewhere instead"
         }
         if cluster.metadata.deletionTimestamp != nil { return "\(name) is being deleted" }
-        if cluster.condition("Adopting")?.status == .true {
+        if cluster.condition(.adopting)?.status == .true {
             return "\(name) is still being adopted: wait until its old members are removed, or delete it to withdraw "
                 + "the adoption"
         }

@@ -14,14 +14,14 @@ extension ProtectionPlan {
             cluster.spec.backup?.encryption?.identityFile == self.cluster.spec.backup?.encryption?.identityFile
         else { return "the controller has not applied the spec" }
         let status = cluster.status
-        let ready = status.conditions.first { $0.type == "BackupReady" }
-        let standby = status.conditions.first { $0.type == BackupWriter.standbyCondition }
+        let ready = status.conditions[.backupReady]
+        let standby = status.conditions[.standby]
         let isReady =
             status.isStandby
             ? ready == nil && status.backup.lastSnapshot != nil && standby?.reason != BackupWriter.notSeenReason
             : ready?.status == .true && status.backup.writer != nil
         guard isReady else {
-            let failing = status.conditions.first { ["Available", "BackupReady"].contains($0.type) && $0.status != .true }
+            let failing = status.conditions.first { [.available, .backupReady].contains($0.kind) && $0.status != .true }
             return (failing ?? standby)?.message ?? "the backups are starting"
         }
         guard let store else { return "the store cannot be read" }
@@ -46,8 +46,8 @@ extension ProtectionPlan {
     /// - Parameter rebuildsHost: Whether `restore-host` can prepare a new host from these backups.
     package func advice(_ cluster: EtcdCluster, rebuildsHost: Bool) -> [String] {
         let identityFile = self.cluster.spec.backup?.encryption?.identityFile
-        let role = cluster.status.conditions.first { $0.type == BackupWriter.standbyCondition }?.message
-        let limitation = cluster.status.conditions.first { $0.type == "BackupStoreLimited" }?.message
+        let role = cluster.status.conditions[.standby]?.message
+        let limitation = cluster.status.conditions[.backupStoreLimited]?.message
         var (kept, access) = ([String](), [self.store])
         if !self.recipients.isEmpty {
             kept.append("the age identity \(identityFile ?? "of \(self.recipients.joined(separator: " or "))")")

@@ -27,14 +27,14 @@ extension ControllerStage: TwoSiteStage {
         }
         let other = self.activeName == self.name ? self.secondName : self.name
         // A hibernated site would wake if it had not seen the promotion yet.
-        try await self.wait(for: StandbyStatus.condition, of: other)
+        try await self.wait(for: .standbyReady, of: other)
         _ = try await self.client.patch(EtcdCluster.self, other, #"{"spec":{"hibernated":false}}"#)
-        try await self.wait(for: "Ready", of: other)
+        try await self.wait(for: .ready, of: other)
     }
 
     package func hibernateAndSwitch() async throws {
         _ = try await self.client.patch(EtcdCluster.self, self.activeName, #"{"spec":{"hibernated":true}}"#)
-        try await self.wait(for: HibernationStatus.condition, of: self.activeName)
+        try await self.wait(for: .hibernated, of: self.activeName)
         self.site.isSecond.withLock { $0.toggle() }
     }
 
@@ -44,11 +44,11 @@ extension ControllerStage: TwoSiteStage {
         return spec
     }
 
-    private func wait(for type: String, of name: String) async throws {
+    private func wait(for type: ConditionKind, of name: String) async throws {
         let start = self.clock.uptime()
         while true {
             let cluster = try? await self.client.get(EtcdCluster.self, name)
-            let condition = cluster?.status.conditions.first { $0.type == type }
+            let condition = cluster?.status.conditions[type]
             if condition?.status == .true, cluster?.status.observedGeneration == cluster?.metadata.generation { return }
             guard self.clock.uptime() - start < Self.longestRestore else {
                 throw DrillError(.failed, "\(name) did not become \(type): \(condition?.message ?? "it has no such condition")")

@@ -46,7 +46,8 @@ struct DrillObstacles {
         if explained != drill { _ = try? await self.objects.update(explained) }
         guard let obstacle, isNew else { return }
         var event = Event(
-            regarding: "\(EtcdDrill.kind)/\(drill.metadata.name)", type: .warning, reason: IgnoredRequest.condition,
+            regarding: "\(EtcdDrill.kind)/\(drill.metadata.name)", type: .warning,
+            reason: ConditionKind.requestIgnored.rawValue,
             message: obstacle, time: self.clock.now())
         event.uid = drill.metadata.uid
         await EventRecorder(objects: self.objects).record(event, namespace: drill.metadata.namespace)

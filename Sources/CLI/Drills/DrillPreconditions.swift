@@ -42,7 +42,7 @@ extension EtcdDrillSpec {
         let shouldHaveBackups = cluster.spec.backup != nil && cluster.status.clusterID != nil
         guard cluster.spec.external != nil || restores && shouldHaveBackups else { return }
         let name = cluster.metadata.name
-        let cause = cluster.status.conditions.first { $0.type == "BackupReady" }.map { " (BackupReady: \($0.reason))" } ?? ""
+        let cause = cluster.status.conditions[.backupReady].map { " (BackupReady: \($0.reason))" } ?? ""
         throw DrillError(
             .failed,
             "\(name) has no snapshot\(cause), so there is no backup to test; take one: "

@@ -71,7 +71,7 @@ package struct BackupCheck {
     package mutating func add(_ cluster: EtcdCluster, _ report: BackupReport) {
         let (name, status) = (cluster.metadata.name, cluster.status)
         guard let spec = cluster.effective.spec.backup else { return self.add(name, "it has no spec.backup", isGood: false) }
-        if let standby = status.conditions.first(where: { $0.type == StandbyStatus.condition }) {
+        if let standby = status.conditions[.standbyReady] {
             return self.add(name, standby.message, isGood: standby.status == .true)
         }
         let isArchived = spec.archive != nil
@@ -81,7 +81,7 @@ package struct BackupCheck {
             // Nothing was written since the snapshot.
             let isIdle =
                 !isArchived && report.snapshots.last?.revision ?? 0 >= max(status.revision, 1)
-                && status.conditions.contains { $0.type == "Quorate" && $0.status == .true }
+                && status.conditions.has(.quorate, .true)
             let limit = self.maxAge ?? (isArchived ? Self.archiveAge : Self.snapshotAge)
             // The controller keeps comparing the stores with the last write, unless the cluster is paused.
             let isComplete = status.hibernation?.isArchived == true && !cluster.spec.paused

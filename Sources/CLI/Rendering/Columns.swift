@@ -72,7 +72,7 @@ package enum Columns {
 }
 
 extension EtcdCluster {
-    package func condition(_ type: String) -> Condition? {
-        self.status.conditions.first { $0.type == type }
+    package func condition(_ type: ConditionKind) -> Condition? {
+        self.status.conditions[type]
     }
 }

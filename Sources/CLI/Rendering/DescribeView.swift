@@ -61,7 +61,7 @@ package struct DescribeView {
     }
 
     private func file(_ note: SpecFileNote) -> String {
-        guard let condition = self.cluster.condition("Synced"), condition.status == .false else { return note.file }
+        guard let condition = self.cluster.condition(.synced), condition.status == .false else { return note.file }
         return self.style.paint("\(note.file) (\(condition.reason): see Synced below)", .yellow)
     }
 
@@ -145,11 +145,11 @@ package struct DescribeView {
         guard !all.isEmpty else { return [] }
         // `Reconciling` and `Stalled` repeat `Ready`. `Progressing` is False when a person must act, too.
         let shown = all.filter { condition in
-            switch condition.type {
-            case "Ready", "Available", "Quorate", "BackupReady", "Adopting", "StandbyReady": true
-            case "Hibernated": condition.reason != "NotHibernated"
-            case "Reconciling", "Stalled": false
-            case "Progressing": condition.reason != "AsSpecified"
+            switch condition.kind {
+            case .ready, .available, .quorate, .backupReady, .adopting, .standbyReady: true
+            case .hibernated: condition.reason != "NotHibernated"
+            case .reconciling, .stalled: false
+            case .progressing: condition.reason != "AsSpecified"
             default: !condition.isNormal && condition.reason != "Measuring"
             }
         }

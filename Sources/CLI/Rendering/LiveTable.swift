@@ -38,7 +38,7 @@ package enum LiveTable {
         // What is blocked and a lost quorum have lines of their own below.
         let told =
             cluster.status.blocked.map(\.reason)
-            + (cluster.status.phase == .quorumLost ? [cluster.condition("Quorate")?.message ?? ""] : [])
+            + (cluster.status.phase == .quorumLost ? [cluster.condition(.quorate)?.message ?? ""] : [])
         for trouble in cluster.troubles(at: now) where !told.contains(trouble.message) {
             lines.append(("\(name): \(trouble.what): \(trouble.message)", trouble.isGrave ? .red : .yellow))
         }
@@ -54,7 +54,7 @@ package enum LiveTable {
             lines.append(("\(name): \(blocked.action) is blocked: \(blocked.reason); until \(blocked.unblockedWhen)", .yellow))
         }
         if cluster.status.phase == .quorumLost {
-            let message = cluster.condition("Quorate")?.message ?? "quorum is lost"
+            let message = cluster.condition(.quorate)?.message ?? "quorum is lost"
             lines.append(("\(name): \(message); see  quorate restore \(name)", .red))
         }
         return lines.map { text, colour in

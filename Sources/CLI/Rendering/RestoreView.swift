@@ -26,7 +26,7 @@ package enum RestoreView {
             let lost = report.revision > 0 ? "" : " Possible data loss: \(self.lost(report))."
             lines += ["", report.summary + lost]
         }
-        if cluster.condition("Quorate")?.status == .true {
+        if cluster.condition(.quorate)?.status == .true {
             lines.append("The cluster has quorum now. Anything written before the restore starts will also be lost.")
         }
         return lines

@@ -6,7 +6,7 @@ extension BackupVerdict {
     /// Why a standby cluster could not be promoted with recent data. It writes no backups, so it has no other findings.
     package static func findings(ofStandby spec: StandbySpec?, _ observed: ObservedCluster, now: Timestamp) -> [BackupFinding] {
         func finding(_ severity: BackupFinding.Severity, _ reason: String, _ message: String) -> [BackupFinding] {
-            [BackupFinding(severity, reason, message, condition: StandbyStatus.condition)]
+            [BackupFinding(severity, reason, message, condition: .standbyReady)]
         }
         guard let spec else {
             return finding(

@@ -11,19 +11,18 @@ package enum BackupVerdict {
         var all = writer?.findings ?? []
         for store in stores {
             func isFailure(_ finding: BackupFinding) -> Bool {
-                finding.severity.isFailure && finding.copy == store.copy && finding.condition != HeartbeatSpec.condition
+                finding.severity.isFailure && finding.copy == store.copy && finding.conditionKind != .heartbeatSent
             }
             // Where the writer has found the cause, its consequences are left out.
             let refusal = all.contains(where: isFailure) ? nil : store.refusal
-            let hostFiles = all.contains { $0.condition == "BackupReady" } ? nil : store.hostFilesFailure
-            let others = [store.encryptionKeys, store.recordedDamage, store.missingIdentity]
-            all += ([refusal, hostFiles] + others).compactMap(\.self) + store.unusablePins
+            let hostFiles = all.contains { $0.conditionKind == .backupReady } ? nil : store.hostFilesFailure
+            all += [refusal, hostFiles].compactMap(\.self) + store.findings
             if store.copy == nil, store.lacksSnapshot, let index = all.firstIndex(where: isFailure) {
                 all[index].preventsRestore = true
             }
         }
         for index in all.indices where all[index].severity == .critical && all[index].condition == nil {
-            all[index].condition = "BackupReady"
+            all[index].conditionKind = .backupReady
         }
         return BackupFinding.Severity.allCases.flatMap { severity in all.filter { $0.severity == severity } }
     }

@@ -47,7 +47,7 @@ package struct BackupWriterState {
 
     private var firstStore: BackupFinding? {
         var failure = self.status.isStandby ? self.standbyFailure : self.writerFailure
-        failure?.condition = "BackupReady"
+        failure?.conditionKind = .backupReady
         // `BackupReady` waits a minute before it reports a store that does not respond.
         let outage = self.observed.storeTrouble.map { BackupFinding(.unknown, "StoreUnavailable", $0.error.message) }
         guard var finding = failure ?? outage else { return nil }
@@ -122,7 +122,7 @@ package struct BackupWriterState {
     // MARK: External clusters
 
     private var rollback: BackupFinding? {
-        self.rollbackNotice.map { BackupFinding(.critical, "NotAccepted", $0, condition: RollbackAcceptance.condition) }
+        self.rollbackNotice.map { BackupFinding(.critical, "NotAccepted", $0, condition: .rollbackDetected) }
     }
 
     /// What a standby leaves to the writer, or why the writer cannot renew its lease.
@@ -164,7 +164,7 @@ package struct BackupWriterState {
 
     private var verification: BackupFinding? {
         var finding = self.status.isStandby ? nil : self.status.backup.verification.flatMap(self.finding)
-        finding?.condition = "BackupVerified"
+        finding?.conditionKind = .backupVerified
         return finding
     }
 
@@ -190,7 +190,7 @@ package struct BackupWriterState {
     private func verificationFailure(of copy: BackupCopyStatus) -> BackupFinding? {
         guard let known = copy.verification, let last = known.proofs.last else { return nil }
         func finding(_ severity: BackupFinding.Severity, _ reason: String, _ message: String) -> BackupFinding {
-            BackupFinding(severity, reason, message, condition: severity.isFailure ? "BackupVerified" : nil, copy: copy.name)
+            BackupFinding(severity, reason, message, condition: severity.isFailure ? .backupVerified : nil, copy: copy.name)
         }
         if let notice = known.disabledNotice { return finding(.critical, "VerificationDisabled", notice) }
         let unknown =
@@ -211,7 +211,7 @@ package struct BackupWriterState {
             guard copy.ready == .true else {
                 return BackupFinding(
                     copy.ready == .false ? .critical : .unknown, copy.reason, copy.message,
-                    condition: BackupCopyStatus.condition, copy: copy.name)
+                    condition: .backupCopiesReady, copy: copy.name)
             }
             // A copy stays ready for the first 30 seconds of a failure.
             let failure = self.observed.copies.first { $0.name == copy.name }?.failure
@@ -220,7 +220,7 @@ package struct BackupWriterState {
     }
 
     private var heartbeat: BackupFinding? {
-        self.observed.heartbeatFailure.map { BackupFinding(.critical, "RequestFailed", $0, condition: HeartbeatSpec.condition) }
+        self.observed.heartbeatFailure.map { BackupFinding(.critical, "RequestFailed", $0, condition: .heartbeatSent) }
     }
 
     // MARK: The warm replica
@@ -284,7 +284,7 @@ package struct BackupWriterState {
     private var retention: [BackupFinding] {
         guard self.spec.backup != nil, !self.status.isStandby else { return [] }
         var findings = self.status.backup.pendingRemovals.map {
-            BackupFinding(.warning, "PolicyChanged", $0.message, condition: PendingRemoval.condition)
+            BackupFinding(.warning, "PolicyChanged", $0.message, condition: .backupRemovalPending)
         }
         if let pause = self.retentionPause {
             findings.append(BackupFinding(pause.severity, "RetentionPaused", "No snapshot expires \(pause.period)."))
@@ -320,7 +320,7 @@ package struct BackupWriterState {
             parts.append(("SpecOverridden", "The shared policy is in force: \(differences.joined(separator: "; ")). \(remedy)"))
         }
         return parts.first.map {
-            BackupFinding(.warning, $0.reason, parts.map(\.message).joined(separator: " "), condition: "PolicyDiffers")
+            BackupFinding(.warning, $0.reason, parts.map(\.message).joined(separator: " "), condition: .policyDiffers)
         }
     }
 
@@ -335,7 +335,7 @@ package struct BackupWriterState {
             .warning, "ShorterThanWriter",
             "This host's retention is \(own.summary), but the writer's is \(writers.summary). If this host takes over, it "
                 + "removes the difference 24 hours later. Set the same spec.backup.retention on every host.",
-            condition: "RetentionDiffers")
+            condition: .retentionDiffers)
     }
 
     /// A pause is only information if it was requested, or if its cause is a finding of its own.

@@ -48,6 +48,11 @@ package struct StoreFacts {
     private var catalog: BackupCatalog { self.planner.catalog }
     var lacksSnapshot: Bool { self.catalog.usableSnapshots.isEmpty }
 
+    /// Those that are reported whatever the writer has found.
+    var findings: [BackupFinding] {
+        [self.encryptionKeys, self.recordedDamage, self.missingIdentity].compactMap(\.self) + self.unusablePins
+    }
+
     var refusal: BackupFinding? {
         guard self.isCurrent, case .refused(let refusal, let closest) = self.planner.plan(to: .latest) else { return nil }
         let nothing = "nothing can be restored" + (self.catalog.coldStorageNotice.map { ": \($0)" } ?? "")
@@ -98,11 +103,11 @@ package struct StoreFacts {
         }
         guard self.hostFiles?.isPending == true else { return nil }
         return BackupFinding(
-            .unknown, "HostFilesPending", "spec.external.hostFiles have not been stored yet.", condition: "BackupReady")
+            .unknown, "HostFilesPending", "spec.external.hostFiles have not been stored yet.", condition: .backupReady)
     }
 
     var encryptionKeys: BackupFinding? {
-        let type = "EncryptionKeysAtRisk"
+        let type = ConditionKind.encryptionKeysAtRisk
         return self.hostFiles?.missingKeys.map { BackupFinding(.critical, "NotBackedUp", $0, condition: type) }
             ?? self.hostFiles?.kmsAdvice.map { BackupFinding(.info, "HeldByKMS", $0, condition: type) }
     }

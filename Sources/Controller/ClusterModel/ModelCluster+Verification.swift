@@ -1,6 +1,7 @@
-package import Backups
-package import Platform
-package import Resources
+internal import Backups
+internal import ClusterState
+internal import Platform
+internal import Resources
 
 extension ModelCluster {
     func verify(_ manifest: SnapshotManifest, _ level: VerificationSpec.Level, _ now: Timestamp) -> SnapshotVerification {
@@ -13,13 +14,5 @@ extension ModelCluster {
             proof.message = "at byte 1: a bit is wrong"
         }
         return proof
-    }
-}
-
-extension SnapshotVerification {
-    package init(_ manifest: SnapshotManifest, _ result: Result, at time: Timestamp) {
-        self.init(
-            snapshot: manifest.name, number: manifest.number, takenAt: manifest.labels.takenAt,
-            revision: manifest.contents.reached, result: result, time: time)
     }
 }

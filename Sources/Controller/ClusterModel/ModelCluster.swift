@@ -344,7 +344,7 @@ public struct ModelCluster: Sendable, Hashable {
         return archive
     }
 
-    static let userRefusal = "etcdserver: user name is empty"
+    package static let userRefusal = "etcdserver: user name is empty"
 
     private func probe(_ node: Node) -> MemberProbe {
         var probe = MemberProbe(name: node.place.name, status: nil, failure: "deadline exceeded")

@@ -72,11 +72,9 @@ public indirect enum Action: Sendable, Hashable {
     /// What `status.blocked` calls the action: the same for each attempt. For people only; see ``retryID``.
     public var retryKey: String {
         switch self {
-        case .compact: self.name
         case .takeSnapshot(let name, let labels, _):
             "\(self.name) \(labels.destinationCopy.map { "to the copy \($0)" } ?? name)"
-        case .issueCertificates, .removeSnapshots, .clearRemoved: self.name
-        default: self.description
+        default: self.traits.subjectsVary ? self.name : self.description
         }
     }
 
@@ -86,23 +84,15 @@ public indirect enum Action: Sendable, Hashable {
         case .provision(let members, let hosts, _):
             "Provision "
                 + members.map { member in hosts[member].map { "\(member) on \($0)" } ?? member }.joined(separator: ", ")
-        case .takeOver(let processes): "TakeOver \(processes.keys.sorted().joined(separator: ", "))"
-        case .start(let members): "Start \(members.map(\.name).joined(separator: ", "))"
-        case .stop(let members, _): "Stop \(members.joined(separator: ", "))"
         case .restart(let member, let changes, _): "Restart \(member.name) \(changes)"
         case .retire(let member, _): "MoveAside \(member)"
-        case .addLearner(let member, _, _): "AddLearner \(member)"
-        case .promote(let member, _, _): "Promote \(member)"
-        case .removeMember(let member, _, _): "RemoveMember \(member)"
         case .moveLeader(let to, _, _): "MoveLeader to \(to)"
         case .compact(let revision, _): "Compact at revision \(revision)"
-        case .defragment(let member, _): "Defragment \(member)"
         case .disarmNoSpace: "Disarm NOSPACE"
         case .takeSnapshot(let name, let labels, _):
             "TakeSnapshot \(name) from \(labels.member)\(labels.destinationCopy.map { " to the copy \($0)" } ?? "")"
         case .removeSnapshots(let manifests): "RemoveSnapshot \(Self.names(of: manifests))"
         case .clearRemoved(let data): "ClearRemoved \(data.message)"
-        case .discardStagedData: self.name
         case .proveSnapshot(let manifest, _, let order):
             "ProveSnapshot \(manifest.name)\(order.copy.map { " in the copy \($0)" } ?? "")"
         case .resolveTarget(let question): "ResolveTarget \(question.key)"
@@ -110,15 +100,10 @@ public indirect enum Action: Sendable, Hashable {
             "Restore \(member) from \(options.staged == nil ? uri ?? RestoreOptions.leftovers : "the prepared database")"
         case .makeAuthority(_, let signs): signs ? "MakeAuthority" : "MakeAuthority to replace the current CA"
         case .changeAuthority(let id): "ChangeAuthority to \(id)"
-        case .removeAuthority(let id): "RemoveAuthority \(id)"
         case .issueCertificates(let members, _): "IssueCertificates for \(members.joined(separator: ", "))"
         case .updatePeerURL(let member, _, let url, _): "UpdatePeerURL of \(member) to \(url)"
-        case .enableAuthentication: "EnableAuthentication"
-        case .changeRootPassword: "ChangeRootPassword"
         case .enableDowngrade(let level, _): "EnableDowngrade to \(level)"
-        case .cancelDowngrade: "CancelDowngrade"
-        case .deleteData: "DeleteData"
-        case .forget: "Forget"
+        default: self.id.subjects.isEmpty ? self.name : "\(self.name) \(self.id.subjects.joined(separator: ", "))"
         }
     }
 

@@ -1,5 +1,6 @@
 internal import Backups
 internal import Domain
+public import Resources
 internal import Runtimes
 
 /// Identifies an action across turns: its kind and what it acts on, without endpoints, times and wording.
@@ -49,7 +50,56 @@ public struct ActionID: Sendable, Hashable {
     }
 }
 
+/// What plans, retries, jobs and cluster modes need to know about a kind of action.
+package struct ActionTraits {
+    /// Selects the backoff. `RetryPolicy` has the numbers, and the reasons for them.
+    package enum Retry {
+        case essential, request, housekeeping, learner, backup, preview, disruptive, defragmentation
+    }
+
+    package var retry: Retry
+    package var risk = PlanStep.Risk.none
+    var job: JobKind?
+    /// Whether its subjects change with each attempt, so that failures are counted by kind.
+    var subjectsVary = false
+    /// False for a change that withdrawing an adoption would not undo.
+    var isAllowedWhileAdopting = true
+}
+
+extension ActionID.Kind {
+    package var traits: ActionTraits {
+        switch self {
+        case .provision, .takeOver, .start, .forget: ActionTraits(retry: .essential)
+        case .stop: ActionTraits(retry: .essential, risk: .memberRestart)
+        case .retire: ActionTraits(retry: .essential, risk: .dataMove)
+        case .deleteData: ActionTraits(retry: .essential, risk: .dataLoss)
+        case .restore: ActionTraits(retry: .essential, job: .restore, isAllowedWhileAdopting: false)
+        case .issueCertificates: ActionTraits(retry: .essential, subjectsVary: true)
+        case .promote, .removeMember, .updatePeerURL: ActionTraits(retry: .request)
+        case .makeAuthority, .changeAuthority, .removeAuthority: ActionTraits(retry: .request)
+        case .enableAuthentication, .changeRootPassword: ActionTraits(retry: .request, isAllowedWhileAdopting: false)
+        case .enableDowngrade, .cancelDowngrade: ActionTraits(retry: .request, isAllowedWhileAdopting: false)
+        case .compact: ActionTraits(retry: .housekeeping, subjectsVary: true)
+        case .removeSnapshots: ActionTraits(retry: .housekeeping, risk: .dataLoss, job: .retention, subjectsVary: true)
+        case .clearRemoved: ActionTraits(retry: .housekeeping, risk: .dataLoss, subjectsVary: true)
+        case .discardStagedData: ActionTraits(retry: .housekeeping)
+        case .addLearner: ActionTraits(retry: .learner)
+        case .takeSnapshot: ActionTraits(retry: .backup, job: .snapshot)
+        case .proveSnapshot: ActionTraits(retry: .backup, job: .verification)
+        case .resolveTarget: ActionTraits(retry: .preview, job: .restore)
+        case .restart: ActionTraits(retry: .disruptive, risk: .memberRestart)
+        case .moveLeader: ActionTraits(retry: .disruptive, risk: .leaderChange)
+        case .disarmNoSpace: ActionTraits(retry: .disruptive)
+        case .defragment: ActionTraits(retry: .defragmentation, risk: .memberRestart, job: .defragmentation)
+        }
+    }
+}
+
 extension Action {
+    package var traits: ActionTraits { self.id.kind.traits }
+    /// The kind of background job that carries the action out; nil for an action that is carried out within a turn.
+    public var jobKind: JobKind? { self.traits.job }
+
     public var id: ActionID {
         switch self {
         case .provision(let members, let hosts, _): ActionID(.provision, members.flatMap { [$0, hosts[$0] ?? ""] })
@@ -93,6 +143,6 @@ extension Action {
             return ActionID(.takeSnapshot, ["copy/\(copy)"])
         }
         let id = self.id
-        return [.compact, .issueCertificates, .removeSnapshots, .clearRemoved].contains(id.kind) ? ActionID(id.kind) : id
+        return id.kind.traits.subjectsVary ? ActionID(id.kind) : id
     }
 }

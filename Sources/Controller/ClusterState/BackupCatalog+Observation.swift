@@ -1,5 +1,5 @@
 package import Backups
-internal import Platform
+package import Platform
 package import Resources
 
 extension BackupCatalog {
@@ -147,5 +147,13 @@ extension VerificationStatus {
             }
         }
         return results
+    }
+}
+
+extension SnapshotVerification {
+    package init(_ manifest: SnapshotManifest, _ result: Result, at time: Timestamp) {
+        self.init(
+            snapshot: manifest.name, number: manifest.number, takenAt: manifest.labels.takenAt,
+            revision: manifest.contents.reached, result: result, time: time)
     }
 }

@@ -38,15 +38,13 @@ package enum ClusterMode: Sendable, Hashable {
     /// The conditions that the cluster can have, in the order of its status.
     package var conditions: [ConditionKind] { self.runsMembers ? Self.managedConditions : Self.externalConditions }
 
-    private static let managedConditions = ConditionKind.allCases.filter {
+    private static let managedConditions = ConditionKind.evaluated.filter {
         ![.rollbackDetected, .standby, .encryptionKeysAtRisk, .retentionDiffers, .policyDiffers].contains($0)
     }
-    private static let externalConditions: [ConditionKind] = [
-        .available, .progressing, .degraded, .quorate, .allMembersReady, .backupReady, .authenticationRequired,
-        .certificateExpiry, .schedulesReady, .alarmsActive, .clusterIDMismatch, .paused, .backupVerified, .updateAdvised,
-        .synced, .backupStoreLimited, .backupCopiesReady, .heartbeatSent, .backupRemovalPending, .retentionDiffers,
-        .policyDiffers, .requestIgnored, .predecessorBackups, .rollbackDetected, .standby,
-        .encryptionKeysAtRisk, .fieldsDeferred, .troubles,
+    private static let externalConditions = ConditionKind.evaluated.filter { !Self.managedOnly.contains($0) }
+    private static let managedOnly: Set<ConditionKind> = [
+        .dataLost, .allMembersUpdated, .recovering, .hibernated, .standbyReady, .removedDataKept, .membersShareNode,
+        .storageAdvised, .adopting, .quorumAtRisk, .restartAdvised, .restarting, .diskFilling, .logGrowing,
     ]
 
     package func allows(_ request: MemberRequest) -> Bool { self.runsMembers }
@@ -69,8 +67,7 @@ package enum ClusterMode: Sendable, Hashable {
     /// Throws if the mode forbids the action. During an adoption, those are the changes that a withdrawal would not undo.
     package func check(_ action: Action) throws(ActionError) {
         switch (self, action.id.kind) {
-        case (.adopting, .restore), (.adopting, .enableAuthentication), (.adopting, .changeRootPassword),
-            (.adopting, .enableDowngrade), (.adopting, .cancelDowngrade):
+        case (.adopting, let kind) where !kind.traits.isAllowedWhileAdopting:
             throw ActionError(
                 action: action.description, reason: "NotAllowed", message: "not allowed while the cluster is being adopted")
         case (.external(let allowed), let kind) where !allowed.contains(kind):

@@ -1,5 +1,5 @@
 public import Platform
-public import Resources
+package import Resources
 
 /// An action that is running beside the reconcile loop, as `decide` sees it.
 public struct Job: Sendable, Hashable {
@@ -39,18 +39,6 @@ public struct Job: Sendable, Hashable {
 }
 
 extension Action {
-    /// The kind of background job that carries the action out; nil for an action that is carried out within a turn.
-    public var jobKind: JobKind? {
-        switch self {
-        case .takeSnapshot: .snapshot
-        case .proveSnapshot: .verification
-        case .removeSnapshots: .retention
-        case .defragment: .defragmentation
-        case .resolveTarget, .restore: .restore
-        default: nil
-        }
-    }
-
     /// Whether its job may be cancelled and forgotten while it is still blocked in a call. Not so for the job that writes a
     /// member's data: if it continued later, it could put that data into the member of another restore.
     package var canBeAbandoned: Bool { self.id.kind != .restore }

@@ -53,7 +53,7 @@ public struct DataCheck: Sendable, Hashable {
 
 extension TroubleKind {
     package static let memberDiffers = TroubleKind(
-        "MemberDiffers", "A member's data differs from the others' at the same revision.",
+        .memberDiffers, "A member's data differs from the others' at the same revision.",
         advice: "Quorate replaces a member that differs from the majority. Without a majority, you decide which member "
             + "is correct: quorate restore shows what can be restored.",
         readings: { input in

@@ -6,7 +6,7 @@ internal import Resources
 
 extension TroubleKind {
     static let leaderUnstable = TroubleKind(
-        "LeaderUnstable", "The cluster has frequent leader elections, and accepts no writes during each.",
+        .leaderUnstable, "The cluster has frequent leader elections, and accepts no writes during each.",
         advice: "If SlowLog, SlowNetwork or Overloaded is True, fix that first. Otherwise check the members' logs for "
             + "why they lose their leader.",
         read: { history in history.leaderChanges(over: .seconds(900)) },
@@ -27,7 +27,7 @@ extension TroubleKind {
         })
 
     static let overloaded = TroubleKind(
-        "Overloaded", "Members cannot keep up with client requests.",
+        .overloaded, "Members cannot keep up with client requests.",
         advice: "Give the members more CPU, or reduce the load: smaller ranges, fewer writes, fewer watches on the same keys.",
         read: { history in
             let readings = OverloadSign.all.map { $0.read(history) }
@@ -112,7 +112,7 @@ extension TroubleInput {
 
     /// Whether there is no quorum, or was none a few minutes ago.
     fileprivate var lacksQuorum: Bool {
-        guard let quorate = self.cluster.status.conditions.first(where: { $0.type == "Quorate" }) else { return false }
+        guard let quorate = self.cluster.status.conditions[.quorate] else { return false }
         return quorate.status != .true || self.now - quorate.lastTransitionTime < .seconds(300)
     }
 }

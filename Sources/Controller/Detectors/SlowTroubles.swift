@@ -8,7 +8,7 @@ internal import Resources
 
 extension TroubleKind {
     static let slowLog = TroubleKind(
-        "SlowLog", "WAL fsync is slow on a member's disk, and every write waits for it.",
+        .slowLog, "WAL fsync is slow on a member's disk, and every write waits for it.",
         advice: "Give the members dedicated disks, preferably SSDs, and check what else writes to that member's disk.",
         read: { history in history.percentile { $0.logSyncs } },
         judge: { view in
@@ -17,7 +17,7 @@ extension TroubleKind {
         })
 
     static let slowCommits = TroubleKind(
-        "SlowCommits", "Database commits are slow on a member's disk.",
+        .slowCommits, "Database commits are slow on a member's disk.",
         advice: "Check what else uses that member's disk. Smaller transactions and values also help.",
         read: { history in history.percentile { $0.backendCommits } },
         judge: { view in
@@ -28,7 +28,7 @@ extension TroubleKind {
         })
 
     static let slowNetwork = TroubleKind(
-        "SlowNetwork", "Network latency between members is high, and every write waits for a majority of them.",
+        .slowNetwork, "Network latency between members is high, and every write waits for a majority of them.",
         advice: "Check for packet loss and saturated links between those members. Distant members need a longer "
             + "heartbeat interval and election timeout.",
         readings: { input in
@@ -37,7 +37,7 @@ extension TroubleKind {
             return input.current.map { $0.history.roundTrips }
         },
         detect: { input in
-            TroubleView("SlowNetwork", input, \.roundTrips).slowLinks()?.withElections(input)
+            TroubleView(.slowNetwork, input, \.roundTrips).slowLinks()?.withElections(input)
         })
 }
 

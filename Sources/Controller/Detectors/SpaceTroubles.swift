@@ -6,7 +6,7 @@ internal import Resources
 
 extension TroubleKind {
     static let largeDatabase = TroubleKind(
-        "LargeDatabase", "The database is close to its quota. At the quota, the cluster refuses writes.",
+        .largeDatabase, "The database is close to its quota. At the quota, the cluster refuses writes.",
         advice: "Delete unused keys, compact and defragment, or raise the quota.",
         read: { history in history.level { $0.quotaShare } },
         judge: { view in
@@ -37,7 +37,7 @@ extension TroubleKind {
         })
 
     static let fragmented = TroubleKind(
-        "Fragmented", "More than half of a member's database is free pages, which etcd counts towards its quota.",
+        .fragmented, "More than half of a member's database is free pages, which etcd counts towards its quota.",
         advice: "Defragment the members one at a time, for example with a schedule in spec.maintenance.",
         read: { history in history.level { $0.freeShare } },
         judge: { view in
@@ -70,7 +70,7 @@ extension TroubleKind {
         })
 
     static let diskFilling = TroubleKind(
-        "DiskFilling", "A member's data volume is filling up. A member that runs out of space exits.",
+        .diskFilling, "A member's data volume is filling up. A member that runs out of space exits.",
         advice: "Remove other files from the volume, or expand it.",
         read: { history in history.level { $0.diskFreeBytes } },
         judge: { view in
@@ -93,7 +93,7 @@ extension TroubleKind {
         })
 
     static let logGrowing = TroubleKind(
-        "LogGrowing", "A member's WAL is much larger than usual, which slows restarts and fills the volume.",
+        .logGrowing, "A member's WAL is much larger than usual, which slows restarts and fills the volume.",
         advice: "If values are large, lower the snapshot count. Otherwise check the member's log for why old segments "
             + "are not purged.",
         read: { history in history.level { $0.logBytes } },

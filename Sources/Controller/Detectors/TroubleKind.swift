@@ -6,6 +6,7 @@ public import Resources
 public struct TroubleKind: Sendable {
     /// The condition's type. `docs/guides/troubleshooting.md` has a part with this name in lower case.
     public var type: String
+    package let kind: ConditionKind
     /// One sentence that says what is wrong.
     public var summary: String
     /// What to do about it, in a sentence or two.
@@ -19,21 +20,23 @@ public struct TroubleKind: Sendable {
     ///   - read: What it is found by, of one member.
     ///   - judge: Finds it in what was read.
     init(
-        _ type: String, _ summary: String, advice: String, read: @escaping @Sendable (MetricsHistory) -> Reading,
+        _ kind: ConditionKind, _ summary: String, advice: String, read: @escaping @Sendable (MetricsHistory) -> Reading,
         judge: @escaping @Sendable (TroubleView) -> FoundTrouble?
     ) {
-        self.type = type
+        self.kind = kind
+        self.type = kind.rawValue
         self.summary = summary
         self.advice = advice
         self.readings = { input in input.current.map { read($0.history) } }
-        self.detect = { input in judge(TroubleView(type, input, read)) }
+        self.detect = { input in judge(TroubleView(kind, input, read)) }
     }
 
     init(
-        _ type: String, _ summary: String, advice: String, readings: @escaping @Sendable (TroubleInput) -> [Reading],
+        _ kind: ConditionKind, _ summary: String, advice: String, readings: @escaping @Sendable (TroubleInput) -> [Reading],
         detect: @escaping @Sendable (TroubleInput) -> FoundTrouble?
     ) {
-        self.type = type
+        self.kind = kind
+        self.type = kind.rawValue
         self.summary = summary
         self.advice = advice
         self.readings = readings
@@ -69,10 +72,6 @@ public struct TroubleInput: Sendable {
         }
         return current.map { ($0.key, $0.value) }.sorted { $0.member.naturallyPrecedes($1.member) }
     }
-
-    func wasTrue(_ type: String) -> Bool {
-        self.cluster.status.conditions.contains { $0.type == type && $0.status == .true }
-    }
 }
 
 /// A trouble that was found.
@@ -100,9 +99,6 @@ extension TroubleKind {
         .slowLog, .slowCommits, .slowNetwork, .leaderUnstable, .overloaded, .largeDatabase, .fragmented, .diskFilling,
         .logGrowing, .memberDiffers,
     ]
-
-    /// The kinds that need no access to the members' hosts.
-    package static let ofExternalClusters = all.filter { ![diskFilling.type, logGrowing.type].contains($0.type) }
 }
 
 /// An input as one kind sees it.
@@ -119,9 +115,9 @@ struct TroubleView {
         var value: Double
     }
 
-    init(_ type: String, _ input: TroubleInput, _ read: (MetricsHistory) -> Reading) {
+    init(_ kind: ConditionKind, _ input: TroubleInput, _ read: (MetricsHistory) -> Reading) {
         self.input = input
-        self.wasTrue = input.wasTrue(type)
+        self.wasTrue = input.cluster.status.conditions.has(kind, .true)
         self.values = Self.values(of: input, wasTrue: self.wasTrue, read)
     }
 
@@ -155,5 +151,40 @@ extension [TroubleView.MemberValue] {
     var median: Double? {
         let sorted = self.map(\.value).sorted()
         return sorted.isEmpty ? nil : sorted[(sorted.count - 1) / 2]
+    }
+}
+
+/// What there is to say of one kind of trouble.
+package struct TroubleVerdict: Hashable {
+    package var status: Condition.Status
+    package var reason: String
+    package var message: String
+}
+
+extension TroubleKind {
+    /// - Parameter isNew: Whether the controller has looked for so short a time that what was known before still counts.
+    package func verdict(_ input: TroubleInput, _ before: Condition?, isNew: Bool) -> TroubleVerdict {
+        if let found = self.detect(input) {
+            return TroubleVerdict(status: .true, reason: found.reason, message: found.message)
+        }
+        // That is never a pass, whatever was known before.
+        let isRemembered = isNew && before?.status == .true
+        if self.kind == .memberDiffers, let failure = input.data.last?.failure, !isRemembered {
+            return TroubleVerdict(
+                status: .unknown, reason: "NotCompared", message: "The members' data was not compared: \(failure).")
+        }
+        let readings = self.readings(input)
+        let isKnown = readings.contains(where: \.isHeld)
+        // After a restart its member has to be measured anew: until then it is as it was.
+        let isMeasured = isKnown && !(before?.status == .true && readings.contains(.early))
+        if let before, before.status != .unknown, !isMeasured, isNew || readings.contains(.early) {
+            return TroubleVerdict(status: before.status, reason: before.reason, message: before.message)
+        }
+        if isKnown { return TroubleVerdict(status: .false, reason: "NotFound", message: "") }
+        return readings.contains(.early) || isNew
+            ? TroubleVerdict(
+                status: .unknown, reason: "Measuring", message: "Not enough measurements yet. This takes a few minutes.")
+            : TroubleVerdict(
+                status: .unknown, reason: "NoFigures", message: "No member reports the metrics that this check needs.")
     }
 }

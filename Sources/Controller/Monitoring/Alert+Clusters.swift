@@ -1,4 +1,5 @@
-internal import Planning
+internal import Detectors
+internal import Resources
 
 /// What the controller that acts tells of its clusters.
 extension Alert {
@@ -6,7 +7,7 @@ extension Alert {
 
     /// A series for each cluster whose condition has this status. It stays the same one when another controller takes over.
     /// - Parameter status: `true`, `false` or `unknown`.
-    private static func holds(_ type: String, _ status: String) -> String {
+    private static func holds(_ type: ConditionKind, _ status: String) -> String {
         "max by (namespace, cluster) (quorate_cluster_condition{type='\(type)',status='\(status)'}) == 1"
     }
 
@@ -19,9 +20,8 @@ extension Alert {
     private static let unlessPlanned = " unless on (namespace, cluster) (quorate_cluster_planned_disruption == 1)"
 
     /// But for clusters where one of these conditions is True, or was within some minutes: what it leaves behind ends later.
-    /// - Parameter types: With `|` between them.
-    private static func unless(_ types: String, minutes: Int = 0) -> String {
-        let cause = "quorate_cluster_condition{type=~'\(types)',status='true'}"
+    private static func unless(_ types: ConditionKind..., minutes: Int = 0) -> String {
+        let cause = "quorate_cluster_condition{type=~'\(types.map(\.rawValue).joined(separator: "|"))',status='true'}"
         return " unless on (namespace, cluster) (\(minutes == 0 ? cause : "max_over_time(\(cause)[\(minutes)m])") == 1)"
     }
 
@@ -39,69 +39,70 @@ extension Alert {
             part: "NotActing"),
         Alert(
             "EtcdQuorumLost",
-            Self.holds("Quorate", "false") + Self.onceMade + Self.unless("ClusterIDMismatch") + Self.unlessPlanned,
+            Self.holds(.quorate, "false") + Self.onceMade + Self.unless(.clusterIDMismatch) + Self.unlessPlanned,
             minutes: 1, .critical,
             "A majority of the members is unreachable, so nothing can be written.",
-            advice: "Bring the missing members' hosts back, or restore the cluster.", part: "Quorate"),
+            advice: "Bring the missing members' hosts back, or restore the cluster.", part: ConditionKind.quorate),
         Alert(
-            "EtcdDataLost", Self.holds("DataLost", "true") + Self.whileQuorate, minutes: 1, .critical,
+            "EtcdDataLost", Self.holds(.dataLost, "true") + Self.whileQuorate, minutes: 1, .critical,
             "A member's data directory is gone.",
-            advice: "Do not stop any member. Take a snapshot of what they still serve.", part: "DataLost"),
+            advice: "Do not stop any member. Take a snapshot of what they still serve.", part: ConditionKind.dataLost),
         Alert(
-            "EtcdClusterMixed", Self.holds("ClusterIDMismatch", "true"), minutes: 1, .critical,
+            "EtcdClusterMixed", Self.holds(.clusterIDMismatch, "true"), minutes: 1, .critical,
             "Members of another cluster respond at its addresses.",
-            advice: "Stop writing until you know which cluster these members belong to.", part: "ClusterIDMismatch"),
+            advice: "Stop writing until you know which cluster these members belong to.", part: ConditionKind.clusterIDMismatch),
         Alert(
-            "EtcdAlarm", Self.holds("AlarmsActive", "true") + Self.unless("MemberDiffers"), minutes: 1, .critical,
+            "EtcdAlarm", Self.holds(.alarmsActive, "true") + Self.unless(.memberDiffers), minutes: 1, .critical,
             "A member raised an alarm: its database is full, or its data differs from the others'.",
             advice: "Raise the quota if the controller cannot free space. Replace a corrupt member.",
-            part: "AlarmsActive"),
+            part: ConditionKind.alarmsActive),
         Alert(
             "EtcdMemberDown",
-            Self.holds("Degraded", "true") + Self.whileQuorate + Self.unlessPlanned
-                + Self.unless("DataLost|ClusterIDMismatch|AuthenticationRequired")
-                + " unless on (namespace, cluster) (\(Self.holds("Available", "unknown")))", minutes: 10, .warning,
+            Self.holds(.degraded, "true") + Self.whileQuorate + Self.unlessPlanned
+                + Self.unless(.dataLost, .clusterIDMismatch, .authenticationRequired)
+                + " unless on (namespace, cluster) (\(Self.holds(.available, "unknown")))", minutes: 10, .warning,
             "Fewer members are ready than the spec requires, so the next failure may stop the cluster.",
-            advice: "Check what blocks the controller from replacing the member.", part: "Degraded"),
+            advice: "Check what blocks the controller from replacing the member.", part: ConditionKind.degraded),
         Alert(
-            "EtcdQuorumAtRisk", Self.holds("QuorumAtRisk", "true") + Self.whileQuorate + Self.unlessPlanned, minutes: 15,
+            "EtcdQuorumAtRisk", Self.holds(.quorumAtRisk, "true") + Self.whileQuorate + Self.unlessPlanned, minutes: 15,
             .warning,
             "The loss of one zone or node would lose quorum.",
-            advice: "Make a host or node available elsewhere, so that the controller can move a member.", part: "QuorumAtRisk"),
+            advice: "Make a host or node available elsewhere, so that the controller can move a member.",
+            part: ConditionKind.quorumAtRisk),
         Alert(
-            "EtcdUnobserved", Self.holds("Available", "unknown") + Self.unless("AuthenticationRequired"), minutes: 10, .warning,
+            "EtcdUnobserved", Self.holds(.available, "unknown") + Self.unless(.authenticationRequired), minutes: 10, .warning,
             "The controller cannot observe the members, and changes nothing.",
-            advice: "Restore the controller's access to the members' hosts and addresses.", part: "Available"),
+            advice: "Restore the controller's access to the members' hosts and addresses.", part: ConditionKind.available),
         Alert(
-            "EtcdControllerRefused", Self.holds("AuthenticationRequired", "true"), minutes: 5, .warning,
+            "EtcdControllerRefused", Self.holds(.authenticationRequired, "true"), minutes: 5, .warning,
             "The members refuse the controller: it takes no snapshots and changes no members.",
-            advice: "Give the controller the root password.", part: "AuthenticationRequired"),
+            advice: "Give the controller the root password.", part: ConditionKind.authenticationRequired),
         Alert(
-            "EtcdCertificateExpiry", Self.holds("CertificateExpiry", "true"), minutes: 5, .warning,
+            "EtcdCertificateExpiry", Self.holds(.certificateExpiry, "true"), minutes: 5, .warning,
             "A certificate expires soon, or has expired.",
             advice: "Put a new one in the file that the condition names, or check what blocks the controller from "
                 + "issuing one.",
-            part: "CertificateExpiry"),
+            part: ConditionKind.certificateExpiry),
     ]
 
     /// One for each kind of trouble.
     private static let ofTroubles: [Alert] = TroubleKind.all.map { kind in
-        let causes = Self.causes[kind.type] ?? ""
+        let causes = Self.causes[kind.kind] ?? ""
         return Alert(
-            "Etcd\(kind.type)", Self.holds(kind.type, "true") + causes, minutes: causes == "" ? 0 : 5,
-            kind.type == "MemberDiffers" ? .critical : .warning, kind.summary, advice: kind.advice, part: kind.type)
+            "Etcd\(kind.type)", Self.holds(kind.kind, "true") + causes, minutes: causes == "" ? 0 : 5,
+            kind.kind == .memberDiffers ? .critical : .warning, kind.summary, advice: kind.advice, part: kind.type)
     }
 
     /// What troubles come from, by their type. They have to last: the cause may be known a moment later, and one pause of a
     /// member is no slow network.
-    private static let causes = [
-        "SlowCommits": Self.unless("SlowLog", minutes: 15),
-        "SlowNetwork": Self.whileQuorate,
-        "LeaderUnstable": Self.unless("SlowLog|SlowCommits|SlowNetwork|Overloaded", minutes: 15),
+    private static let causes: [ConditionKind: String] = [
+        .slowCommits: Self.unless(.slowLog, minutes: 15),
+        .slowNetwork: Self.whileQuorate,
+        .leaderUnstable: Self.unless(.slowLog, .slowCommits, .slowNetwork, .overloaded, minutes: 15),
         // Without a majority every write fails.
-        "Overloaded": " unless on (namespace, cluster) (min_over_time(quorate_cluster_quorate[15m]) == 0)",
-        "LargeDatabase": Self.unless("AlarmsActive"),
-        "Fragmented": Self.unless("AlarmsActive|LargeDatabase"),
+        .overloaded: " unless on (namespace, cluster) (min_over_time(quorate_cluster_quorate[15m]) == 0)",
+        .largeDatabase: Self.unless(.alarmsActive),
+        .fragmented: Self.unless(.alarmsActive, .largeDatabase),
     ]
 
     /// A series for each cluster with a WAL archive whose lag is above its limit, or is unknown.
@@ -123,44 +124,47 @@ extension Alert {
         Alert(
             "EtcdArchiveBehind",
             Self.archiveBehind("quorate_backup_archive_lag_seconds") + Self.whileQuorate
-                + Self.unless("AuthenticationRequired"),
+                + Self.unless(.authenticationRequired),
             minutes: 5, .critical, "Recent writes are not known to be in the backup store, and could not be restored from it.",
-            advice: "Check whether the backup store is reachable, full or slow.", part: "BackupReady"),
+            advice: "Check whether the backup store is reachable, full or slow.", part: ConditionKind.backupReady),
         // Where none are wanted the condition is False too.
         Alert(
             "EtcdBackupFailed",
-            "(\(Self.holds("BackupReady", "unknown")) or \(Self.holds("BackupReady", "false")) and on (namespace, cluster) "
+            "(\(Self.holds(.backupReady, "unknown")) or \(Self.holds(.backupReady, "false")) and on (namespace, cluster) "
                 + "(quorate_backup_last_success_timestamp_seconds or quorate_backup_failures_total > 0))" + Self.whileQuorate
-                + Self.unless("AuthenticationRequired")
-                + " unless on (namespace, cluster) (\(Self.holds("BackupVerified", "false")))"
+                + Self.unless(.authenticationRequired)
+                + " unless on (namespace, cluster) (\(Self.holds(.backupVerified, "false")))"
                 + " unless on (namespace, cluster) "
                 + Self.archiveBehind("min_over_time(quorate_backup_archive_lag_seconds[6m])"),
             minutes: 15, .warning, "No snapshot is taken, or the backup store cannot be read.",
-            advice: "Fix the cause that the BackupReady condition names, then take a snapshot.", part: "BackupReady"),
+            advice: "Fix the cause that the BackupReady condition names, then take a snapshot.", part: ConditionKind.backupReady
+        ),
         Alert(
             "EtcdBackupCopyBehind",
             "max by (namespace, cluster, copy) (quorate_backup_copy_ready) == 0"
-                + " and on (namespace, cluster) (\(Self.holds("BackupReady", "true")))",
+                + " and on (namespace, cluster) (\(Self.holds(.backupReady, "true")))",
             minutes: 15, .warning, "A copy of the backups is not up to date, so the loss of the first store would lose data.",
-            advice: "Fix the cause that status.backup.copies names for {{ $labels.copy }}.", part: "BackupCopiesReady"),
+            advice: "Fix the cause that status.backup.copies names for {{ $labels.copy }}.",
+            part: ConditionKind.backupCopiesReady),
         Alert(
-            "EtcdBackupDamaged", Self.holds("BackupVerified", "false"), minutes: 0, .critical,
+            "EtcdBackupDamaged", Self.holds(.backupVerified, "false"), minutes: 0, .critical,
             "A snapshot is damaged: the cluster cannot be restored from it.",
-            advice: "Take another snapshot, and check the backup store's disk.", part: "BackupVerified"),
+            advice: "Take another snapshot, and check the backup store's disk.", part: ConditionKind.backupVerified),
         Alert(
-            "EtcdRolledBack", Self.holds("RollbackDetected", "true"), minutes: 0, .critical,
+            "EtcdRolledBack", Self.holds(.rollbackDetected, "true"), minutes: 0, .critical,
             "The cluster was restored or replaced, and may lack data that its earlier backups have.",
-            advice: "Restore the earlier timeline, or accept the rollback as the condition says.", part: "RollbackDetected"),
+            advice: "Restore the earlier timeline, or accept the rollback as the condition says.",
+            part: ConditionKind.rollbackDetected),
         Alert(
-            "EtcdBackupRemovalPending", Self.holds("BackupRemovalPending", "true"), minutes: 15, .warning,
+            "EtcdBackupRemovalPending", Self.holds(.backupRemovalPending, "true"), minutes: 15, .warning,
             "A changed retention policy will remove backups within 24 hours.",
-            advice: "Revert the change, or approve it as the condition says.", part: "BackupRemovalPending"),
+            advice: "Revert the change, or approve it as the condition says.", part: ConditionKind.backupRemovalPending),
         // Longer than a day, so that a daily verification has had another attempt.
         Alert(
-            "EtcdBackupUnverified", Self.holds("BackupVerified", "unknown"), minutes: 25 * 60, .warning,
+            "EtcdBackupUnverified", Self.holds(.backupVerified, "unknown"), minutes: 25 * 60, .warning,
             "Backups could not be verified for over a day, so it is unknown whether they can be restored.",
             advice: "Fix the cause that the condition names: the identity, the backup store or free space.",
-            part: "BackupVerified"),
+            part: ConditionKind.backupVerified),
         Alert(
             "EtcdDrillFailed", "max by (namespace, cluster, drill) (quorate_drill_failed) == 1", minutes: 0, .warning,
             "A scheduled drill missed its objectives, or could not start.",
@@ -170,8 +174,9 @@ extension Alert {
         Alert(
             "EtcdOldBackupDamaged",
             "max by (namespace, cluster) (quorate_backup_damaged) > 0 unless on (namespace, cluster) "
-                + "(\(Self.holds("BackupVerified", "false")))",
+                + "(\(Self.holds(.backupVerified, "false")))",
             minutes: 0, .warning, "An older snapshot is damaged. The newest one is intact.",
-            advice: "Check the backup store's disk. The alert resolves when that snapshot is removed.", part: "BackupVerified"),
+            advice: "Check the backup store's disk. The alert resolves when that snapshot is removed.",
+            part: ConditionKind.backupVerified),
     ]
 }

@@ -1,3 +1,5 @@
+internal import Resources
+
 /// What members' own metrics tell. The controller knows more: these speak only while none acts.
 extension Alert {
     public static let ofMembers: [Alert] = [
@@ -6,13 +8,13 @@ extension Alert {
             "QuorumLost",
             "max by (namespace, cluster) (etcd_server_has_leader{cluster!=''} "
                 + "or 0 * last_over_time(etcd_server_has_leader{cluster!=''}[1d])) == 0", minutes: 1, severity: .critical,
-            "Members have no leader: nothing can be written.", part: "Quorate"),
+            "Members have no leader: nothing can be written.", part: .quorate),
         // Without `last_over_time` it would be any target that has the label.
         Self.member(
             "MemberDown",
             "(up{cluster!=''} == 0 and last_over_time(etcd_server_has_leader{cluster!=''}[1d]) "
                 + "or etcd_server_has_leader{cluster!=''} == 0)" + Self.without("QuorumLost"), minutes: 10,
-            "{{ $labels.instance }} does not respond, or has no leader.", part: "Degraded"),
+            "{{ $labels.instance }} does not respond, or has no leader.", part: .degraded),
         Self.member(
             "SlowLog", Self.slowest("etcd_disk_wal_fsync_duration_seconds", "instance", over: "0.1"), minutes: 10,
             "WAL fsync takes {{ $value | humanizeDuration }} on {{ $labels.instance }}."),
@@ -75,11 +77,11 @@ extension Alert {
 
     private static func member(
         _ name: String, _ expression: String, minutes: Int, severity: Severity = .warning, _ summary: String,
-        part: String? = nil
+        part: ConditionKind? = nil
     ) -> Alert {
         var alert = Alert(
             "Etcd\(name)", "\(expression) unless on () (quorate_leader == 1)", minutes: minutes, severity, summary,
-            advice: "Start a controller: it reports which member is the cause, and the fix.", part: part ?? name)
+            advice: "Start a controller: it reports which member is the cause, and the fix.", part: part?.rawValue ?? name)
         alert.isOfMembers = true
         return alert
     }

@@ -26,7 +26,7 @@ public struct Alert: Sendable, Hashable {
 
     init(
         _ name: String, _ expression: String, minutes: Int, _ severity: Severity, _ summary: String, advice: String,
-        part: String
+        part: some CustomStringConvertible
     ) {
         self.name = name
         self.expression = expression
@@ -34,7 +34,7 @@ public struct Alert: Sendable, Hashable {
         self.severity = severity
         self.summary = summary
         self.advice = advice
-        self.part = part
+        self.part = part.description
     }
 
     /// Where people read more: a heading's anchor is its text in lower case.

@@ -1,4 +1,5 @@
-internal import Planning
+internal import Detectors
+internal import Resources
 
 extension Panel {
     /// A part of the dashboard.
@@ -109,9 +110,9 @@ extension Panel {
     /// The conditions that are troubles, as far as the cluster has them, by how urgent they are. One series is always there.
     private static let conditions = [
         Query("2 * max(\(Self.of("quorate_cluster_quorate")) == bool 0)", "Quorate"),
-        Query("2 * \(Self.holds("AlarmsActive|ClusterIDMismatch|DataLost|MemberDiffers"))", "{{type}}"),
-        Query(Self.holds("Degraded|AuthenticationRequired|CertificateExpiry|" + Self.kinds), "{{type}}"),
-        Query(Self.holds("Available", "unknown"), "{{type}}"),
+        Query("2 * \(Self.holds([.alarmsActive, .clusterIDMismatch, .dataLost, .memberDiffers]))", "{{type}}"),
+        Query(Self.holds([.degraded, .authenticationRequired, .certificateExpiry] + Self.kinds), "{{type}}"),
+        Query(Self.holds([.available], "unknown"), "{{type}}"),
         Query("2 * \(Self.findings("critical"))", "Backups: {{reason}}"),
         Query(Self.findings("unknown|warning"), "Backups: {{reason}}"),
     ]
@@ -122,11 +123,12 @@ extension Panel {
     }
 
     /// A series for each of these conditions that has the status.
-    private static func holds(_ types: String, _ status: String = "true") -> String {
-        "max by (type) (\(Self.of("quorate_cluster_condition", ",status='\(status)',type=~'\(types)'")) == 1)"
+    private static func holds(_ kinds: [ConditionKind], _ status: String = "true") -> String {
+        let types = kinds.map(\.rawValue).joined(separator: "|")
+        return "max by (type) (\(Self.of("quorate_cluster_condition", ",status='\(status)',type=~'\(types)'")) == 1)"
     }
 
-    private static let kinds = TroubleKind.all.filter { $0.type != "MemberDiffers" }.map(\.type).joined(separator: "|")
+    private static let kinds = TroubleKind.all.filter { $0.kind != .memberDiffers }.map(\.kind)
 
     /// What every write waits for.
     private static let waits = Section(

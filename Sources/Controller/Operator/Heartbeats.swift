@@ -80,7 +80,7 @@ final class Heartbeats: Sendable {
     private static func shouldSend(for cluster: EtcdCluster) -> Bool {
         let isStopped = cluster.spec.backup?.archive == nil && (cluster.spec.paused || cluster.spec.backup?.suspend == true)
         return !isStopped && !cluster.status.isStandby && cluster.status.standby == nil
-            && !cluster.status.backup.findings.contains { $0.severity.isFailure && $0.condition != HeartbeatSpec.condition }
+            && !cluster.status.backup.findings.contains { $0.severity.isFailure && $0.conditionKind != .heartbeatSent }
     }
 
     /// Reads the URL, and checks that it may be requested. Blocks.

@@ -51,10 +51,10 @@ extension EtcdClusterStatus {
     /// - Returns: Whether there was such a claim.
     fileprivate mutating func markStale(at now: Timestamp) -> Bool {
         let before = self
-        let healthy: [String: Condition.Status] = [
-            "Available": .true, "Quorate": .true, "AllMembersReady": .true, "Degraded": .false,
+        let healthy: [ConditionKind?: Condition.Status] = [
+            .available: .true, .quorate: .true, .allMembersReady: .true, .degraded: .false,
         ]
-        for index in self.conditions.indices where healthy[self.conditions[index].type] == self.conditions[index].status {
+        for index in self.conditions.indices where healthy[self.conditions[index].kind] == self.conditions[index].status {
             self.conditions[index].status = .unknown
             self.conditions[index].reason = "StatusStale"
             self.conditions[index].message = "The controller has not been able to observe the cluster for over 30 s."

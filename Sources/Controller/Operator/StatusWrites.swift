@@ -65,8 +65,8 @@ extension EtcdClusterStatus {
             status.members[index].errors = []
         }
         // What a file says wrong changes with the file alone, and is read by who has just saved it.
-        let kept = ["Synced", IgnoredRequest.condition]
-        for index in status.conditions.indices where !kept.contains(status.conditions[index].type) {
+        let kept: [ConditionKind?] = [.synced, .requestIgnored]
+        for index in status.conditions.indices where !kept.contains(status.conditions[index].kind) {
             status.conditions[index].message = ""
         }
         for index in status.blocked.indices {

@@ -1,3 +1,4 @@
+internal import BackupPlanning
 internal import Backups
 public import ClusterState
 internal import Platform
@@ -34,7 +35,7 @@ public enum Planner {
         while steps.count < self.limit, idle < 20 {
             let decision = decide(input)
             blocked = decision.blocked
-            synced = synced ?? decision.status.conditions.first { $0.type == "Synced" }
+            synced = synced ?? decision.status.conditions[.synced]
             input.memory = decision.memory
             input.cluster.status = decision.status
             input.requests.apply(decision)
@@ -92,16 +93,16 @@ public enum Planner {
         }
         guard let synced, synced.status == .false else { return Plan(steps: steps, blocked: blocked, summary: summary) }
         var plan = Plan(steps: steps, blocked: blocked, summary: "\(summary) \(self.doubt(synced.reason))")
-        plan.notes = [synced.message] + input.cluster.status.conditions.filter { $0.type == "FieldsDeferred" }.map(\.message)
+        plan.notes = [synced.message] + input.cluster.status.conditions.filter { $0.kind == .fieldsDeferred }.map(\.message)
         return plan
     }
 
     /// Why a cluster without a step to take still does not match its spec; nil if it does.
     private static func pending(_ conditions: [Condition]) -> String? {
-        if let ready = conditions.first(where: { $0.type == "Ready" && $0.status != .true }) {
+        if let ready = conditions.first(where: { $0.kind == .ready && $0.status != .true }) {
             return "No step is due now, but the cluster is not ready. \(ready.message)"
         }
-        let messages = conditions.filter { ["QuorumAtRisk", "FieldsDeferred"].contains($0.type) }.map(\.message)
+        let messages = conditions.filter { [.quorumAtRisk, .fieldsDeferred].contains($0.kind) }.map(\.message)
         return messages.isEmpty ? nil : "No step is due now. \(messages.joined(separator: " "))"
     }
 
@@ -175,24 +176,12 @@ extension Action {
     fileprivate var startsMembers: Bool { self.id.kind == .start || self.id.kind == .restart }
 
     /// What carrying it out may cost.
-    public var risk: PlanStep.Risk {
-        switch self {
-        case .provision, .addLearner, .takeSnapshot, .discardStagedData, .resolveTarget, .disarmNoSpace, .forget, .promote:
-            .none
-        case .makeAuthority, .changeAuthority, .issueCertificates, .updatePeerURL, .removeAuthority, .proveSnapshot: .none
-        case .start, .compact, .removeMember, .restore, .enableAuthentication, .changeRootPassword: .none
-        case .enableDowngrade, .cancelDowngrade, .takeOver: .none
-        case .moveLeader: .leaderChange
-        case .stop, .restart, .defragment: .memberRestart
-        case .retire: .dataMove
-        case .removeSnapshots, .clearRemoved, .deleteData: .dataLoss
-        }
-    }
+    public var risk: PlanStep.Risk { self.traits.risk }
 }
 
 extension Requests {
     /// The requests after a decision was written down.
-    mutating func apply(_ decision: Decision) {
+    package mutating func apply(_ decision: Decision) {
         for snapshot in decision.snapshots {
             self.snapshots.removeAll { $0.metadata.name == snapshot.metadata.name }
             if snapshot.status.phase == .pending || snapshot.status.phase == .inProgress { self.snapshots.append(snapshot) }

@@ -1,3 +1,4 @@
+internal import BackupPlanning
 internal import ClusterState
 
 /// One step of `decide`, which runs with the write access of one area. It returns nil if it does not apply.

@@ -25,12 +25,20 @@ package struct BackupFinding: Sendable, Hashable {
     /// Whether the snapshots and the recovery window that the status remembers cannot be found in the first store now.
     package var preventsRestore = false
 
-    package init(_ severity: Severity, _ reason: String, _ message: String, condition: String? = nil, copy: String? = nil) {
+    package init(
+        _ severity: Severity, _ reason: String, _ message: String, condition: ConditionKind? = nil, copy: String? = nil
+    ) {
         self.severity = severity
         self.reason = reason
         self.message = message
-        self.condition = condition
+        self.condition = condition?.rawValue
         self.copy = copy
+    }
+
+    /// Nil also for a condition that this version does not know.
+    package var conditionKind: ConditionKind? {
+        get { self.condition.flatMap(ConditionKind.init) }
+        set { self.condition = newValue?.rawValue }
     }
 
     /// The message, after the name of its copy.
@@ -59,9 +67,9 @@ extension EtcdClusterStatus {
     /// The findings for a client. An older controller records none, and an older CRD drops them, which must not look healthy.
     package var reportedBackupFindings: [BackupFinding] {
         guard self.backup.findings.isEmpty else { return self.backup.findings }
-        let types = ["BackupReady", "BackupVerified", BackupCopyStatus.condition, HeartbeatSpec.condition]
-        return self.conditions.filter { types.contains($0.type) && $0.status != .true && $0.reason != "NoProof" }.map {
-            BackupFinding($0.status == .false ? .critical : .unknown, $0.reason, $0.message, condition: $0.type)
+        let kinds: [ConditionKind?] = [.backupReady, .backupVerified, .backupCopiesReady, .heartbeatSent]
+        return self.conditions.filter { kinds.contains($0.kind) && $0.status != .true && $0.reason != "NoProof" }.map {
+            BackupFinding($0.status == .false ? .critical : .unknown, $0.reason, $0.message, condition: $0.kind)
         }
     }
 }

@@ -9,8 +9,6 @@ package struct BackupWriter: Sendable, Hashable {
     /// Whether the writer is another controller.
     package var isStandby: Bool
 
-    /// The condition that a standby has instead of `BackupReady`.
-    package static let standbyCondition = "Standby"
     /// Its reason until the writer is seen to renew the lease.
     package static let notSeenReason = "WriterNotSeen"
     /// The reason of a standby's `BackupReady` while it cannot read or write the lease.

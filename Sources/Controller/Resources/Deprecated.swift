@@ -1,5 +1,8 @@
 // Former names, for packages that use the library products.
 
+@_exported public import FieldSchema
+@_exported public import Schedules
+
 @_exported public import struct Domain.EtcdLevel
 
 @available(*, deprecated, renamed: "OneTimeRequest") public typealias Order = OneTimeRequest

@@ -1,4 +1,5 @@
 public import Domain
+internal import Platform
 
 /// A cluster as its owner wants it, and as it was last seen.
 public struct EtcdCluster: Resource, Hashable {
@@ -19,7 +20,7 @@ public struct EtcdCluster: Resource, Hashable {
 }
 
 /// What the owner wants.
-public struct EtcdClusterSpec: Sendable, Hashable {
+public struct EtcdClusterSpec: Sendable, Hashable, DefaultFielded {
     /// Desired member count, 1 to 9.
     public var replicas: Int = 3
     public var engine = Engine()
@@ -64,10 +65,89 @@ public struct EtcdClusterSpec: Sendable, Hashable {
     @Indirect private var storedBootstrap: BootstrapSpec?
 
     public init() {}
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field(
+            "replicas", &self.replicas, .integer(1...9),
+            "The number of members. An odd number gives the best fault tolerance.")
+        list.warning("replicas", message: self.replicas % 2 == 0 ? evenReplicas(self.replicas) : nil)
+        list.field("engine", &self.engine, .object, "The etcd implementation that members run.")
+        list.field(
+            "runtime", &self.runtime, .object,
+            "Where members run: in pods, on hosts with agents, or as processes on the controller's host.")
+        list.field("storage", &self.storage, .object, "Storage limits of each member.")
+        list.field("options", &self.options, .object, "Options of etcd. A change causes a rolling restart.")
+        list.field(
+            "tls", &self.tls, .object, "TLS for clients and peers. With {}, the controller issues the certificates.")
+        list.field(
+            "auth", &self.auth, .object,
+            "Enables etcd's authentication, and has the controller authenticate as root. Without it, you manage "
+                + "users yourself."
+        )
+        list.field(
+            "backup", &self.backup, .object,
+            "The snapshot schedule, WAL archive and backup store. Without it, no snapshots are scheduled.")
+        list.field("maintenance", &self.maintenance, .object, "When to compact and defragment.")
+        list.field("recovery", &self.recovery, .object, "What to do when a member or quorum is lost.")
+        list.field(
+            "bootstrap", &self.bootstrap, .object,
+            "The cluster's initial data: a backup to restore at creation, or a running cluster to adopt.")
+        list.field(
+            "external", &self.external, .object,
+            "A cluster that something else runs, which is backed up and monitored through its client API.")
+        list.field("paused", &self.paused, .bool, "While true, the controller observes the cluster and changes nothing.")
+        list.field(
+            "hibernated", &self.hibernated, .bool,
+            "While true, the members are stopped. Their data is kept, and the WAL archive gets their last writes.",
+            isOmitted: !self.hibernated)
+        list.field(
+            "standby", &self.standby, .object,
+            "The other site's backups. A new cluster follows them without members, until a restore promotes it.")
+        list.rule(
+            "standby", "backup",
+            message: self.standby != nil && self.backup == nil ? "a standby needs a store of its own: add spec.backup" : nil)
+        list.field(
+            "deletionPolicy", &self.deletionPolicy, .choice,
+            "What happens to the members' data when the cluster is deleted. Retain keeps it, Delete removes it, and "
+                + "SnapshotThenDelete removes it after a final snapshot.")
+        self.checkExternal(&list)
+        list.rule(
+            "runtime", "tls",
+            message: self.runtime.hosts != nil && self.tls == nil && self.external == nil
+                ? "members on several hosts require TLS: add tls: {} to the spec" : nil)
+        list.warning(
+            "runtime", "tls",
+            message: self.runtime.kubernetes != nil && self.tls == nil && self.external == nil
+                ? "any pod that can reach the members can read and write their keys: add tls: {} to the spec" : nil)
+        list.warning(
+            "auth", "tls",
+            message: self.auth != nil && self.tls == nil
+                ? "passwords are sent in plaintext: add tls: {} to the spec" : nil)
+        list.rule("auth", "runtime", message: self.misplacedPassword ?? self.misplacedJWT)
+        list.rule(
+            "backup", "runtime",
+            message: self.runtime.kubernetes != nil && self.backup?.heartbeat?.urlFile != nil
+                ? "on Kubernetes, put the heartbeat's URL in a Secret: heartbeat.urlSecret: {name: ...}" : nil)
+        list.rule("bootstrap", "runtime", message: self.misplacedFiles)
+        list.rule(
+            "bootstrap", "backup",
+            message: self.bootstrap?.mode != nil && self.backup == nil
+                ? "mode Auto restores from the cluster's backup store: add spec.backup, or remove mode" : nil)
+        list.warning("runtime", "storage", message: self.smallClaim)
+        list.warning(
+            "backup", "runtime",
+            message: self.runtime.kubernetes != nil && self.backup.map { !$0.store.isInBucket } ?? false
+                ? "a directory is lost with the operator's pod, unless it is on a persistent volume: prefer a "
+                    + "bucket, store.s3" : nil)
+        list.warning(
+            "recovery",
+            message: self.recovery.quorumLossMode == .automatic && self.backup == nil
+                ? "quorumLoss.mode is Automatic, but without spec.backup there is nothing to restore from" : nil)
+    }
 }
 
 /// `spec.engine`: which program members run, etcd or ours.
-public struct Engine: Sendable, Hashable {
+public struct Engine: Sendable, Hashable, DefaultFielded {
     /// Nil when the spec names none. Then a new cluster gets ``standard``, and an existing one keeps its own.
     public var type: EngineType?
     /// The etcd API and disk level to keep: `3.4` to `3.7`, or an exact `3.5.1`. The native engine has 3.5 to 3.7.
@@ -81,10 +161,30 @@ public struct Engine: Sendable, Hashable {
     public var kind: EngineType { self.type ?? Self.standard }
 
     public init() {}
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field(
+            "type", &self.type, .choice,
+            "Native, which is Quorate's own implementation, or Etcd. The default is \(Engine.standard.rawValue) "
+                + "for a new cluster; an existing cluster keeps its engine."
+        )
+        list.field(
+            "version", &self.version, .engineVersion,
+            "The etcd version: 3.4 to 3.7, optionally with a patch number. The native engine supports 3.5 to 3.7.")
+        list.rule(
+            "version", "type",
+            message: self.type == .native && !Engine.nativeVersions.contains(self.version)
+                ? "the native engine supports etcd 3.5 to 3.7: set version to \"3.5\", \"3.6\" or \"3.7\", omit "
+                    + "it, or use type: Etcd"
+                : nil)
+        list.field(
+            "binaryDirectory", &self.binaryDirectory, .path,
+            "The directory to search first for the engine's binary, etcd or quorate.")
+    }
 }
 
 /// `spec.runtime`: where members run.
-public struct RuntimeSpec: Sendable, Hashable {
+public struct RuntimeSpec: Sendable, Hashable, DefaultFielded {
     public var process = ProcessRuntimeSpec()
     /// Members on machines that joined; nil for processes of the controller's machine.
     public var hosts: HostsSpec?
@@ -96,30 +196,64 @@ public struct RuntimeSpec: Sendable, Hashable {
     public var kind: RuntimeKind { self.kubernetes != nil ? .pods : self.hosts != nil ? .hosts : .processes }
 
     public init() {}
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field(
+            "process", &self.process, .object, "Run members as processes on the controller's host.",
+            isOmitted: self.kubernetes != nil && self.process == ProcessRuntimeSpec())
+        list.field(
+            "hosts", &self.hosts, .object,
+            "Run members on hosts that joined with quorate agent, one on each. {} selects all hosts.")
+        list.field(
+            "kubernetes", &self.kubernetes, .object, "Run each member in a pod. {} uses the defaults.")
+        list.rule(
+            "kubernetes", "hosts",
+            message: self.kubernetes != nil && self.hosts != nil
+                ? "members run either in pods or on hosts: remove hosts or kubernetes" : nil)
+        list.field(
+            "ports", &self.ports, .object, "The members' ports. {} means 2379 and 2380; if omitted, free ports are chosen.")
+        list.rule(
+            "ports", "kubernetes",
+            message: self.ports != nil && self.kubernetes != nil
+                ? "members in pods always use 2379 and 2380: remove ports" : nil)
+    }
 }
 
 /// Members on machines with agents, one on each.
-public struct HostsSpec: Sendable, Hashable {
+public struct HostsSpec: Sendable, Hashable, DefaultFielded {
     /// Which machines; empty for all that joined.
     public var names: [String] = []
     /// The label whose values members are spread over.
     public var spreadBy = "zone"
 
     public init() {}
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("names", &self.names, .list(of: .text), "The names of the hosts to use. The default is all joined hosts.")
+        list.field(
+            "spreadBy", &self.spreadBy, .text,
+            "The host label to spread members over, so that no zone has a majority if that can be avoided.")
+    }
 }
 
 /// Members as processes of this machine.
-public struct ProcessRuntimeSpec: Sendable, Hashable {
+public struct ProcessRuntimeSpec: Sendable, Hashable, DefaultFielded {
     /// The address members listen on and advertise.
     public var host = "127.0.0.1"
     /// Where the cluster's members keep their data; `./data/NAME` when nil.
     public var dataDirectory: String?
 
     public init() {}
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("host", &self.host, .host, "The address that members listen on and advertise.")
+        list.field(
+            "dataDirectory", &self.dataDirectory, .path, "The directory for the members' data. The default is ./data/NAME.")
+    }
 }
 
 /// `spec.storage`: how much a member's database may hold.
-public struct StorageSpec: Sendable, Hashable {
+public struct StorageSpec: Sendable, Hashable, DefaultFielded {
     /// `--quota-backend-bytes`, in bytes.
     public var quota: Int64 = 2 << 30
 
@@ -147,10 +281,25 @@ public struct StorageSpec: Sendable, Hashable {
 
     /// A number of bytes as specs have it: `2Gi`
     public static func text(_ bytes: Int64) -> String { quantityText(bytes) }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("quota", &self.quota, .quantity(1...Int64.max), "The maximum size of a member's database.")
+        // What was stored before this was checked still opens.
+        let isNew = list.reading.origin == .file
+        list.rule("quota", message: isNew ? self.refusal : nil)
+        list.warning(
+            "quota", message: self.quota > 8 << 30 ? "etcd warns above 8Gi: members start and recover slowly" : nil)
+        list.warning(
+            "quota",
+            message: self.refusal == nil && self.quota < Self.leastSensible
+                ? "is too small, and would soon make the cluster read-only: use at least "
+                    + "\(Self.text(Self.leastSensible))"
+                : nil)
+    }
 }
 
 /// etcd's own options; every one is applied by a rolling restart.
-public struct EtcdOptions: Sendable, Hashable {
+public struct EtcdOptions: Sendable, Hashable, DefaultFielded {
     public var heartbeatInterval: Duration = .milliseconds(100)
     public var electionTimeout: Duration = .seconds(1)
     public var snapshotCount: Int = 10_000
@@ -162,160 +311,39 @@ public struct EtcdOptions: Sendable, Hashable {
     public var extraArgs: [String] = []
 
     public init() {}
-}
 
-/// `spec.backup`: when snapshots are taken, where they go, and how long they stay.
-public struct BackupSpec: Sendable, Hashable {
-    public var store = BackupStoreSpec()
-    /// The uid of another cluster of this name whose store this one may take over. It names one cluster, so that a value left
-    /// in the spec does not approve an empty start after the next loss.
-    public var supersedes: String?
-    /// On Kubernetes: the other namespaces that may restore from this store.
-    public var sharedWith: [String] = []
-    /// Cron, five fields.
-    public var schedule: String?
-    /// An IANA zone name; UTC when nil.
-    public var timeZone: String?
-    public var suspend = false
-    /// The continuous archive of the log; nil for none.
-    public var archive: ArchiveSpec?
-    /// How snapshots are proven; nil for not at all.
-    public var verification: VerificationSpec?
-    public var retention = Retention()
-    /// Nil for none.
-    public var compression: BackupCompression?
-    public var encryption: BackupEncryptionSpec?
-    package var copies: [BackupCopySpec] = []
-    package var heartbeat: HeartbeatSpec?
-    package var replica: ReplicaSpec?
-
-    public init() {}
-}
-
-/// Whether the log is archived between snapshots.
-public struct ArchiveSpec: Sendable, Hashable {
-    /// How far the archive may be behind the cluster.
-    public var maxLag: Duration = .seconds(5)
-    /// How many bytes of WAL may wait on the controller's host to be uploaded.
-    package var spoolLimit: Int64 = 2 << 30
-
-    public init() {}
-}
-
-/// `spec.backup.store`: where backups go.
-public struct BackupStoreSpec: Sendable, Hashable {
-    /// A directory of this machine; `./backups/NAME` when nil.
-    public var directory: DirectoryStoreSpec?
-    /// A bucket in place of a directory.
-    public var s3: S3StoreSpec?
-
-    public var isInBucket: Bool { self.s3 != nil }
-
-    public init() {}
-}
-
-/// A backup store in a directory of the controller's machine.
-public struct DirectoryStoreSpec: Sendable, Hashable {
-    public var path: String
-
-    public init(path: String) {
-        self.path = path
-    }
-}
-
-/// `spec.maintenance`: compaction and defragmentation.
-public struct MaintenanceSpec: Sendable, Hashable {
-    public var compaction: CompactionSpec?
-    public var defragmentation: DefragmentationSpec?
-
-    public init() {}
-}
-
-/// How much history is kept.
-public enum CompactionSpec: Sendable, Hashable {
-    /// Keep the history of the last `retention`.
-    case periodic(retention: Duration)
-    /// Keep the last this many revisions.
-    case revision(retention: Int64)
-}
-
-/// When members' databases are rewritten without their free pages.
-public struct DefragmentationSpec: Sendable, Hashable {
-    /// Cron, five fields; whenever the thresholds are passed when nil.
-    public var schedule: String?
-    public var timeZone: String?
-    /// The share of the file not in use from which a member is defragmented, in percent.
-    public var minFragmentation = 45
-    /// Bytes to be won from which a member is defragmented.
-    public var minReclaim: Int64 = 100 << 20
-
-    public init() {}
-}
-
-/// `spec.recovery`: what the controller does about lost members and lost quorum.
-public struct RecoverySpec: Sendable, Hashable {
-    public enum Mode: String, Sendable, Hashable, CaseIterable {
-        case manual = "Manual"
-        case approve = "Approve"
-        case automatic = "Automatic"
-    }
-
-    public var quorumLossMode: Mode = .approve
-    /// How long quorum must have been lost before recovery is planned.
-    public var quorumLossWaitFor: Duration = .seconds(60)
-    /// How long a member must have been dead before it is replaced.
-    public var memberLossReplaceAfter: Duration = .seconds(300)
-    /// How long data that was moved aside is kept; for ever when nil.
-    public var keepRemoved: Duration?
-
-    public init() {}
-}
-
-/// What a cluster begins with.
-public struct BootstrapSpec: Sendable, Hashable {
-    /// Read only when the cluster is first created.
-    public var restore: RestoreSource?
-    /// Read until no member of the adopted cluster is left.
-    public var adopt: AdoptSpec?
-    package var mode: BootstrapMode?
-
-    public init() {}
-}
-
-/// How a new cluster finds its data where no request names it.
-package enum BootstrapMode: String, Sendable, Hashable, CaseIterable {
-    /// Retained data, else the latest point in the backup store, else nothing.
-    case auto = "Auto"
-}
-
-/// Where a restore takes its data from, and up to which moment.
-public struct RestoreSource: Sendable, Hashable {
-    /// A URI (`file:///…`, `s3://…`) or a path; the best snapshot of the cluster's backup store for the target when nil.
-    public var from: String?
-    public var target: RestoreTarget
-    /// Whether to bring back what the last restore moved aside. It stands in an ``EtcdRestore`` alone, without the others.
-    public var isUndo = false
-    /// Whether to restore up to damage in a WAL, or up to a gap in the WAL archive. Otherwise such a restore is refused.
-    public var allowsDamagedLog = false
-    /// The ID of the only timeline of the backups to restore from; nil to let the target decide.
-    package var timeline: String?
-    /// Whether to restore everything in the cluster's own store. With quorum, the target `latest` is its newest snapshot alone.
-    package var isEndOfArchive = false
-    /// Makes a request differ from an otherwise equal one that has already run.
-    package var requestID: String?
-    /// The user's confirmation that a standby's source accepts no more writes. Only an ``EtcdRestore`` has it.
-    package var isFenced = false
-
-    public init(from: String? = nil, target: RestoreTarget = .latest) {
-        self.from = from
-        self.target = target
-    }
-
-    /// What the last restore moved aside.
-    public static var undo: RestoreSource {
-        var source = RestoreSource()
-        source.isUndo = true
-        return source
+    package mutating func fields(_ list: inout Fields) {
+        list.field(
+            "heartbeatInterval", &self.heartbeatInterval, .duration(.milliseconds(1)...(.seconds(10)), wholeMilliseconds: true),
+            "How often the leader sends heartbeats.")
+        list.field(
+            "electionTimeout", &self.electionTimeout, .duration(.milliseconds(5)...(.seconds(50)), wholeMilliseconds: true),
+            "How long a follower waits for a heartbeat before it starts an election.")
+        let least = self.heartbeatInterval * 5
+        list.rule(
+            "electionTimeout", "heartbeatInterval",
+            message: self.electionTimeout < least
+                ? "electionTimeout must be at least 5 times heartbeatInterval, \(least.text)" : nil)
+        list.field(
+            "snapshotCount", &self.snapshotCount, .integer(1...1_000_000_000),
+            "The number of applied entries after which a member takes a Raft snapshot.")
+        list.field(
+            "maxRequestBytes", &self.maxRequestBytes, .quantity(1024...50 << 20),
+            "The maximum size of a request. The default is 1536Ki.")
+        list.field(
+            "maxTxnOps", &self.maxTxnOps, .integer(1...1_000_000),
+            "The maximum number of operations in a transaction. The default is 128.")
+        list.field(
+            "watchProgressNotifyInterval", &self.watchProgressNotifyInterval,
+            .duration(.milliseconds(100)...(.seconds(86_400)), wholeMilliseconds: true),
+            "How often idle watches get a progress notification, if they ask for it. The default is 10m.")
+        let flag = Format<String>.text { text in
+            guard let argument = ExtraArgument(text) else { return "must be one flag, as --name or --name=value" }
+            return argument.refusal
+        }
+        list.field(
+            "extraArgs", &self.extraArgs, .list(of: flag), "Additional etcd flags, each as --name or --name=value.",
+            isOmitted: self.extraArgs.isEmpty)
     }
 }
 
@@ -324,4 +352,52 @@ public enum DeletionPolicy: String, Sendable, Hashable, CaseIterable {
     case retain = "Retain"
     case snapshotThenDelete = "SnapshotThenDelete"
     case delete = "Delete"
+}
+
+extension EtcdClusterSpec {
+    /// Who makes a cluster on Kubernetes has no right to the operator's files, and would see what is in them as a password.
+    fileprivate var misplacedPassword: String? {
+        guard self.runtime.kubernetes != nil, self.auth?.rootPasswordFile != nil else { return nil }
+        return "on Kubernetes, put the password in a Secret in the cluster's namespace: rootPasswordSecret: {name: ...}"
+    }
+
+    fileprivate var misplacedJWT: String? {
+        guard self.runtime.kubernetes == nil, self.auth?.jwt != nil else { return nil }
+        return "jwt is for members in pods: elsewhere, add --auth-token=jwt,priv-key=FILE,... to spec.options.extraArgs"
+    }
+
+    /// The same holds for what an adopted cluster is shown: whoever names its endpoints would receive it.
+    fileprivate var misplacedFiles: String? {
+        guard self.runtime.kubernetes != nil, let adopt = self.bootstrap?.adopt else { return nil }
+        guard adopt.client != nil || adopt.authority != nil || adopt.passwordFile != nil else { return nil }
+        return
+            "on Kubernetes, a spec cannot name the operator's files: in bootstrap.adopt, use clientSecret, "
+            + "authoritySecret and passwordSecret instead of client, authority and passwordFile"
+    }
+
+    /// Defragmentation writes the database anew beside the old one, and a disk that is full stops the member.
+    fileprivate var smallClaim: String? {
+        guard let size = self.runtime.kubernetes?.storage.size, size / 2 < self.storage.quota else { return nil }
+        let quota = StorageSpec.text(self.storage.quota)
+        return "PVCs of \(StorageSpec.text(size)) are too small: storage.quota allows a database of \(quota), which "
+            + "needs twice that, plus space for the WAL"
+    }
+}
+
+private func evenReplicas(_ count: Int) -> String {
+    "an even number of members tolerates no more failures than \(count - 1)"
+}
+
+extension MemberPorts: Fielded {
+    package static var blank: MemberPorts { MemberPorts() }
+
+    package mutating func fields(_ list: inout Fields) {
+        let further = "each further member on the same host adds \(Self.step)."
+        list.field("client", &self.client, .integer(1...64_000), "The client port; \(further)")
+        list.field("peer", &self.peer, .integer(1...64_000), "The peer port; \(further)")
+        list.rule(
+            "peer", "client",
+            message: (self.peer - self.client).isMultiple(of: Self.step)
+                ? "peer and client must differ, and not by a multiple of \(Self.step)" : nil)
+    }
 }

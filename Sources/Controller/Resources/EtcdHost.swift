@@ -1,7 +1,8 @@
 public import Platform
+public import YAML
 
 /// A machine on which an agent runs members for clusters.
-public struct EtcdHost: Resource, Hashable {
+public struct EtcdHost: Resource, Hashable, Fielded {
     public static let kind = "EtcdHost"
     public static let plural = "etcdhosts"
     public static let shortName = "eh"
@@ -21,10 +22,21 @@ public struct EtcdHost: Resource, Hashable {
         return (self.status.ready ? "Ready" : "NotReady")
             + (self.metadata.deletionTimestamp != nil ? ",Deleting" : isOpen ? "" : ",SchedulingDisabled")
     }
+
+    package static var blank: EtcdHost { EtcdHost(metadata: .blank, spec: .blank) }
+
+    package mutating func fields(_ list: inout Fields) {
+        self.headerFields(&list)
+        list.field("spec", &self.spec, .object, "The object's desired state.", .required)
+        self.statusField(&list, "The observed state of the host.")
+    }
+
+    public var document: Node { self.written }
+    public init(document: Node, file: String) throws(SpecErrors) { self = try Self.read(stored: document, file: file) }
 }
 
 /// How the controller reaches and uses a machine.
-public struct EtcdHostSpec: Sendable, Hashable {
+public struct EtcdHostSpec: Sendable, Hashable, Fielded {
     /// Where its agent listens: `10.0.0.11:7302`
     public var address: String
     /// Whether no new members are placed there.
@@ -35,10 +47,19 @@ public struct EtcdHostSpec: Sendable, Hashable {
     public init(address: String) {
         self.address = address
     }
+
+    package static var blank: EtcdHostSpec { EtcdHostSpec(address: "") }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field(
+            "address", &self.address, .text, "The agent's address, as HOST:PORT. Set when the host joins.", .required)
+        list.field("unschedulable", &self.unschedulable, .bool, "While true, no new members are placed on the host.")
+        list.field("drain", &self.drain, .bool, "While true, its members are moved to other hosts, one at a time.")
+    }
 }
 
 /// What the controller last saw of a machine.
-public struct EtcdHostStatus: Sendable, Hashable {
+public struct EtcdHostStatus: Sendable, Hashable, DefaultFielded {
     /// Whether its agent answers.
     public var ready = false
     /// Why it does not.
@@ -53,4 +74,13 @@ public struct EtcdHostStatus: Sendable, Hashable {
     public var version = ""
 
     public init() {}
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("ready", &self.ready, .bool, "Whether its agent responds.")
+        list.field("message", &self.message, .text, "Why the agent does not respond.")
+        list.field("since", &self.since, .timestamp, "When that last changed.")
+        list.field("members", &self.members, .integer, "The number of members on the host, across all clusters.")
+        list.field("free", &self.free, .quantity(0...Int64.max), "Free space for the members' data, in bytes.")
+        list.field("version", &self.version, .text, "The version of the agent.")
+    }
 }

@@ -30,7 +30,7 @@ extension EtcdClusterStatus {
     public func hasAlarm(_ alarm: ClusterAlarm) -> Bool {
         guard self.alarms.isEmpty else { return self.alarms.contains(alarm) }
         return self.conditions.contains {
-            $0.type == "AlarmsActive" && $0.status == .true && $0.message.contains(alarm.rawValue)
+            $0.kind == .alarmsActive && $0.status == .true && $0.message.contains(alarm.rawValue)
         }
     }
 }

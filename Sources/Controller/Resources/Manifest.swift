@@ -160,7 +160,7 @@ public enum Manifest {
         let foreign = skipsForeign ? ForeignDocuments.indices(in: documents, of: bytes) : []
         for (index, document) in documents.enumerated() {
             var errors = document.errors.map { SpecError(file: file, $0) }
-            var reading = Reading(file: file, origin: .file)
+            var reading = DocumentReader(file: file, origin: .file)
             let resource = document.root.flatMap { $0.isNull ? nil : self.resource($0, &reading) }
             if let root = document.root, let knowsZone { self.refuseZones(root, &reading, unless: knowsZone) }
             for var error in reading.errors {
@@ -245,7 +245,7 @@ public enum Manifest {
 
     /// Reads one document without its errors.
     static func resource(_ root: Node) -> AnyResource? {
-        var reading = Reading(file: "", origin: .file)
+        var reading = DocumentReader(file: "", origin: .file)
         return self.resource(root, &reading)
     }
 
@@ -260,7 +260,7 @@ public enum Manifest {
     }
 
     /// Reports schedules in time zones that this machine does not know.
-    private static func refuseZones(_ root: Node, _ reading: inout Reading, unless knowsZone: (String) -> Bool) {
+    private static func refuseZones(_ root: Node, _ reading: inout DocumentReader, unless knowsZone: (String) -> Bool) {
         let places: [[String]] =
             switch root["kind"]?.string {
             case EtcdCluster.kind: [["spec", "backup"], ["spec", "maintenance", "defragmentation"]]
@@ -268,7 +268,7 @@ public enum Manifest {
             default: []
             }
         for parents in places {
-            var form = Reading(file: "", origin: .file)
+            var form = DocumentReader(file: "", origin: .file)
             guard let zone = parents.reduce(root as Node?, { $0?[$1] })?["timeZone"],
                 let name = Format.timeZone.read(zone, &form), !knowsZone(name)
             else { continue }
@@ -279,7 +279,7 @@ public enum Manifest {
     }
 
     /// Reads one document by its `kind`.
-    private static func resource(_ root: Node, _ reading: inout Reading) -> AnyResource? {
+    private static func resource(_ root: Node, _ reading: inout DocumentReader) -> AnyResource? {
         guard root.mapping != nil else {
             return reading.refuse(root, "must be a mapping with apiVersion, kind, metadata and spec")
         }

@@ -156,7 +156,7 @@ extension EtcdCluster {
             }
         },
         MetricRow(.isQuorate) { cluster in
-            [cluster.sample(cluster.status.conditions.contains { $0.type == "Quorate" && $0.status == .true } ? 1 : 0)]
+            [cluster.sample(cluster.status.conditions.has(.quorate, .true) ? 1 : 0)]
         },
         MetricRow(.plannedDisruption) { [$0.sample($0.status.isDisruptionPlanned ? 1 : 0)] },
         MetricRow(.desiredMembers) { [$0.sample(Double($0.desiredReplicas))] },

@@ -72,11 +72,14 @@ public struct Condition: Sendable, Hashable {
     }
 
     /// The conditions of a cluster that are True when all is well. The others are False then.
-    private static let positive: Set = [
-        "Ready", "Available", "Quorate", "AllMembersReady", "AllMembersUpdated", "BackupReady", "BackupVerified",
-        "SchedulesReady", "Synced",
+    private static let positive: Set<ConditionKind?> = [
+        .ready, .available, .quorate, .allMembersReady, .allMembersUpdated, .backupReady, .backupVerified,
+        .schedulesReady, .synced,
     ]
 
+    /// Nil for a type that this version does not know.
+    package var kind: ConditionKind? { ConditionKind.byType[self.type] }
+
     /// Whether it has the status that it has in a healthy cluster.
-    public var isNormal: Bool { self.status == (Self.positive.contains(self.type) ? .true : .false) }
+    public var isNormal: Bool { self.status == (Self.positive.contains(self.kind) ? .true : .false) }
 }

@@ -4,7 +4,6 @@ internal import YAML
 
 /// The backups in one store that a changed retention policy will remove when its grace period ends.
 package struct PendingRemoval: Sendable, Hashable {
-    package static let condition = "BackupRemovalPending"
     /// Lists the IDs of the changes whose grace period is to end now. An ID is never used again, so it can stay in Git.
     package static let approvalAnnotation = "requests.quorate.dev/apply-retention"
     /// In ``BackupRow/keptBy``: the snapshot, or the WAL after it, is pending removal.

@@ -8,12 +8,9 @@ extension EtcdClusterStatus {
     /// Whether the controller's own work explains every member that is down or missing. Neither a ``Trouble`` nor an alert
     /// reports those members then. It ends when that work fails, is blocked or passes its deadline.
     package var isDisruptionPlanned: Bool {
-        func holds(_ type: String, _ status: Condition.Status) -> Bool {
-            self.conditions.contains { $0.type == type && $0.status == status }
-        }
-        let isProgressing = holds("Progressing", .true)
+        let isProgressing = self.conditions.has(.progressing, .true)
         if self.operation?.type == .restore { return isProgressing }
-        guard holds("Degraded", .true), !holds("Quorate", .false),
+        guard self.conditions.has(.degraded, .true), !self.conditions.has(.quorate, .false),
             !self.members.contains(where: { $0.state == .unhealthy && $0.disruption == nil })
         else { return false }
         if self.members.contains(where: { $0.disruption != nil }) { return true }

@@ -4,10 +4,10 @@ package import YAML
 /// What `kubectl wait`, Helm, Flux and Argo CD should conclude about an object.
 package struct Readiness: Sendable, Hashable {
     /// The one condition that is True. kstatus takes an object that is neither `Reconciling` nor `Stalled` for ready.
-    package enum State: String, Sendable {
-        case ready = "Ready"
-        case reconciling = "Reconciling"
-        case stalled = "Stalled"
+    package enum State: Sendable {
+        case ready, reconciling, stalled
+
+        var kind: ConditionKind { self == .ready ? .ready : self == .stalled ? .stalled : .reconciling }
     }
 
     package var state: State
@@ -60,7 +60,7 @@ extension ReadinessReporting {
         let types: [Readiness.State] = readiness.state == .ready ? [.ready] : [.ready, readiness.state]
         let conditions = types.map {
             DerivedCondition(
-                type: $0.rawValue, status: $0 == readiness.state ? .true : .false, reason: readiness.reason,
+                type: $0.kind.rawValue, status: $0 == readiness.state ? .true : .false, reason: readiness.reason,
                 message: readiness.message, observedGeneration: generation,
                 lastTransitionTime: readiness.since ?? self.metadata.creationTimestamp)
         }
@@ -89,15 +89,13 @@ package struct ReportedStatus<Status: Fielded>: Fielded {
 }
 
 /// Unlike a ``Condition``, it may have no transition time.
-struct DerivedCondition: Fielded {
+struct DerivedCondition: DefaultFielded {
     var type = ""
     var status = Condition.Status.unknown
     var reason = ""
     var message = ""
     var observedGeneration: Int64 = 0
     var lastTransitionTime: Timestamp?
-
-    static var blank: DerivedCondition { DerivedCondition() }
 
     mutating func fields(_ list: inout Fields) {
         list.field("type", &self.type, .text, "Ready, Reconciling or Stalled.", .required)

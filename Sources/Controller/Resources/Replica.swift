@@ -1,15 +1,21 @@
 package import Platform
 
 /// `spec.backup.replica`: a database on the controller's disk, onto which the WAL archive is replayed continuously.
-package struct ReplicaSpec: Sendable, Hashable {
+package struct ReplicaSpec: Sendable, Hashable, DefaultFielded {
     /// How far back the replica can be rewound.
     package var history: Duration = .seconds(3600)
 
     package init() {}
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field(
+            "history", &self.history, .duration(.seconds(1)...(.seconds(86_400)), wholeMilliseconds: true),
+            "How far back the replica can be rewound. Older points are restored from a snapshot.")
+    }
 }
 
 /// How far the warm replica has replayed the backup store, and how it compares with the cluster.
-package struct ReplicaStatus: Sendable, Hashable {
+package struct ReplicaStatus: Sendable, Hashable, Fielded {
     package enum Phase: String, Sendable, CaseIterable {
         /// It is being opened or restored, or the store has no snapshot yet.
         case building = "Building"
@@ -69,19 +75,7 @@ package struct ReplicaStatus: Sendable, Hashable {
         let age = max(0, now.seconds - match.time.seconds)
         return "revision \(match.revision), \(age) s ago, was restored from the store and equals the cluster"
     }
-}
 
-extension ReplicaSpec: Fielded {
-    package static var blank: ReplicaSpec { ReplicaSpec() }
-
-    package mutating func fields(_ list: inout Fields) {
-        list.field(
-            "history", &self.history, .duration(.seconds(1)...(.seconds(86_400)), wholeMilliseconds: true),
-            "How far back the replica can be rewound. Older points are restored from a snapshot.")
-    }
-}
-
-extension ReplicaStatus: Fielded {
     package static var blank: ReplicaStatus { ReplicaStatus() }
 
     package mutating func fields(_ list: inout Fields) {

@@ -78,9 +78,6 @@ package struct RequestAnnotation: Sendable {
 
 /// A request annotation that has no effect, and why.
 package struct IgnoredRequest: Sendable, Hashable {
-    /// The type of the cluster's condition, and the reason of the event.
-    package static let condition = "RequestIgnored"
-
     package let key: String
     package let reason: String
 

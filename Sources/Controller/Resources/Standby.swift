@@ -1,19 +1,26 @@
 package import Platform
 
 /// `spec.standby`: the other site of a cluster, known only by its backups.
-package struct StandbySpec: Sendable, Hashable {
+package struct StandbySpec: Sendable, Hashable, DefaultFielded {
     /// The other site's backup store, or a copy of it. It is only read.
     package var store = BackupStoreSpec()
     /// An idle source uploads a time mark about once a minute.
     package var maxLag: Duration = .seconds(300)
 
     package init() {}
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("store", &self.store, .object, "The other site's backup store, or a copy of it. It is only read.", .required)
+        list.rule("store", message: self.store == BackupStoreSpec() ? "give directory or s3" : nil)
+        list.field(
+            "maxLag", &self.maxLag, .duration(.seconds(1)...(.seconds(604_800)), wholeMilliseconds: true),
+            "How far the standby may lag behind its source before a condition reports it.")
+    }
 }
 
 /// The state of a cluster that starts no member until a restore promotes it. It outlasts `spec.standby`, so that no edit of
 /// the spec promotes the cluster.
-package struct StandbyStatus: Sendable, Hashable {
-    package static let condition = "StandbyReady"
+package struct StandbyStatus: Sendable, Hashable, DefaultFielded {
     /// The entry of `status.blocked` while a promotion waits for the source's store, which is then read without delay.
     package static let sourceCheck = "CheckSource"
 
@@ -28,18 +35,27 @@ package struct StandbyStatus: Sendable, Hashable {
     package var missing: [String] = []
 
     package init() {}
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("source", &self.source, .text, "The path or URI of the store that the standby reads.")
+        list.field("timelineID", &self.timelineID, .text, "The newest timeline in that store.")
+        list.field("sourceTime", &self.sourceTime, .timestamp, "The latest point in that store, by the source's clock.")
+        list.field("lagSeconds", &self.lagSeconds, .integer, "The age of sourceTime, or 0 if the source is hibernated.")
+        list.field(
+            "sourceHibernated", &self.isSourceHibernated, .bool,
+            "Whether the source is hibernated, and the store has its last write.")
+        list.field("missing", &self.missing, .list(of: .text), "What a promotion would lack now.")
+    }
 }
 
 /// The progress of a hibernation, from before the first member stops until members may start again.
-package struct HibernationStatus: Sendable, Hashable {
+package struct HibernationStatus: Sendable, Hashable, Fielded {
     package enum Step: String, Sendable, CaseIterable {
         case stopping = "Stopping"
         case archiving = "Archiving"
         case hibernated = "Hibernated"
         case waking = "Waking"
     }
-
-    package static let condition = "Hibernated"
 
     package var step: Step
     package var since: Timestamp
@@ -56,41 +72,7 @@ package struct HibernationStatus: Sendable, Hashable {
 
     /// Whether the backup store and all copies were found to have the last write.
     package var isArchived: Bool { self.step == .hibernated && self.raftIndex != nil }
-}
 
-extension EtcdClusterStatus {
-    /// Whether no member is meant to run, because the cluster is hibernated or a standby cluster.
-    package var isDormant: Bool { (self.hibernation != nil || self.standby != nil) && self.operation?.type != .restore }
-}
-
-extension StandbySpec: Fielded {
-    package static var blank: StandbySpec { StandbySpec() }
-
-    package mutating func fields(_ list: inout Fields) {
-        list.field("store", &self.store, .object, "The other site's backup store, or a copy of it. It is only read.", .required)
-        list.rule("store", message: self.store == BackupStoreSpec() ? "give directory or s3" : nil)
-        list.field(
-            "maxLag", &self.maxLag, .duration(.seconds(1)...(.seconds(604_800)), wholeMilliseconds: true),
-            "How far the standby may lag behind its source before a condition reports it.")
-    }
-}
-
-extension StandbyStatus: Fielded {
-    package static var blank: StandbyStatus { StandbyStatus() }
-
-    package mutating func fields(_ list: inout Fields) {
-        list.field("source", &self.source, .text, "The path or URI of the store that the standby reads.")
-        list.field("timelineID", &self.timelineID, .text, "The newest timeline in that store.")
-        list.field("sourceTime", &self.sourceTime, .timestamp, "The latest point in that store, by the source's clock.")
-        list.field("lagSeconds", &self.lagSeconds, .integer, "The age of sourceTime, or 0 if the source is hibernated.")
-        list.field(
-            "sourceHibernated", &self.isSourceHibernated, .bool,
-            "Whether the source is hibernated, and the store has its last write.")
-        list.field("missing", &self.missing, .list(of: .text), "What a promotion would lack now.")
-    }
-}
-
-extension HibernationStatus: Fielded {
     package static var blank: HibernationStatus { HibernationStatus(.stopping, since: Timestamp(seconds: 0)) }
 
     package mutating func fields(_ list: inout Fields) {
@@ -100,4 +82,9 @@ extension HibernationStatus: Fielded {
         list.field("member", &self.member, .text, "The member from whose WAL the last entries are archived.")
         list.field("stores", &self.stores, .list(of: .text), "The backup stores in which the hibernation is recorded.")
     }
+}
+
+extension EtcdClusterStatus {
+    /// Whether no member is meant to run, because the cluster is hibernated or a standby cluster.
+    package var isDormant: Bool { (self.hibernation != nil || self.standby != nil) && self.operation?.type != .restore }
 }

@@ -1,7 +1,7 @@
 public import Platform
 
 /// TLS for clients and between members. Without files of its own, the controller issues the certificates.
-public struct TLSSpec: Sendable, Hashable {
+public struct TLSSpec: Sendable, Hashable, DefaultFielded {
     /// Whether clients may come without TLS too, on the same port.
     public var allowClearText = false
     /// How long issued certificates last. They are renewed after two thirds of it.
@@ -20,10 +20,58 @@ public struct TLSSpec: Sendable, Hashable {
     package var extraNames: [String] { Set(self.dnsNames + self.ipAddresses).sorted() }
 
     public init() {}
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field(
+            "allowClearText", &self.allowClearText, .bool,
+            "While true, clients may also connect in plaintext on the same port. Use it while they migrate to TLS.")
+        list.field(
+            "certificateLifetime", &self.certificateLifetime, .duration(.seconds(10)...longest),
+            "The lifetime of issued certificates. They are renewed after two thirds of it.")
+        list.field(
+            "authorityLifetime", &self.authorityLifetime, .duration(.seconds(60)...longest * 5),
+            "The lifetime of the CA. It is rotated during the last fifth.")
+        list.rule(
+            "authorityLifetime", "certificateLifetime",
+            message: self.authorityLifetime < self.certificateLifetime * 5
+                ? "authorityLifetime must be at least 5 times certificateLifetime, \((self.certificateLifetime * 5).text)" : nil
+        )
+        Self.certificate("client", &self.client, "The members' server certificate, and the CAs of their clients", &list)
+        Self.certificate("peer", &self.peer, "The members' peer certificate", &list)
+        list.field(
+            "dnsNames", &self.dnsNames, .list(of: .dnsName),
+            "Additional DNS names for issued server certificates, such as a load balancer's.", isOmitted: self.dnsNames.isEmpty)
+        list.field(
+            "ipAddresses", &self.ipAddresses, .list(of: .ipAddress), "Additional IP addresses for issued server certificates.",
+            isOmitted: self.ipAddresses.isEmpty)
+        for (field, names) in [("dnsNames", self.dnsNames), ("ipAddresses", self.ipAddresses)] {
+            list.rule(
+                field,
+                message: self.client != nil && !names.isEmpty
+                    ? "applies only to issued certificates: remove it, and add the names to your own certificate" : nil)
+        }
+        list.warning(
+            "client", message: self.client.map { $0.caFile == nil } ?? false ? "without caFile, any client is accepted" : nil)
+        list.warning(
+            "peer",
+            message: self.peer.map { $0.caFile == nil } ?? false ? "without caFile, anyone can connect as a member" : nil)
+    }
+
+    /// A certificate is given by one of two fields: `NAME` for files, `NAMESecret` for a Secret.
+    private static func certificate(_ name: String, _ value: inout CertificateFiles?, _ note: String, _ list: inout Fields) {
+        var secret = value?.secret
+        var files = secret == nil ? value : nil
+        list.field(name, &files, .object, "\(note). If omitted, the controller issues it.")
+        list.field(
+            "\(name)Secret", &secret, .object,
+            "On Kubernetes, instead of \(name): a Secret with tls.crt, tls.key and ca.crt, as cert-manager writes it.")
+        list.rule("\(name)Secret", name, message: files != nil && secret != nil ? "give either \(name) or \(name)Secret" : nil)
+        value = secret.map { CertificateFiles(secret: $0) } ?? files
+    }
 }
 
 /// A certificate of one's own; PEM files.
-public struct CertificateFiles: Sendable, Hashable {
+public struct CertificateFiles: Sendable, Hashable, Fielded {
     public var certFile: String
     public var keyFile: String
     /// The authorities whose certificates the other side may have; anybody comes in when nil.
@@ -42,20 +90,37 @@ public struct CertificateFiles: Sendable, Hashable {
         self.keyFile = keyFile
         self.caFile = caFile
     }
+
+    package static var blank: CertificateFiles { CertificateFiles(certFile: "", keyFile: "", caFile: nil) }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field(
+            "certFile", &self.certFile, .path,
+            "The certificate, in PEM. It must be valid for server and client authentication, and for the members' addresses.",
+            .required)
+        list.field("keyFile", &self.keyFile, .path, "The certificate's unencrypted key, in PEM.", .required)
+        list.field("caFile", &self.caFile, .path, "The CAs that may have issued the other side's certificate.")
+    }
 }
 
 /// The certificates of a cluster, as they were last seen.
-public struct TLSStatus: Sendable, Hashable {
+public struct TLSStatus: Sendable, Hashable, DefaultFielded {
     /// Whose certificates members accept, oldest first.
     public var authorities: [AuthorityStatus] = []
     /// When the first certificate ends.
     public var certificateExpiry: Timestamp?
 
     public init() {}
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field(
+            "authorities", &self.authorities, .list(of: .object), "The CAs that members trust, oldest first.")
+        list.field("certificateExpiry", &self.certificateExpiry, .timestamp, "When the first certificate expires.")
+    }
 }
 
 /// An authority that the controller made for one cluster.
-public struct AuthorityStatus: Sendable, Hashable {
+public struct AuthorityStatus: Sendable, Hashable, Fielded {
     /// The first digits of the SHA-256 of its certificate, hexadecimal.
     public var id: String
     public var ends: Timestamp
@@ -71,5 +136,16 @@ public struct AuthorityStatus: Sendable, Hashable {
         self.ends = ends
         self.signsSince = signsSince
         self.neededUntil = neededUntil
+    }
+
+    package static var blank: AuthorityStatus { AuthorityStatus(id: "", ends: Timestamp(nanoseconds: 0), signsSince: nil) }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("id", &self.id, .text, "The start of its certificate's SHA-256.", .required)
+        list.field("ends", &self.ends, .timestamp, "When the CA's certificate expires.", .required)
+        list.field("signsSince", &self.signsSince, .timestamp, "When it started to issue certificates.")
+        list.field(
+            "neededUntil", &self.neededUntil, .timestamp, "When the last client certificate that it issued expires.")
+        list.field("adopted", &self.isAdopted, .bool, "Whether it came with an adopted cluster.")
     }
 }

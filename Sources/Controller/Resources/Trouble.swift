@@ -81,7 +81,8 @@ extension EtcdCluster {
     /// The findings about backups that have no title and remedy of their own here.
     private var unrankedFindings: [Trouble] {
         self.status.backup.findings.compactMap { finding in
-            guard [.critical, .warning].contains(finding.severity), !Alarm.all.contains(where: { $0.type == finding.condition })
+            guard [.critical, .warning].contains(finding.severity),
+                !Alarm.all.contains(where: { $0.type == finding.conditionKind })
             else { return nil }
             return Trouble(
                 what: "Backups: \(finding.reason)", message: finding.text, remedy: "", urgency: Alarm.all.count + 1,
@@ -92,28 +93,28 @@ extension EtcdCluster {
     /// Replaces the remedies that assume that the controller runs the members.
     private func externalRemedy(for condition: Condition) -> String? {
         guard let external = self.spec.external else { return nil }
-        switch (condition.type, condition.reason) {
-        case ("ClusterIDMismatch", _), (_, "ArchiveFailed"): return ""
+        switch (condition.kind, condition.reason) {
+        case (.clusterIDMismatch, _), (_, "ArchiveFailed"): return ""
         case (_, "NoSnapshot") where self.spec.paused:
             return "Let the controller take one: quorate resume \(self.metadata.name)"
         case (_, "QuorumLost"): return "If a majority is lost for good, restore a backup: \(external.restoreProgram) --help"
         case (_, "Unreachable"): return "Check the endpoints and the credentials, and that etcd is running."
         case (_, "UnhealthyMembers"): return "Check the member's host and etcd's log. If it has another URL, add that endpoint."
-        case ("AlarmsActive", _) where !self.status.hasAlarm(.corrupt):
+        case (.alarmsActive, _) where !self.status.hasAlarm(.corrupt):
             return "Writes are refused. Compact, defragment one member at a time, and run: etcdctl alarm disarm"
         default: return nil
         }
     }
 
     /// A condition of the status. What the note on the spec file says is newer than what the controller made of it.
-    private func latest(_ type: String) -> Condition? {
-        let condition = self.status.conditions.first { $0.type == type }
-        guard type == "Synced", let note = SpecFileNote(self.metadata.annotations[SpecFileNote.annotation]) else {
+    private func latest(_ type: ConditionKind) -> Condition? {
+        let condition = self.status.conditions[type]
+        guard type == .synced, let note = SpecFileNote(self.metadata.annotations[SpecFileNote.annotation]) else {
             return condition
         }
         return note.problem.map { problem in
             Condition(
-                type: type, status: .false, reason: problem.reason, message: problem.message,
+                type: type.rawValue, status: .false, reason: problem.reason, message: problem.message,
                 observedGeneration: self.metadata.generation,
                 lastTransitionTime: condition?.lastTransitionTime ?? Timestamp(seconds: 0))
         }
@@ -135,7 +136,7 @@ extension EtcdCluster {
 private struct Alarm: Sendable {
     typealias Text = @Sendable (_ cluster: String, Condition) -> String
 
-    var type: String
+    var type: ConditionKind
     var status: Condition.Status
     /// The only ones that count; empty for all.
     var reasons: Set<String>
@@ -145,7 +146,7 @@ private struct Alarm: Sendable {
     var remedy: Text
 
     init(
-        _ type: String, _ status: Condition.Status, reasons: Set<String> = [], _ what: String,
+        _ type: ConditionKind, _ status: Condition.Status, reasons: Set<String> = [], _ what: String,
         when applies: @escaping @Sendable (EtcdCluster, Condition) -> Bool = { _, _ in true },
         from begins: @escaping @Sendable (EtcdCluster, Condition) -> Timestamp? = { _, _ in nil },
         remedy: @escaping Text = { _, _ in "" }
@@ -170,38 +171,38 @@ private struct Alarm: Sendable {
     /// Data or service is at risk.
     static let grave: [Alarm] = [
         Alarm(
-            "ClusterIDMismatch", .true, "Members of another cluster",
+            .clusterIDMismatch, .true, "Members of another cluster",
             remedy: { _, _ in
                 "Stop writing until you know which cluster these members belong to: check their data directories "
                     + "and ports."
             }),
         Alarm(
-            "AlarmsActive", .true, "Data differs between members", when: { cluster, _ in cluster.status.hasAlarm(.corrupt) },
+            .alarmsActive, .true, "Data differs between members", when: { cluster, _ in cluster.status.hasAlarm(.corrupt) },
             remedy: { name, _ in
                 "Replace the named member with quorate replace \(name) --member NAME, then run: etcdctl alarm disarm"
             }),
-        Alarm("MemberDiffers", .true, "Data differs between members"),
+        Alarm(.memberDiffers, .true, "Data differs between members"),
         Alarm(
-            "DataLost", .true, reasons: ["LastCopy"], "Data on no disk",
+            .dataLost, .true, reasons: ["LastCopy"], "Data on no disk",
             when: { cluster, _ in !cluster.isRestoring && cluster.spec.engine.kind == .native },
             remedy: { name, _ in "Do not stop any member. Save what they still serve: quorate snapshot \(name)" }),
         // etcd opens its database anew for a snapshot, and ends when it next looks for old files.
         Alarm(
-            "DataLost", .true, reasons: ["LastCopy"], "Data on no disk",
+            .dataLost, .true, reasons: ["LastCopy"], "Data on no disk",
             when: { cluster, _ in !cluster.isRestoring && cluster.spec.engine.kind == .etcd },
             remedy: { _, _ in "etcd will exit within 30 seconds. Save important keys now: etcdctl get --prefix \"\"" }),
         Alarm(
-            "Quorate", .false, reasons: ["QuorumLost"], "No quorum",
+            .quorate, .false, reasons: ["QuorumLost"], "No quorum",
             when: { cluster, _ in !cluster.isRestoring && cluster.spec.paused },
             remedy: { name, _ in "Let the controller start the members that it can: quorate resume \(name)" }),
         Alarm(
-            "Quorate", .false, reasons: ["QuorumLost"], "No quorum",
+            .quorate, .false, reasons: ["QuorumLost"], "No quorum",
             when: { cluster, _ in !cluster.isRestoring && !cluster.spec.paused },
             remedy: { name, _ in
                 "Bring the missing members' hosts back, or see what can be restored: quorate restore \(name)"
             }),
         Alarm(
-            "Available", .false, "Not available",
+            .available, .false, "Not available",
             when: { cluster, condition in
                 // A full database and one that differs are told of by their alarms.
                 !["Creating", "NoSpace", "Corrupt", "Hibernated", "Standby"].contains(condition.reason) && !cluster.isRestoring
@@ -210,36 +211,41 @@ private struct Alarm: Sendable {
             },
             remedy: { name, _ in "Check the members' logs: quorate logs \(name)" }),
         Alarm(
-            "AlarmsActive", .true, "Database full", when: { cluster, _ in !cluster.status.hasAlarm(.corrupt) },
+            .alarmsActive, .true, "Database full", when: { cluster, _ in !cluster.status.hasAlarm(.corrupt) },
             remedy: { _, _ in
                 "Writes are refused until the controller has freed space. If it cannot, raise spec.storage.quota."
             }),
         Alarm(
-            "Available", .unknown, reasons: ["StatusStale"], "Status is stale",
+            .available, .unknown, reasons: ["StatusStale"], "Status is stale",
             remedy: { _, _ in "Check the controller's log, and the disk or hosts that have the members' data." }),
         Alarm(
-            "Available", .unknown, "Cannot be observed", when: { cluster, _ in !cluster.isNew },
+            .available, .unknown, "Cannot be observed", when: { cluster, _ in !cluster.isNew },
             remedy: { _, _ in "Restore the controller's access to the members. Until then it changes nothing." }),
-        Alarm(RollbackAcceptance.condition, .true, "Rolled back"),
+        Alarm(.rollbackDetected, .true, "Rolled back"),
     ]
 
     /// Nothing is lost, and clients are served.
-    static let mild: [Alarm] = Self.ofMembers + Self.ofBackups + Self.ofSpecs + Self.ofFigures
+    static let mild: [Alarm] = Self.ofMembers + Self.ofBackups + Self.ofSpecs + Self.ofFigures + Self.untitled
+
+    /// A problem of members that has no title here is displayed by its name.
+    private static let untitled = ConditionKind.memberProblems.compactMap { kind in
+        (Self.grave + Self.ofFigures).contains { $0.type == kind } ? nil : Alarm(kind, .true, kind.rawValue)
+    }
 
     private static let ofMembers: [Alarm] = [
-        Alarm("AuthenticationRequired", .true, "Controller refused"),
+        Alarm(.authenticationRequired, .true, "Controller refused"),
         Alarm(
-            "StatusStored", .false, "Status may be stale",
+            .statusStored, .false, "Status may be stale",
             remedy: { _, _ in
                 "Fix the disk or the etcd cluster that holds the controller's state. Until then it changes nothing."
             }),
         // The controller replaces such a member within seconds, where it may.
         Alarm(
-            "DataLost", .true, reasons: ["Replaceable"], "Data directory gone",
+            .dataLost, .true, reasons: ["Replaceable"], "Data directory gone",
             when: { cluster, _ in !cluster.isChanging }, from: { _, condition in condition.lastTransitionTime + .seconds(15) },
             remedy: { name, _ in "See why the member is not replaced: quorate plan \(name)" }),
         Alarm(
-            "Degraded", .true, reasons: ["UnhealthyMembers"], "Member down",
+            .degraded, .true, reasons: ["UnhealthyMembers"], "Member down",
             when: { cluster, _ in !cluster.isRestoring && !cluster.status.isDisruptionPlanned },
             // So long the controller takes to start one again.
             from: { cluster, _ in
@@ -248,37 +254,37 @@ private struct Alarm: Sendable {
             },
             remedy: { name, _ in "Check its host and its log: quorate logs \(name)" }),
         Alarm(
-            "Degraded", .true, reasons: ["TooFewMembers"], "Members missing",
+            .degraded, .true, reasons: ["TooFewMembers"], "Members missing",
             when: { cluster, _ in !cluster.isChanging && !cluster.status.isDisruptionPlanned },
             remedy: { name, _ in "See what blocks them: quorate plan \(name)" }),
         Alarm(
-            "Degraded", .true, "Controller error",
+            .degraded, .true, "Controller error",
             when: { _, condition in !["UnhealthyMembers", "TooFewMembers"].contains(condition.reason) },
             remedy: { name, _ in
                 "Fix the error in the controller's log. It retries automatically; to see its next steps: quorate "
                     + "plan \(name)"
             }),
-        Alarm("QuorumAtRisk", .true, "Members not spread", when: { cluster, _ in !cluster.isChanging }),
+        Alarm(.quorumAtRisk, .true, "Members not spread", when: { cluster, _ in !cluster.isChanging }),
     ]
 
     private static let ofBackups: [Alarm] = [
         Alarm(
-            "BackupReady", .unknown, reasons: ["ArchiveLagUnknown"], "WAL archive lag unknown",
+            .backupReady, .unknown, reasons: ["ArchiveLagUnknown"], "WAL archive lag unknown",
             when: { cluster, _ in
-                !cluster.isChanging && cluster.status.conditions.contains { $0.type == "Quorate" && $0.status == .true }
+                !cluster.isChanging && cluster.status.conditions.has(.quorate, .true)
             },
             // A controller that has just started needs a moment to find the end of the archive.
             from: { _, condition in condition.lastTransitionTime + .seconds(15) },
             remedy: { _, _ in "Check whether the backup store is slow, and see the controller's log." }),
         Alarm(
-            "BackupReady", .unknown, reasons: ["HostFilesPending"], "Host files not stored",
+            .backupReady, .unknown, reasons: ["HostFilesPending"], "Host files not stored",
             from: { _, condition in condition.lastTransitionTime + .seconds(60) },
             remedy: { _, _ in "Check whether the backup store is slow, and see the controller's log." }),
         Alarm(
-            "BackupReady", .unknown, reasons: [BackupWriter.unavailableReason], "No failover to this controller",
+            .backupReady, .unknown, reasons: [BackupWriter.unavailableReason], "No failover to this controller",
             remedy: { _, _ in "Let it write to the store. On a file server, its user needs the same UID on every host." }),
         Alarm(
-            "BackupReady", .unknown, "Backups cannot be read",
+            .backupReady, .unknown, "Backups cannot be read",
             when: { cluster, condition in
                 cluster.spec.backup != nil
                     && !["ArchiveLagUnknown", "HostFilesPending", BackupWriter.unavailableReason].contains(condition.reason)
@@ -296,19 +302,19 @@ private struct Alarm: Sendable {
                 }
             }),
         Alarm(
-            "BackupReady", .false, reasons: ["NoSnapshot"], "No snapshot",
+            .backupReady, .false, reasons: ["NoSnapshot"], "No snapshot",
             when: { cluster, _ in
                 !cluster.isChanging && cluster.spec.backup?.suspend == false
                     && !cluster.status.jobs.contains { $0.type == .snapshot }
             },
             // The controller starts one just after a restore.
             from: { cluster, _ in
-                let recovering = cluster.status.conditions.first { $0.type == "Recovering" }
+                let recovering = cluster.status.conditions[.recovering]
                 return cluster.status.lastRestore == nil ? nil : recovering.map { $0.lastTransitionTime + .seconds(15) }
             },
             remedy: { name, _ in "Take one: quorate snapshot \(name)" }),
         Alarm(
-            "BackupReady", .false, "Backups failing",
+            .backupReady, .false, "Backups failing",
             when: { cluster, condition in cluster.spec.backup != nil && condition.reason != "NoSnapshot" },
             // A controller that has just begun needs a moment to catch up with the log.
             from: { _, condition in
@@ -328,49 +334,49 @@ private struct Alarm: Sendable {
                 }
             }),
         Alarm(
-            "BackupVerified", .false, "Backup damaged",
+            .backupVerified, .false, "Backup damaged",
             remedy: { name, _ in
                 "Check the backup store's disk. Older snapshots are kept until a newer one is verified; take one: "
                     + "quorate snapshot \(name)"
             }),
         Alarm(
-            "BackupVerified", .unknown, reasons: ["NotProven"], "Backup not verified",
+            .backupVerified, .unknown, reasons: ["NotProven"], "Backup not verified",
             remedy: { _, _ in "Fix the cause. The next verification runs on schedule." }),
-        Alarm(BackupCopyStatus.condition, .false, "Backup copy failing"),
-        Alarm(HeartbeatSpec.condition, .false, "Heartbeat not sent"),
+        Alarm(.backupCopiesReady, .false, "Backup copy failing"),
+        Alarm(.heartbeatSent, .false, "Heartbeat not sent"),
         Alarm(
-            "EncryptionKeysAtRisk", .true, reasons: ["NotBackedUp"], "Encryption keys not backed up",
+            .encryptionKeysAtRisk, .true, reasons: ["NotBackedUp"], "Encryption keys not backed up",
             remedy: { _, _ in "Add kube-apiserver's --encryption-provider-config to spec.external.hostFiles." }),
         Alarm(
-            "SchedulesReady", .false, "Schedule without a time zone",
+            .schedulesReady, .false, "Schedule without a time zone",
             remedy: { _, _ in "Correct timeZone in the spec, or install tzdata on the host." }),
     ]
 
     /// Found in members' figures. Their messages say what to do.
     private static let ofFigures: [Alarm] = [
-        Alarm("DiskFilling", .true, "Volume filling"), Alarm("LargeDatabase", .true, "Database filling"),
-        Alarm("LeaderUnstable", .true, "Frequent elections"), Alarm("SlowLog", .true, "Slow disk"),
-        Alarm("SlowCommits", .true, "Slow disk"), Alarm("SlowNetwork", .true, "Slow network"),
-        Alarm("Overloaded", .true, "Overloaded"), Alarm("LogGrowing", .true, "WAL growing"),
-        Alarm("Fragmented", .true, "Database fragmented"),
-        Alarm(PendingRemoval.condition, .true, "Backups will be removed"),
-        Alarm("RetentionDiffers", .true, "Retention differs"),
-        Alarm("PolicyDiffers", .true, "Backup policy differs"),
+        Alarm(.diskFilling, .true, "Volume filling"), Alarm(.largeDatabase, .true, "Database filling"),
+        Alarm(.leaderUnstable, .true, "Frequent elections"), Alarm(.slowLog, .true, "Slow disk"),
+        Alarm(.slowCommits, .true, "Slow disk"), Alarm(.slowNetwork, .true, "Slow network"),
+        Alarm(.overloaded, .true, "Overloaded"), Alarm(.logGrowing, .true, "WAL growing"),
+        Alarm(.fragmented, .true, "Database fragmented"),
+        Alarm(.backupRemovalPending, .true, "Backups will be removed"),
+        Alarm(.retentionDiffers, .true, "Retention differs"),
+        Alarm(.policyDiffers, .true, "Backup policy differs"),
     ]
 
     private static let ofSpecs: [Alarm] = [
-        Alarm("CertificateExpiry", .true, "Certificates expiring"),
+        Alarm(.certificateExpiry, .true, "Certificates expiring"),
         Alarm(
-            "Synced", .false, reasons: ["SpecRejected"], "Spec file refused",
+            .synced, .false, reasons: ["SpecRejected"], "Spec file refused",
             remedy: { _, _ in "Correct the file and save it. It is read again at once." }),
         Alarm(
-            "Synced", .false, reasons: ["SpecRefused"], "Spec refused",
+            .synced, .false, reasons: ["SpecRefused"], "Spec refused",
             remedy: { name, _ in "Correct the spec: kubectl edit etcdcluster \(name)" }),
         Alarm(
-            "Synced", .false, reasons: ["BeingWritten"], "Spec file still open", remedy: { _, _ in "Let its writer finish." }),
-        Alarm("Synced", .false, reasons: ["Duplicate"], "Several specs of this name", remedy: { _, _ in "Keep one of them." }),
+            .synced, .false, reasons: ["BeingWritten"], "Spec file still open", remedy: { _, _ in "Let its writer finish." }),
+        Alarm(.synced, .false, reasons: ["Duplicate"], "Several specs of this name", remedy: { _, _ in "Keep one of them." }),
         Alarm(
-            "AllMembersUpdated", .false, reasons: ["QuotaTooSmall", "SizeRefused", "DowngradeRefused", "UpgradeRefused"],
+            .allMembersUpdated, .false, reasons: ["QuotaTooSmall", "SizeRefused", "DowngradeRefused", "UpgradeRefused"],
             "Change refused"),
     ]
 }

@@ -2,7 +2,7 @@ public import Platform
 package import YAML
 
 /// When the cluster's snapshots are proven, and how.
-public struct VerificationSpec: Sendable, Hashable {
+public struct VerificationSpec: Sendable, Hashable, Fielded {
     public enum Level: String, Sendable, Hashable, CaseIterable {
         /// The file's hash, pages and rows are checked.
         case checksum = "Checksum"
@@ -17,10 +17,22 @@ public struct VerificationSpec: Sendable, Hashable {
     public init(schedule: String) {
         self.schedule = schedule
     }
+
+    package static var blank: VerificationSpec { VerificationSpec(schedule: "") }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field(
+            "schedule", &self.schedule, .cron,
+            "The verification schedule, as five cron fields, in the time zone of the backups.",
+            .required)
+        list.field(
+            "level", &self.level, .choice,
+            "Restore builds a data directory from the snapshot and compares its keys. Checksum only reads the file.")
+    }
 }
 
 /// What is known of the proofs of a cluster's snapshots.
-public struct VerificationStatus: Sendable, Hashable {
+public struct VerificationStatus: Sendable, Hashable, DefaultFielded {
     /// A proof that was begun.
     public struct Order: Sendable, Hashable {
         /// The snapshot's name.
@@ -85,10 +97,19 @@ public struct VerificationStatus: Sendable, Hashable {
 
     /// The last proof of a snapshot, by its name.
     public subscript(snapshot: String) -> SnapshotVerification? { self.proofs.last { $0.snapshot == snapshot } }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("lastScheduledTime", &self.lastScheduledTime, .timestamp, "When the last scheduled verification started.")
+        list.field("nextScheduledTime", &self.nextScheduledTime, .timestamp, "When the next verification is due.")
+        list.field("runs", &self.runs, .integer, "The number of scheduled verifications that have started.")
+        list.field("disabledAt", &self.disabledAt, .timestamp, "When verification was removed from the spec.")
+        list.field("underWay", &self.underWay, .object, "The verification in progress.")
+        list.field("proofs", &self.proofs, .list(of: .object), "The last verification of each snapshot, the most recent last.")
+    }
 }
 
 /// The result of verifying a snapshot.
-public struct SnapshotVerification: Sendable, Hashable {
+public struct SnapshotVerification: Sendable, Hashable, Fielded {
     public enum Result: String, Sendable, Hashable, CaseIterable {
         /// It is encrypted, and the spec names no identity. Its stored bytes are intact; nothing else was checked.
         case bytesChecked = "BytesChecked"
@@ -158,10 +179,33 @@ public struct SnapshotVerification: Sendable, Hashable {
         case .unknown: "not verified: \(self.message)"
         }
     }
+
+    package static var blank: SnapshotVerification {
+        let never = Timestamp(nanoseconds: 0)
+        return SnapshotVerification(snapshot: "", number: 0, takenAt: never, revision: 0, result: .unknown, time: never)
+    }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("snapshot", &self.snapshot, .text, "The name of the snapshot.", .required)
+        list.field("number", &self.number, .integer, "The snapshot's position among the others.")
+        list.field("takenAt", &self.takenAt, .timestamp, "When the snapshot was taken.", .required)
+        list.field("revision", &self.revision, .integer, "The revision that it holds.")
+        list.field(
+            "result", &self.result, .choice(unknown: .unknown),
+            "Checked, Restored, Compared with the member's keys, Damaged, or Unknown.")
+        list.field("time", &self.time, .timestamp, "When the verification finished.", .required)
+        list.field("restoreMilliseconds", &self.restoreMilliseconds, .integer, "How long the restore took.")
+        list.field(
+            "message", &self.message, .text, "What is wrong, or why the result is unknown.", isOmitted: self.message.isEmpty)
+        list.field("replayedRevision", &self.replayedRevision, .integer, "The revision that replaying the WAL archive reached.")
+        list.field(
+            "damagedSegments", &self.damagedSegments, .list(of: .object), "Damage in the WAL archive after the snapshot.",
+            isOmitted: self.damagedSegments.isEmpty)
+    }
 }
 
 /// A segment of the WAL archive in which verification found damage.
-public struct DamagedSegment: Sendable, Hashable {
+public struct DamagedSegment: Sendable, Hashable, Fielded {
     /// The segment's path or URI.
     public var path: String
     /// The index of the last entry that can be read, and the last time mark up to it.
@@ -175,6 +219,17 @@ public struct DamagedSegment: Sendable, Hashable {
         self.path = path
         self.lastEntry = lastEntry
         self.message = message
+    }
+
+    package static var blank: DamagedSegment { DamagedSegment(path: "", lastEntry: 0, message: "") }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("path", &self.path, .text, "The path or URI of the segment.", .required)
+        list.field("lastEntry", &self.lastEntry, .integer, "The index of the last entry that can be read.")
+        list.field("lastTime", &self.lastTime, .timestamp, "The last time that can be restored from the segment.")
+        list.field(
+            "lostThrough", &self.lostThrough, .integer, "The last entry known to be lost. Absent if only timestamps are lost.")
+        list.field("message", &self.message, .text, "What is wrong with the segment.")
     }
 }
 
@@ -191,5 +246,17 @@ extension BackupStatus {
             if copy == nil { self.verification = newValue }
             if let index = self.copies.firstIndex(where: { $0.name == copy }) { self.copies[index].verification = newValue }
         }
+    }
+}
+
+extension VerificationStatus.Order: Fielded {
+    package static var blank: VerificationStatus.Order {
+        VerificationStatus.Order(snapshot: "", since: Timestamp(nanoseconds: 0))
+    }
+
+    package mutating func fields(_ list: inout Fields) {
+        list.field("snapshot", &self.snapshot, .text, "The name of the snapshot.", .required)
+        list.field("since", &self.since, .timestamp, "When the verification was requested.", .required)
+        list.field("copy", &self.copy, .text, "The name of the backup copy that is verified. Absent for the first store.")
     }
 }

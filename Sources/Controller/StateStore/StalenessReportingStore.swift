@@ -10,15 +10,12 @@ public struct StalenessReportingStore: ForwardingStore {
 
     public init(_ store: CompactingStore) { self.store = store }
 
-    /// The condition's type.
-    static let condition = "StatusStored"
-
     static func tell(_ problem: StoreProblem, of cluster: EtcdCluster) -> EtcdCluster {
         var cluster = cluster
-        cluster.status.conditions.removeAll { $0.type == Self.condition }
+        cluster.status.conditions.removeAll { $0.kind == .statusStored }
         cluster.status.conditions.append(
             Condition(
-                type: Self.condition, status: .false, reason: problem.reason,
+                type: ConditionKind.statusStored.rawValue, status: .false, reason: problem.reason,
                 message: "This data may be stale. The controller's state store accepts no writes: \(problem)",
                 observedGeneration: cluster.metadata.generation, lastTransitionTime: problem.since))
         if cluster.status.phase == .running { cluster.status.phase = .degraded }

@@ -1,3 +1,4 @@
+import BackupPlanning
 import Backups
 import Platform
 import Resources

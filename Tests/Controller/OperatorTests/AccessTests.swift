@@ -11,6 +11,7 @@ import Testing
 @testable import ClusterState
 @testable import Operator
 @testable import Planning
+@testable import PlanningTestSupport
 @testable import WALArchive
 
 @Suite("A refusal is an answer")

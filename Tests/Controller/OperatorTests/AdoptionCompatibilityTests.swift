@@ -9,6 +9,7 @@ import Testing
 @testable import ClusterState
 @testable import Operator
 @testable import Planning
+@testable import PlanningTestSupport
 
 @Suite("Clients keep working through an adoption")
 struct AdoptionCompatibilityTests {
@@ -22,7 +23,7 @@ struct AdoptionCompatibilityTests {
     private func refusal(
         v2: V2Store? = nil, acceptsNewPeers: Bool? = nil, _ change: (inout EtcdClusterSpec) -> Void = { _ in }
     ) -> String {
-        var input = AdoptionTests.play(3, change).input
+        var input = Play.adopting(3, change).input
         input.observed.adopted?.members[1].v2Store = v2
         input.observed.adopted?.members[1].acceptsNewPeers = acceptsNewPeers
         let decision = decide(input)
@@ -74,7 +75,7 @@ struct AdoptionCompatibilityTests {
 
     @Test("The member at the first endpoint stays until keepLastMember is false", arguments: [1, 2, 3, 5], [1, 3, 5])
     func keepLastMember(old: Int, replicas: Int) {
-        var play = AdoptionTests.play(old, replicas: replicas) { spec in
+        var play = Play.adopting(old, replicas: replicas) { spec in
             spec.bootstrap?.adopt?.endpoints = ["http://10.0.0.5:\(2369 + old * 10)"]
             spec.bootstrap?.adopt?.keepLastMember = true
         }
@@ -91,7 +92,7 @@ struct AdoptionCompatibilityTests {
 
     @Test("A short outage does not change which member is kept")
     func keptMemberOutage() {
-        var play = AdoptionTests.play(3) { $0.bootstrap?.adopt?.keepLastMember = true }
+        var play = Play.adopting(3) { $0.bootstrap?.adopt?.keepLastMember = true }
         #expect(play.run { $0.voters.count == 4 })
         play.model.change("etcd-1") { $0.isHung = true }
         for _ in 0..<5 { play.step() }
@@ -102,7 +103,7 @@ struct AdoptionCompatibilityTests {
 
     @Test("Members that fail while one is kept are removed", arguments: ["orders-1", "etcd-1"])
     func failure(member: String) {
-        var play = AdoptionTests.play(3) { $0.bootstrap?.adopt?.keepLastMember = true }
+        var play = Play.adopting(3) { $0.bootstrap?.adopt?.keepLastMember = true }
         #expect(play.run { self.isWaiting($0) })
         let id = play.model[memberNamed: member]?.memberID
         play.model.change(member) { ($0.pid, $0.data) = (nil, .lost) }
@@ -112,5 +113,17 @@ struct AdoptionCompatibilityTests {
             play.run {
                 member == "etcd-1" ? $0.status.adoption?.completedAt != nil : self.isWaiting($0) && $0.voters.count == 4
             })
+    }
+
+    @Test("A controller that has only the record beside the members goes on, and takes no old member for a lost one")
+    func recovered() {
+        var play = Play.adopting(3) { $0.recovery.quorumLossMode = .automatic }
+        #expect(play.run { $0.voters.count == 4 && $0.status.operation == nil })
+        play.cluster.status.adoption?.clientsLeft = ["10.0.0.8"]
+        play.cluster.status.adoption?.members[0].clients = ["10.0.0.8"]
+        (play.cluster, play.memory) = (play.cluster.asRecorded, ClusterMemory())
+        #expect(play.status.adoption?.clientsLeft == [] && play.status.adoption?.members[0].clients == [])
+        #expect(play.run { Play.isAdopted($0) }, "\(play.status)")
+        #expect(play.requests.restores.isEmpty && play.model.agreements.count == 1)
     }
 }

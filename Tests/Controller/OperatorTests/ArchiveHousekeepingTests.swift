@@ -11,9 +11,12 @@ import TestSupport
 import Testing
 import WriteAheadLog
 
+@testable import BackupPlanning
 @testable import ClusterState
 @testable import Operator
 @testable import Planning
+@testable import PlanningCore
+@testable import PlanningTestSupport
 @testable import WALArchive
 
 /// A member's WAL and the three workers of its archive, each run by hand. Every entry closes a segment.

@@ -13,6 +13,7 @@ import WriteAheadLog
 @testable import ClusterState
 @testable import Operator
 @testable import Planning
+@testable import PlanningTestSupport
 @testable import WALArchive
 
 /// The archive of a log and the watch stream of the same cluster, followed side by side as the controller does it.

@@ -12,6 +12,8 @@ import Testing
 @testable import ClusterState
 @testable import Operator
 @testable import Planning
+@testable import PlanningCore
+@testable import PlanningTestSupport
 
 @Suite("Snapshots in a bucket")
 struct BucketTests {

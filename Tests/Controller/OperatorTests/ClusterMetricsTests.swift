@@ -11,6 +11,7 @@ import Testing
 @testable import ClusterState
 @testable import Operator
 @testable import Planning
+@testable import PlanningTestSupport
 
 @Suite("What the metrics tell of a cluster")
 struct ClusterMetricsTests {

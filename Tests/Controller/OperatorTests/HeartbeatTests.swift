@@ -52,7 +52,7 @@ struct HeartbeatTests {
         let service = Service(url: "https://ping.example/token")
         let heartbeats = self.heartbeats(service, allowing: nil)
         var (good, suspended) = (self.cluster([.warning, .info]), self.cluster())
-        good.status.backup.findings.append(BackupFinding(.critical, "RequestFailed", "", condition: HeartbeatSpec.condition))
+        good.status.backup.findings.append(BackupFinding(.critical, "RequestFailed", "", condition: .heartbeatSent))
         suspended.spec.backup?.suspend = true
         for cluster in [self.cluster([.critical]), self.cluster([.unknown]), suspended] {
             await heartbeats.sendIfDue(for: cluster)?.value

@@ -11,6 +11,7 @@ import Testing
 
 @testable import Operator
 @testable import Planning
+@testable import PlanningTestSupport
 
 @Suite("Idle clusters")
 struct IdleClustersTests {

@@ -8,6 +8,7 @@ import WALArchive
 @testable import ClusterModel
 @testable import ClusterState
 @testable import Operator
+@testable import PlanningTestSupport
 
 @Suite("The WAL that snapshots hold back")
 struct KeptSnapshotsTests {

@@ -9,6 +9,7 @@ import Testing
 @testable import ClusterState
 @testable import Operator
 @testable import Planning
+@testable import PlanningTestSupport
 
 @Suite("Events of members")
 struct MemberEventTests {

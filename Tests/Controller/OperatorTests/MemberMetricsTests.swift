@@ -6,6 +6,7 @@ import Testing
 @testable import ClusterState
 @testable import Operator
 @testable import Planning
+@testable import PlanningTestSupport
 
 @Suite("What members' metrics say")
 struct MemberMetricsTests {

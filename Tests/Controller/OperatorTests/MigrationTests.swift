@@ -9,6 +9,7 @@ import Testing
 @testable import ClusterState
 @testable import Operator
 @testable import Planning
+@testable import PlanningTestSupport
 
 @Suite("Old and new members must have the same data")
 struct MigrationTests {

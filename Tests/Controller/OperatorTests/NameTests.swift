@@ -9,6 +9,7 @@ import Testing
 @testable import ClusterState
 @testable import Operator
 @testable import Planning
+@testable import PlanningTestSupport
 
 @Suite("Names of what the controller asks for")
 struct NameTests {

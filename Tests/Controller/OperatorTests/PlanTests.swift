@@ -11,6 +11,7 @@ import Testing
 
 @testable import ClusterState
 @testable import Operator
+@testable import PlanningTestSupport
 @testable import Runtimes
 @testable import WALArchive
 
@@ -188,23 +189,9 @@ struct PlanTests {
 
 @Suite("Cluster modes")
 struct ClusterModeTests {
-    @Test("Every mode lists its conditions in the same order, and each condition belongs to a mode")
-    func conditions() {
-        let lists = [ClusterMode.managed, .adopting, .external(allowed: [])].map(\.conditions)
-        for list in lists { #expect(list == ConditionKind.allCases.filter(list.contains)) }
-        #expect(Set(lists.joined()) == Set(ConditionKind.allCases))
-    }
-
-    @Test("Only an external cluster refuses requests about its members", arguments: MemberRequest.allCases)
-    func requests(request: MemberRequest) {
-        for mode in [ClusterMode.managed, .adopting] { #expect(mode.refusal(of: request, cluster: "orders") == nil) }
-        let refusal = ClusterMode.external(allowed: []).refusal(of: request, cluster: "orders")
-        #expect(refusal?.hasPrefix("orders is an external cluster") == true)
-    }
-
     @Test("The executor rejects an action that the cluster's mode forbids")
     func executor() async throws {
-        var play = AdoptionTests.play(3)
+        var play = Play.adopting(3)
         #expect(play.run { ClusterMode($0.cluster.spec, $0.status) == .adopting })
         let (site, cluster) = (try await Site(mark: nil), play.cluster)
         let error = await #expect(throws: ActionError.self) {

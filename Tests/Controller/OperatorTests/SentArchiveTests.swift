@@ -1,3 +1,4 @@
+@testable import BackupPlanning
 @testable import Detectors
 import Backups
 import Domain
@@ -15,6 +16,8 @@ import WriteAheadLog
 @testable import ClusterState
 @testable import Operator
 @testable import Planning
+@testable import PlanningCore
+@testable import PlanningTestSupport
 @testable import WALArchive
 
 /// A bucket in memory as the only one there is.

@@ -10,6 +10,7 @@ import WriteAheadLog
 @testable import ClusterState
 @testable import Operator
 @testable import Planning
+@testable import PlanningTestSupport
 @testable import WALArchive
 
 /// The spool's volume, and a member's WAL below `/m` on another one.

@@ -11,6 +11,8 @@ import Testing
 @testable import ClusterState
 @testable import Operator
 @testable import Planning
+@testable import PlanningCore
+@testable import PlanningTestSupport
 
 @Suite("A member whose data differs")
 struct TroubleDataTests {

@@ -18,7 +18,7 @@ import YAML
 
     @Test func aDrillsResultBelongsToItsSpec() {
         var drill = EtcdDrill(metadata: ObjectMeta(name: "d"), spec: EtcdDrillSpec(clusterRef: "orders", steps: [.scaleUp]))
-        func verdict() -> String { "\(drill.readiness.state.rawValue) \(drill.readiness.reason)" }
+        func verdict() -> String { "\(drill.readiness.state.kind) \(drill.readiness.reason)" }
         #expect(verdict() == "Stalled NotRequested")
         drill.metadata.annotations[RequestAnnotation.run] = "Copy"
         #expect(verdict() == "Reconciling Pending")

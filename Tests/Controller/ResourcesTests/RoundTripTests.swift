@@ -30,7 +30,8 @@ import YAML
         }
     }
 
-    /// The makers above must not be poorer than the types: every field that the schema has shows in what they write.
+    /// The makers above must not be poorer than the types: every field that the schema has shows in what they write, or
+    /// in the fullest example.
     @Test func everyFieldIsMade() throws {
         var missing: Set<String> = []
         for file in CustomResourceDefinitions.all {
@@ -39,6 +40,10 @@ import YAML
             missing.formUnion(Schema.leaves(of: schema["status"], at: "\(file.name) status"))
         }
         #expect(missing.count > 60)
+        let example = try #require(Node.read(yaml: try Repository.read("examples/fullest.yaml")).first?.root)
+        let fullest = try EtcdCluster(document: example, file: "")
+        #expect(try EtcdCluster(json: fullest.json()) == fullest)
+        missing.subtract(Schema.paths(in: fullest.document["spec"], at: "etcdclusters.yaml spec"))
         var make = Maker(seed: 1)
         for _ in 0..<400 {
             for (name, document) in [

@@ -26,13 +26,6 @@ enum Repository {
     }
 }
 
-extension ZoneRules {
-    /// The rules of this machine's file.
-    static func named(_ name: String) throws -> ZoneRules {
-        try ZoneRules(tzif: Repository.read(absolute: "/usr/share/zoneinfo/\(name)"))
-    }
-}
-
 extension Manifest {
     static func read(_ text: String) -> ManifestReading {
         self.read(Array(text.utf8), file: "orders.yaml")

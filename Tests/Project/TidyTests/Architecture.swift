@@ -9,10 +9,12 @@ enum Architecture {
     /// The controller sees a cluster only through etcd's API and its disk formats, whatever the engine.
     private static let memberInternals: Set<String> = ["MemberCore", "Store", "Raft", "Bolt", "HTTPServer", "EtcdClient"]
 
+    private static let effects = memberInternals.union(["EtcdAPI", "Recovery", "WALArchive", "ControllerRuntime", "Logging"])
+
     /// Imports that the ranks would allow, and the design does not.
     static let never: [String: Set<String>] = [
         "Operator": memberInternals, "ClusterState": memberInternals,
-        "Planning": memberInternals.union(["EtcdAPI", "Recovery", "WALArchive", "ControllerRuntime", "Logging"]),
+        "Planning": effects, "PlanningCore": effects, "BackupPlanning": effects,
         // They use the protocols of EtcdAPI, and ControllerService supplies the connection.
         "ControllerRuntime": ["EtcdClient"], "EmbeddedStore": ["EtcdClient"], "APIServer": ["EtcdClient"],
         "Simulation": ["EtcdClient", "KubernetesClient"], "Drills": ["EtcdClient", "KubernetesClient"],
@@ -45,6 +47,6 @@ enum Architecture {
     /// The modules that have only pure functions and state machines.
     static let pure: Set<String> = [
         "Store", "EtcdWire", "Raft", "Gateway", "Planning", "ClusterState", "ClusterModel", "Detectors", "BackupHealth",
-        "KubernetesStorage",
+        "KubernetesStorage", "PlanningCore", "BackupPlanning",
     ]
 }

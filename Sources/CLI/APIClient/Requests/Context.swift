@@ -87,8 +87,8 @@ package struct Context: Sendable {
     package func waitUntilReady(_ name: String, timeout: Timeout?) async throws {
         let start = try await self.client.get(EtcdCluster.self, name)
         let end = try await self.wait(for: start, "Reconciling", timeout: timeout) { cluster in
-            guard cluster.state(of: "Ready", "True") != nil else { return nil }
-            let ready = cluster.condition("Ready").flatMap { $0.status == .true ? nil : $0.message }
+            guard cluster.state(of: ConditionKind.ready.rawValue, "True") != nil else { return nil }
+            let ready = cluster.condition(.ready).flatMap { $0.status == .true ? nil : $0.message }
             return ready ?? "The controller has not seen this spec yet."
         }
         if end.status.lastRestore != start.status.lastRestore {

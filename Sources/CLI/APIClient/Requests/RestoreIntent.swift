@@ -85,7 +85,7 @@ package enum RestoreIntent: Hashable {
         _ restore: EtcdRestore, of cluster: EtcdCluster, _ snapshots: [EtcdSnapshot], _ now: Timestamp
     ) -> Bool {
         guard let done = restore.status.completedAt, now - done < self.memory,
-            let quorate = cluster.condition("Quorate"), quorate.status == .true, quorate.lastTransitionTime <= done
+            let quorate = cluster.condition(.quorate), quorate.status == .true, quorate.lastTransitionTime <= done
         else { return false }
         return !snapshots.contains { snapshot in
             snapshot.spec.clusterRef == cluster.metadata.name && !snapshot.isScheduled && snapshot.status.phase == .succeeded

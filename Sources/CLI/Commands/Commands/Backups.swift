@@ -154,7 +154,7 @@ struct BackupsCommand: ControllerCommand {
         let cluster = try await context.client.get(EtcdCluster.self, self.name)
         // A standby reports another store as the reason why it cannot take over.
         let reasons = [EmptyStoreAcceptance.reason, BackupWriter.unavailableReason]
-        guard cluster.status.conditions.contains(where: { $0.type == "BackupReady" && reasons.contains($0.reason) }) else {
+        guard cluster.status.conditions.contains(where: { $0.kind == .backupReady && reasons.contains($0.reason) }) else {
             if let copy = cluster.status.backup.copies.first(where: { $0.reason == EmptyStoreAcceptance.reason }) {
                 throw CommandError(
                     .failed,

@@ -124,7 +124,7 @@ struct RotateAuthority: ControllerCommand {
         let rotated = try await context.wait(for: cluster, "Rotating", timeout: nil) { seen in
             guard seen.signingAuthority?.id != signer.id else { return "the members are made to trust the new CA" }
             let pending = seen.status.blocked.first { $0.action == ActionID.Kind.changeAuthority.rawValue }
-            return pending?.reason ?? seen.state(of: "Ready", "True")
+            return pending?.reason ?? seen.state(of: ConditionKind.ready.rawValue, "True")
         }
         guard let current = rotated.signingAuthority else { throw CommandError(.failed, "\(self.name) no longer has a CA") }
         context.print("\(cluster.reference): all members use certificates of the CA \(current.id)")

@@ -101,7 +101,7 @@ struct Drain: ControllerCommand {
             // The count is up to a second old.
             if last >= 0, host.status.members == 0 {
                 for cluster in await self.clusters(in: context) where affected.contains(cluster.metadata.uid) {
-                    guard let risk = cluster.condition("QuorumAtRisk") else { continue }
+                    guard let risk = cluster.condition(.quorumAtRisk) else { continue }
                     context.note("warning: \(cluster.metadata.name): \(risk.message)\n")
                 }
                 return context.print("\(host.reference) drained")

@@ -215,7 +215,7 @@ extension EtcdCluster {
             throw CommandError(.unsafe, "\(self.metadata.name) is hibernated or a standby, so no member is running")
         }
         if self.spec.paused { throw CommandError(.unsafe, "\(name) is paused; first run:  quorate resume \(name)") }
-        guard self.condition("Quorate")?.status == .true else {
+        guard self.condition(.quorate)?.status == .true else {
             throw CommandError(.unsafe, "\(name) has no quorum; to see why:  quorate describe \(name)")
         }
     }

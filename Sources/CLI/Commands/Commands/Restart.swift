@@ -91,7 +91,7 @@ struct Restart: ControllerCommand {
         if cluster.spec.paused {
             throw CommandError(.unsafe, "\(name) is paused, so no member is restarted; first run:  quorate resume \(name)")
         }
-        if let quorate = cluster.condition("Quorate"), quorate.status == .false {
+        if let quorate = cluster.condition(.quorate), quorate.status == .false {
             throw CommandError(.unsafe, "\(name) has no quorum, so no member is restarted: \(quorate.message)")
         }
     }

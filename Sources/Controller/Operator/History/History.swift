@@ -148,7 +148,7 @@ struct History: Sendable {
 extension History.Cluster {
     init(_ cluster: EtcdCluster) {
         self.uid = cluster.metadata.uid
-        if let quorate = cluster.status.conditions.first(where: { $0.type == "Quorate" }), quorate.status == .false {
+        if let quorate = cluster.status.conditions[.quorate], quorate.status == .false {
             self.automaticRestore = EtcdRestore.automaticName(for: cluster.metadata.name, since: quorate.lastTransitionTime)
         }
     }

@@ -24,7 +24,7 @@ struct TrendBuffer: Sendable {
     mutating func add(_ cluster: EtcdCluster, _ metrics: [String: MemberMetrics], at now: Timestamp) {
         let status = cluster.status
         // A stale status repeats old values.
-        guard !status.conditions.contains(where: { $0.type == "Available" && $0.status == .unknown }) else { return }
+        guard !status.conditions.has(.available, .unknown) else { return }
         if let last = self.samples.last, now < last.time {
             self.samples.removeAll { now < $0.time }
             self.baseline = nil

@@ -1,3 +1,4 @@
+internal import BackupPlanning
 internal import Backups
 internal import ClusterState
 internal import Codecs

@@ -10,7 +10,7 @@ extension Conditions {
         let gone = members.filter { $0.removedAt != nil }
         if adoption?.completedAt != nil {
             let names = gone.map { $0.name.isEmpty ? $0.id : $0.name }.joined(separator: ", ")
-            return self.make("Adopting", .false, "Adopted", names.isEmpty ? "" : "\(names) were replaced.")
+            return self.make(.adopting, .false, "Adopted", names.isEmpty ? "" : "\(names) were replaced.")
         }
         if self.status.phase == .deleting, self.status.hasOldMembers {
             let message =
@@ -18,23 +18,23 @@ extension Conditions {
                     "\($0.reason). It continues when: \($0.unblockedWhen)"
                 }
             return self.make(
-                "Adopting", .false, "Interrupted",
+                .adopting, .false, "Interrupted",
                 message ?? "The cluster is being deleted. The new members leave the adopted cluster before they stop.")
         }
         if let blocked = self.status.blocked.first(where: { $0.action == DecisionBuilder.takeOver }) {
             let isUnderWay = self.status.activeAdoption != nil
             return self.make(
-                "Adopting", .false, isUnderWay ? "Interrupted" : "NotBegun",
+                .adopting, .false, isUnderWay ? "Interrupted" : "NotBegun",
                 "\(blocked.reason).\(self.builder.helmWarning) It continues when: \(blocked.unblockedWhen)")
         }
         if let kept = self.status.blocked.first(where: { $0.action == MembershipRules.finishAdoption }) {
             return self.make(
-                "Adopting", .true, "WaitingForClients",
+                .adopting, .true, "WaitingForClients",
                 "\(kept.reason).\(self.builder.helmWarning) It continues when: \(kept.unblockedWhen)")
         }
-        guard self.status.activeAdoption != nil else { return self.make("Adopting", .false, "NotBegun", self.why) }
+        guard self.status.activeAdoption != nil else { return self.make(.adopting, .false, "NotBegun", self.why) }
         return self.make(
-            "Adopting", .true, "ReplacingMembers",
+            .adopting, .true, "ReplacingMembers",
             "\(gone.count) of \(members.count) members of the adopted cluster have been replaced."
                 + (adoption?.remainingClientsMessage.map { " \($0)." } ?? "") + self.builder.helmWarning)
     }
@@ -49,10 +49,10 @@ extension Conditions {
         guard adoption.listed.contains(where: { !known.contains($0) }) else {
             // An old member is removed only after a new one has joined, so clients may have moved.
             guard adoption.members.contains(where: { $0.removedAt != nil }) else { return nil }
-            return self.make("Available", .false, "MembersRemoved", "Only old members serve, until a new one has joined again.")
+            return self.make(.available, .false, "MembersRemoved", "Only old members serve, until a new one has joined again.")
         }
         return self.make(
-            "Available", .false, "MembersRemoved",
+            .available, .false, "MembersRemoved",
             "Someone else removed every member of \(name) from the adopted cluster, so only the old members serve."
                 + "\(self.builder.helmWarning) To add new members: \(self.builder.cluster.howTo(.retry))")
     }

@@ -5,55 +5,54 @@ extension Conditions {
     /// The conditions that the cluster's mode supplies, after their summary.
     func all() -> [Condition] {
         let mode = self.builder.mode
-        let details = mode.conditions.flatMap { kind in
-            (mode.runsMembers ? nil : self.seenAsClient(kind)) ?? self.evaluate(kind)
-        }
+        let details = mode.conditions.compactMap { (mode.runsMembers ? nil : self.seenAsClient($0)) ?? self.evaluate($0) }
         return self.status.isDormant ? self.whileDormant(details) : self.summary(of: details) + details
     }
 
-    private func evaluate(_ kind: ConditionKind) -> [Condition] {
-        func ifAny(_ condition: Condition?) -> [Condition] { condition.map { [$0] } ?? [] }
-        return switch kind {
+    private func evaluate(_ kind: ConditionKind) -> Condition? {
+        switch kind {
         case .dataLost: self.dataLost()
-        case .available: [self.available()]
-        case .progressing: [self.progressing(self.allMembersUpdated())]
-        case .degraded: [self.degraded()]
-        case .quorate: [self.quorate()]
-        case .allMembersReady: [self.allMembersReady()]
-        case .allMembersUpdated: [self.allMembersUpdated()]
-        case .backupReady: ifAny(self.backupReady())
-        case .authenticationRequired: [self.authenticationRequired()]
-        case .certificateExpiry: [self.certificateExpiry()]
-        case .schedulesReady: [self.schedulesReady()]
-        case .alarmsActive: [self.alarmsActive()]
-        case .clusterIDMismatch: [self.clusterIDMismatch()]
-        case .recovering: [self.recovering()]
-        case .paused: [self.paused()]
-        case .hibernated: ifAny(self.hibernated())
-        case .standbyReady: ifAny(self.standbyReady())
-        case .backupVerified: ifAny(self.backupVerified())
-        case .updateAdvised: ifAny(self.updateAdvised())
-        case .synced: ifAny(self.synced())
-        case .removedData: ifAny(self.removedData())
-        case .membersShareNode: ifAny(self.membersShareNode())
-        case .storageAdvised: ifAny(self.storageAdvised())
-        case .backupStoreLimited: ifAny(self.backupStoreLimited())
-        case .backupCopiesReady: ifAny(self.backupCopiesReady())
-        case .heartbeatSent: ifAny(self.displayFinding(as: HeartbeatSpec.condition))
-        case .backupRemovalPending: ifAny(self.backupRemovalPending())
-        case .retentionDiffers: ifAny(self.displayFinding(as: "RetentionDiffers", failing: .true))
-        case .policyDiffers: ifAny(self.displayFinding(as: "PolicyDiffers", failing: .true))
-        case .requestIgnored: ifAny(self.requestIgnored())
-        case .predecessorBackups: ifAny(self.predecessorBackups())
-        case .rollbackDetected: ifAny(self.displayFinding(as: RollbackAcceptance.condition, failing: .true))
-        case .standby: ifAny(self.standby())
-        case .encryptionKeysAtRisk: ifAny(self.displayFinding(as: "EncryptionKeysAtRisk", failing: .true))
-        case .adopting: ifAny(self.adopting())
-        case .quorumAtRisk: ifAny(self.quorumAtRisk())
-        case .fieldsDeferred: ifAny(self.fieldsDeferred())
-        case .restarts: self.restarts()
+        case .available: self.available()
+        case .progressing: self.progressing(self.allMembersUpdated())
+        case .degraded: self.degraded()
+        case .quorate: self.quorate()
+        case .allMembersReady: self.allMembersReady()
+        case .allMembersUpdated: self.allMembersUpdated()
+        case .backupReady: self.backupReady()
+        case .authenticationRequired: self.authenticationRequired()
+        case .certificateExpiry where !self.builder.mode.runsMembers && self.status.tls == nil: nil
+        case .certificateExpiry: self.certificateExpiry()
+        case .schedulesReady: self.schedulesReady()
+        case .alarmsActive: self.alarmsActive()
+        case .clusterIDMismatch: self.clusterIDMismatch()
+        case .recovering: self.recovering()
+        case .paused: self.paused()
+        case .hibernated: self.hibernated()
+        case .standbyReady: self.standbyReady()
+        case .backupVerified where !self.builder.mode.runsMembers && self.status.isStandby: nil
+        case .backupVerified: self.backupVerified()
+        case .updateAdvised: self.updateAdvised()
+        case .synced: self.synced()
+        case .removedDataKept: self.removedData()
+        case .membersShareNode: self.membersShareNode()
+        case .storageAdvised: self.storageAdvised()
+        case .backupStoreLimited: self.backupStoreLimited()
+        case .backupCopiesReady: self.backupCopiesReady()
+        case .heartbeatSent: self.displayFinding(as: .heartbeatSent)
+        case .backupRemovalPending: self.backupRemovalPending()
+        case .requestIgnored: self.requestIgnored()
+        case .predecessorBackups: self.predecessorBackups()
+        case .standby: self.standby()
+        case .adopting: self.adopting()
+        case .quorumAtRisk: self.quorumAtRisk()
+        case .fieldsDeferred: self.fieldsDeferred()
+        case .restartAdvised: self.restartAdvised()
+        case .restarting: self.restarting()
         // A standby leaves the comparison of the members' data to the writer.
-        case .troubles: self.troubles().filter { !self.status.isStandby || $0.type != TroubleKind.memberDiffers.type }
+        case .memberDiffers where self.status.isStandby: nil
+        default:
+            self.builder.troubles[kind].map { self.make(kind, $0.status, $0.reason, $0.message) }
+                ?? self.displayFinding(as: kind, failing: .true)
         }
     }
 }

@@ -1,3 +1,4 @@
+internal import BackupPlanning
 internal import Platform
 internal import Resources
 internal import Runtimes
@@ -34,6 +35,6 @@ extension Conditions {
         {
             notes.append("spec.tls.certificateLifetime applies from the next renewal; certificates are valid until \(expiry).")
         }
-        return notes.isEmpty ? nil : self.make("FieldsDeferred", .true, "NotInEffect", notes.joined(separator: " "))
+        return notes.isEmpty ? nil : self.make(.fieldsDeferred, .true, "NotInEffect", notes.joined(separator: " "))
     }
 }

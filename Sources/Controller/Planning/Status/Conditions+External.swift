@@ -1,27 +1,25 @@
+internal import BackupPlanning
 internal import ClusterState
 internal import Resources
 
 extension Conditions {
     /// The value of a condition where it differs because the controller is only a client of the cluster; otherwise nil.
-    func seenAsClient(_ kind: ConditionKind) -> [Condition]? {
+    func seenAsClient(_ kind: ConditionKind) -> Condition? {
         switch kind {
-        case .available: self.withoutQuorum("Available").map { [$0] }
+        case .available: self.withoutQuorum(.available)
         case .progressing:
-            [self.make("Progressing", .false, "AsSpecified", "Quorate does not change the members of an external cluster.")]
-        case .degraded: (self.withoutMembers() ?? self.withHiddenMembers("Degraded")).map { [$0] }
-        case .allMembersReady: self.withHiddenMembers("AllMembersReady").map { [$0] }
-        case .backupVerified: self.status.isStandby ? [] : nil
-        case .quorate: (self.withoutQuorum("Quorate") ?? self.withHiddenQuorum()).map { [$0] }
-        case .authenticationRequired: self.refusedUser().map { [$0] }
-        case .certificateExpiry: self.status.tls == nil ? [] : nil
-        case .clusterIDMismatch:
-            self.builder.clusterMismatch.map { [self.make("ClusterIDMismatch", .true, "AnotherCluster", $0)] }
+            self.make(.progressing, .false, "AsSpecified", "Quorate does not change the members of an external cluster.")
+        case .degraded: self.withoutMembers() ?? self.withHiddenMembers(.degraded)
+        case .allMembersReady: self.withHiddenMembers(.allMembersReady)
+        case .quorate: self.withoutQuorum(.quorate) ?? self.withHiddenQuorum()
+        case .authenticationRequired: self.refusedUser()
+        case .clusterIDMismatch: self.builder.clusterMismatch.map { self.make(.clusterIDMismatch, .true, "AnotherCluster", $0) }
         default: nil
         }
     }
 
     /// Unknown while all members that can be observed are ready, and others cannot be observed.
-    private func withHiddenMembers(_ type: String) -> Condition? {
+    private func withHiddenMembers(_ type: ConditionKind) -> Condition? {
         guard let notice = self.status.hiddenMembersNotice(self.builder.input.observed),
             self.status.members.allSatisfy({ [.ready, .unknown].contains($0.state) })
         else { return nil }
@@ -31,11 +29,11 @@ extension Conditions {
     /// Counting the members that can be observed would read like a lost quorum.
     private func withHiddenQuorum() -> Condition? {
         guard self.status.hiddenMembersNotice(self.builder.input.observed) != nil else { return nil }
-        return self.make("Quorate", .true, "Quorate", "A linearizable read succeeded. Not every member can be observed.")
+        return self.make(.quorate, .true, "Quorate", "A linearizable read succeeded. Not every member can be observed.")
     }
 
     /// False only if the members say so. A cluster that the controller cannot reach may well serve its clients.
-    private func withoutQuorum(_ type: String) -> Condition? {
+    private func withoutQuorum(_ type: ConditionKind) -> Condition? {
         guard !self.view.isServing, self.builder.memberHoldingUpQuorum == nil else { return nil }
         if let kept = self.kept(type) { return kept }
         let message = self.builder.externalFailure
@@ -45,12 +43,31 @@ extension Conditions {
 
     private func withoutMembers() -> Condition? {
         self.view.members.contains { $0.response != nil }
-            ? nil : self.make("Degraded", .unknown, "Unreachable", self.builder.externalFailure)
+            ? nil : self.make(.degraded, .unknown, "Unreachable", self.builder.externalFailure)
     }
 
     private func refusedUser() -> Condition? {
         self.builder.userRefusal == nil
-            ? nil : self.make("AuthenticationRequired", .true, "ControllerRefused", self.builder.externalFailure)
+            ? nil : self.make(.authenticationRequired, .true, "ControllerRefused", self.builder.externalFailure)
+    }
+
+    func standby() -> Condition? {
+        guard self.status.isStandby else { return nil }
+        let (type, writer) = (ConditionKind.standby, self.builder.writerName)
+        let lease = self.builder.input.observed.external?.election?.lease
+        if let message = self.builder.exclusionMessage { return self.make(type, .false, "StoreNotOwned", message) }
+        if lease?.supportsFailover == false {
+            return self.make(
+                type, .true, "NoConditionalWrites",
+                "\(writer) writes the backups. The store has no conditional writes, so there is no automatic failover.")
+        }
+        guard lease?.liveness == .renewing else {
+            return self.make(
+                type, .true, BackupWriter.notSeenReason,
+                "\(writer) has the lease. This one waits until that is renewed or expires.")
+        }
+        return self.make(
+            type, .true, "WriterActive", "\(writer) writes the backups. This one takes over if it stops.")
     }
 }
 

@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import Domain
 internal import Resources
 internal import Runtimes
 
@@ -9,23 +10,23 @@ extension Conditions {
     /// another reason where a person has to do something first.
     /// - Parameter updated: The condition `AllMembersUpdated`.
     func progressing(_ updated: Condition) -> Condition {
-        if self.isBlind { return self.make("Progressing", .unknown, "RuntimeUnreadable", self.why) }
+        if self.isBlind { return self.make(.progressing, .unknown, "RuntimeUnreadable", self.why) }
         let operation = self.status.operation
         let lack = self.lack
         guard operation != nil || lack != nil || updated.status == .false else {
-            return self.make("Progressing", .false, "AsSpecified", "No change is in progress.")
+            return self.make(.progressing, .false, "AsSpecified", "No change is in progress.")
         }
         let wanted = operation?.intent ?? lack ?? updated.message
         if self.status.phase == .paused {
             let remedy = "Nothing is changed until you \(self.builder.cluster.howTo(.resume, "run: "))"
-            return self.make("Progressing", .false, "Paused", "\(wanted) \(remedy)")
+            return self.make(.progressing, .false, "Paused", "\(wanted) \(remedy)")
         }
-        if self.status.phase == .quorumLost { return self.make("Progressing", .false, "QuorumLost", self.why) }
-        if self.builder.restoration?.failure != nil { return self.make("Progressing", .false, "RestoreFailed", wanted) }
+        if self.status.phase == .quorumLost { return self.make(.progressing, .false, "QuorumLost", self.why) }
+        if self.builder.restoration?.failure != nil { return self.make(.progressing, .false, "RestoreFailed", wanted) }
         let blocked = self.status.blocked.filter(Self.concernsMembers)
         if let first = blocked.first(where: { !$0.goesOnByItself }) {
             return self.make(
-                "Progressing", .false, "Blocked",
+                .progressing, .false, "Blocked",
                 "\(wanted) \(first.action) is blocked: \(first.reason). It continues when: \(first.unblockedWhen)")
         }
         let waits = blocked.first.map { " \($0.action) waits: \($0.reason)." } ?? ""
@@ -33,11 +34,11 @@ extension Conditions {
         if let operation {
             let ready = "\(self.status.readyReplicas) of \(self.builder.desiredReplicas) members are ready."
             return self.make(
-                "Progressing", .true, operation.type.rawValue, "\(operation.intent) Step: \(operation.step). \(ready)\(waits)")
+                .progressing, .true, operation.type.rawValue, "\(operation.intent) Step: \(operation.step). \(ready)\(waits)")
         }
-        if let lack { return self.make("Progressing", .true, "AwaitingMembers", lack + waits) }
+        if let lack { return self.make(.progressing, .true, "AwaitingMembers", lack + waits) }
         let isRefused = updated.reason != Self.notUpdated
-        return self.make("Progressing", isRefused ? .false : .true, updated.reason, updated.message + waits)
+        return self.make(.progressing, isRefused ? .false : .true, updated.reason, updated.message + waits)
     }
 
     /// Whether the cluster cannot become what its spec says before this is done. Backups and maintenance wait without that.
@@ -54,9 +55,9 @@ extension Conditions {
         guard let lack = self.lack else {
             let count = self.status.readyReplicas
             let ready = count == 1 ? "The only member is ready." : "\(count) members are ready."
-            return self.make("AllMembersReady", .true, "AllMembersReady", ready)
+            return self.make(.allMembersReady, .true, "AllMembersReady", ready)
         }
-        return self.make("AllMembersReady", .false, "NotAllMembersReady", lack)
+        return self.make(.allMembersReady, .false, "NotAllMembersReady", lack)
     }
 
     /// How many members are ready where that is not as the spec says, and what is the matter with the others.
@@ -110,34 +111,34 @@ extension Conditions {
         if outdated.isEmpty, let refusal = self.builder.quotaRefusal {
             if self.builder.isShrinkingRestoredData {
                 return self.make(
-                    "AllMembersUpdated", .false, Self.notUpdated,
+                    .allMembersUpdated, .false, Self.notUpdated,
                     "Members have a higher quota than the spec's until the restored database is defragmented.")
             }
-            return self.make("AllMembersUpdated", .false, "QuotaTooSmall", "\(refusal.reason), until \(refusal.until).")
+            return self.make(.allMembersUpdated, .false, "QuotaTooSmall", "\(refusal.reason), until \(refusal.until).")
         }
         if outdated.isEmpty, self.builder.inOtherStorageClass.isEmpty, let refusal = self.builder.sizeRefusal {
-            return self.make("AllMembersUpdated", .false, "SizeRefused", "\(refusal.reason), until \(refusal.until).")
+            return self.make(.allMembersUpdated, .false, "SizeRefused", "\(refusal.reason), until \(refusal.until).")
         }
         // Of members that do not run, or that no leader lists, nothing is known.
         guard self.view.membershipKnown else {
             return self.make(
-                "AllMembersUpdated", .unknown, "NoAnswer", "The member list is unknown, because no leader is reachable.")
+                .allMembersUpdated, .unknown, "NoAnswer", "The member list is unknown, because no leader is reachable.")
         }
         if outdated.isEmpty, let condition = self.membersThatAreNotRestarted() { return condition }
         if outdated.isEmpty {
             return self.make(
-                "AllMembersUpdated", .true, "AllMembersUpdated",
+                .allMembersUpdated, .true, "AllMembersUpdated",
                 "Every running member has the engine and options of the spec.")
         }
         if case let misplaced = self.builder.misplaced.map(\.name), !misplaced.isEmpty {
             return self.make(
-                "AllMembersUpdated", .false, Self.notUpdated,
+                .allMembersUpdated, .false, Self.notUpdated,
                 "\(misplaced.joined(separator: ", ")) must move to other nodes; they are replaced one at a time.")
         }
         let others = outdated.filter { self.builder.runsOtherEngine($0) }
         if !others.isEmpty, let refusal = self.builder.versionRefusal {
             let reason = self.builder.goesBack ? "DowngradeRefused" : "UpgradeRefused"
-            return self.make("AllMembersUpdated", .false, reason, refusal)
+            return self.make(.allMembersUpdated, .false, reason, refusal)
         }
         let what =
             others.isEmpty
@@ -146,21 +147,21 @@ extension Conditions {
         let message =
             outdated.count == 1
             ? "\(names) runs \(what); it is due for a restart." : "\(names) run \(what); they are restarted one at a time."
-        return self.make("AllMembersUpdated", .false, Self.notUpdated, message)
+        return self.make(.allMembersUpdated, .false, Self.notUpdated, message)
     }
 
     /// `AllMembersUpdated` for members that differ from the spec, and that a rolling restart does not change.
     private func membersThatAreNotRestarted() -> Condition? {
         func condition(_ members: [MemberView], _ reason: String, _ message: String) -> Condition? {
             let names = members.map(\.name).joined(separator: ", ")
-            return members.isEmpty ? nil : self.make("AllMembersUpdated", .false, reason, "\(names): \(message)")
+            return members.isEmpty ? nil : self.make(.allMembersUpdated, .false, reason, "\(names): \(message)")
         }
         let storageClass = self.builder.spec.runtime.kubernetes?.storage.storageClass ?? ""
         if let container = self.builder.input.observed.volumes?.pendingContainers.first {
-            return self.make("AllMembersUpdated", .false, Self.notUpdated, "Waiting for a pod: \(container.reason).")
+            return self.make(.allMembersUpdated, .false, Self.notUpdated, "Waiting for a pod: \(container.reason).")
         }
         if let failure = self.builder.input.observed.volumes?.metadataFailure {
-            return self.make("AllMembersUpdated", .false, "MetadataRefused", "additionalMetadata is not applied: \(failure)")
+            return self.make(.allMembersUpdated, .false, "MetadataRefused", "additionalMetadata is not applied: \(failure)")
         }
         let asFound = self.view.listed.filter { self.builder.differsFromSpecEngine($0) }
         return condition(self.view.listed.filter(\.isAdopted), Self.notUpdated, "still a member of the adopted cluster.")
@@ -172,7 +173,7 @@ extension Conditions {
             ?? condition(self.builder.onUnlistedHosts, Self.notUpdated, "not on a host of spec.runtime.hosts.names.")
             ?? condition(self.builder.inOtherStorageClass, Self.notUpdated, "not in the storage class \(storageClass) yet.")
             ?? self.builder.input.observed.volumes?.resizing.first.map {
-                self.make("AllMembersUpdated", .false, Self.notUpdated, "\($0.reason), until \($0.remedy).")
+                self.make(.allMembersUpdated, .false, Self.notUpdated, "\($0.reason), until \($0.remedy).")
             }
     }
 }
@@ -181,28 +182,41 @@ extension Conditions {
 
 extension Conditions {
     /// There only while a member's data is gone.
-    func dataLost() -> [Condition] {
-        self.builder.loss.map { [self.make(MembershipRules.dataLost, .true, $0.reason, $0.message)] } ?? []
+    func dataLost() -> Condition? {
+        self.builder.loss.map { self.make(.dataLost, .true, $0.reason, $0.message) }
+    }
+
+    /// `Progressing` for an operation that is past its deadline, with its last error. The controller keeps trying.
+    func stall(of operation: OperationStatus) -> Condition? {
+        let progress = self.builder.memory.progress
+        let isRefused = operation.type == .scaleUp && progress.refusedTime >= OperationProgress.refusalDeadline
+        guard isRefused || progress.idleTime >= progress.deadline else { return nil }
+        let member = self.status.members.first { $0.name == operation.member }
+        let memberError = member.flatMap { member in member.errors.last.map { "\(member.name): \($0)" } }
+        let blocked = self.status.blocked.filter(Self.concernsMembers).first ?? self.status.blocked.first
+        let cause = memberError ?? blocked.map { "\($0.action): \($0.reason)" } ?? self.why
+        let restart = self.builder.runtime.usesSecrets ? " If you correct a Secret, delete the member's pod." : ""
+        let hint =
+            isRefused && self.builder.isAdopting
+            ? " Check that it has the old members' CA, password and JWT key.\(restart)" : ""
+        let deadline = isRefused ? OperationProgress.refusalDeadline : progress.deadline
+        return self.make(
+            .progressing, .false, "ProgressDeadlineExceeded",
+            "\(operation.intent) The step \(operation.step) has made no progress for over \(deadline.text). "
+                + "\(cause)\(cause.hasSuffix(".") ? "" : ".")\(hint)")
     }
 }
 
 extension MembershipRules {
-    fileprivate static let dataLost = "DataLost"
-
     /// Warns once of data that is gone; the condition stays for as long.
     mutating func reportLoss() {
-        let isKnown = self.cluster.status.conditions.contains { $0.type == Self.dataLost }
+        let isKnown = self.cluster.status.conditions[.dataLost] != nil
         guard !isKnown, let loss = self.loss else { return }
-        self.event("DataLost", loss.message, .warning)
+        self.event(ConditionKind.dataLost.rawValue, loss.message, .warning)
     }
 }
 
 extension RuleContext {
-    static var lostData: String { "its data directory is lost" }
-
-    /// Whether a voter that is in step has its data on a disk.
-    var hasCopy: Bool { self.view.voters.contains { $0.isHealthy && ($0.isAdopted || $0.process?.data == .present) } }
-
     /// What is to be said of members whose data is gone; nil where there are none.
     fileprivate var loss: (reason: String, message: String)? {
         let lost = self.view.members.filter { $0.process?.data == .lost && !$0.isUnreachable && !$0.isFormer }

@@ -13,7 +13,7 @@ extension Conditions {
         }
         guard !shared.isEmpty else { return nil }
         return self.make(
-            "MembersShareNode", .true, "TooFewNodes",
+            .membersShareNode, .true, "TooFewNodes",
             "\(shared.joined(separator: "; ")), and would fail together with it. Re-created pods are spread over "
                 + "the available nodes.")
     }

@@ -1,23 +1,20 @@
 internal import ClusterState
 internal import Domain
 internal import Resources
-internal import Runtimes
 
 extension Conditions {
     /// There only while members run a release of etcd that may lose entries. The cluster is well all the same, so it is True.
     func updateAdvised() -> Condition? {
         MembershipRules.entryLoss(self.status.members, self.builder.mode).map {
-            self.make(MembershipRules.updateAdvised, .true, "EtcdMayLoseEntries", $0)
+            self.make(.updateAdvised, .true, "EtcdMayLoseEntries", $0)
         }
     }
 }
 
 extension MembershipRules {
-    fileprivate static let updateAdvised = "UpdateAdvised"
-
     /// Warns once of a release that may lose entries; the condition stays.
     mutating func reportRelease(_ members: [MemberStatus]) {
-        let isKnown = self.cluster.status.conditions.contains { $0.type == Self.updateAdvised }
+        let isKnown = self.cluster.status.conditions[.updateAdvised] != nil
         guard !isKnown, let message = Self.entryLoss(members, self.mode) else { return }
         self.event("EtcdMayLoseEntries", message, .warning)
     }

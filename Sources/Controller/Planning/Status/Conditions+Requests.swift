@@ -15,9 +15,9 @@ extension DecisionBuilder {
         let review = self.reviewRequests()
         let earlier = (status.acceptedRequests ?? []).filter { !review.accepted.contains($0) }
         status.acceptedRequests = Array((earlier + review.accepted).suffix(Self.maxAcceptedRequests))
-        let reported = self.cluster.status.conditions.first { $0.type == IgnoredRequest.condition }
+        let reported = self.cluster.status.conditions[.requestIgnored]
         if let message = review.message, message != reported?.message {
-            self.event(IgnoredRequest.condition, message, .warning)
+            self.event(ConditionKind.requestIgnored.rawValue, message, .warning)
         }
     }
 
@@ -59,6 +59,6 @@ extension DecisionBuilder {
 extension Conditions {
     /// Present only while a request annotation has no effect. The cluster stays `Ready`.
     func requestIgnored() -> Condition? {
-        self.builder.reviewRequests().message.map { self.make(IgnoredRequest.condition, .true, "NotInEffect", $0) }
+        self.builder.reviewRequests().message.map { self.make(.requestIgnored, .true, "NotInEffect", $0) }
     }
 }

@@ -1,27 +1,22 @@
 internal import Resources
 
 extension Conditions {
-    /// There only while members run on with a program that was replaced, or are to be restarted by a person's order. The
-    /// cluster is well all the same, so they are True.
-    func restarts() -> [Condition] {
-        var conditions: [Condition] = []
+    /// Present only while members run a binary that was replaced. The cluster is healthy all the same.
+    func restartAdvised() -> Condition? {
         let old = self.status.members.filter(\.runsOldProgram).map(\.name)
-        if !old.isEmpty {
-            let run = old.count == 1 ? "runs" : "run"
-            conditions.append(
-                self.make(
-                    "RestartAdvised", .true, "ProgramReplaced",
-                    "\(old.joined(separator: ", ")) still \(run) a binary that has been replaced. For a rolling "
-                        + "restart with the new one: \(self.builder.cluster.howTo(.restart))"
-                ))
-        }
-        if let restart = self.status.restart, !restart.waiting.isEmpty {
-            let waiting = self.view.members.map(\.name).filter { restart.waiting[$0] != nil }
-            conditions.append(
-                self.make(
-                    "Restarting", .true, "Ordered",
-                    "Still to be restarted, one at a time and the leader last: \(waiting.joined(separator: ", "))."))
-        }
-        return conditions
+        guard !old.isEmpty else { return nil }
+        return self.make(
+            .restartAdvised, .true, "ProgramReplaced",
+            "\(old.joined(separator: ", ")) still \(old.count == 1 ? "runs" : "run") a binary that has been replaced. "
+                + "For a rolling restart with the new one: \(self.builder.cluster.howTo(.restart))")
+    }
+
+    /// Present only during a requested restart.
+    func restarting() -> Condition? {
+        guard let restart = self.status.restart, !restart.waiting.isEmpty else { return nil }
+        let waiting = self.view.members.map(\.name).filter { restart.waiting[$0] != nil }
+        return self.make(
+            .restarting, .true, "Ordered",
+            "Still to be restarted, one at a time and the leader last: \(waiting.joined(separator: ", ")).")
     }
 }

@@ -1,3 +1,4 @@
+internal import BackupPlanning
 internal import Backups
 internal import ClusterState
 internal import Resources
@@ -13,25 +14,25 @@ extension Conditions {
         let messages = [listing.limitation, versions].compactMap(\.self)
         guard !messages.isEmpty else { return nil }
         let reason = listing.limitation == nil ? "NoVersionListing" : "NoConditionalWrites"
-        return self.make("BackupStoreLimited", .true, reason, messages.joined(separator: " "))
+        return self.make(.backupStoreLimited, .true, reason, messages.joined(separator: " "))
     }
 
     /// Present if the spec has copies. It names the first one that is not ready.
     func backupCopiesReady() -> Condition? {
-        if let finding = self.displayFinding(as: BackupCopyStatus.condition) { return finding }
+        if let finding = self.displayFinding(as: .backupCopiesReady) { return finding }
         let copies = self.status.backup.copies
         let message = copies.first { !$0.message.isEmpty }.map { "\($0.name): \($0.message)" } ?? "Every copy is up to date."
-        return copies.isEmpty ? nil : self.make(BackupCopyStatus.condition, .true, "UpToDate", message)
+        return copies.isEmpty ? nil : self.make(.backupCopiesReady, .true, "UpToDate", message)
     }
 
     /// Present while the backup store has snapshots that retention leaves alone, because they are an earlier cluster's.
     func predecessorBackups() -> Condition? {
-        self.builder.predecessorNotice.map { self.make(DecisionBuilder.predecessorCondition, .true, "NotSuperseded", $0) }
+        self.builder.predecessorNotice.map { self.make(.predecessorBackups, .true, "NotSuperseded", $0) }
     }
 
     /// Whether the last snapshot that was put to the proof is good; nil where the spec asks for no proofs.
     func backupVerified() -> Condition? {
-        if let finding = self.displayFinding(as: "BackupVerified") { return finding }
+        if let finding = self.displayFinding(as: .backupVerified) { return finding }
         guard let known = self.status.backup.verification, let last = known.proofs.last else { return nil }
         let damaged = known.proofs.filter { $0.result == .damaged }.map(\.snapshot).sorted()
         var rest = damaged.isEmpty ? "" : " Older ones are damaged: \(damaged.joined(separator: ", "))."
@@ -39,7 +40,7 @@ extension Conditions {
             rest += " Older parts of the WAL archive are damaged: \(self.builder.cluster.howTo(.readBackups, "see "))."
         }
         return self.make(
-            "BackupVerified", .true, "Snapshot\(last.result.rawValue)",
+            .backupVerified, .true, "Snapshot\(last.result.rawValue)",
             "\(last.snapshot), at \(last.time): \(last.words).\(rest)")
     }
 }

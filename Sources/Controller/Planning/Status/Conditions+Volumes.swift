@@ -1,4 +1,3 @@
-internal import Backups
 internal import ClusterState
 internal import Domain
 internal import Resources
@@ -13,12 +12,11 @@ extension Conditions {
             // A class treats volumes alike for as long as it is there.
             return self.builder.runtime.usesVolumeClaims ? self.builder.knownStorageAdvice : nil
         }
-        return self.builder.storageAdvice.map { self.make(DecisionBuilder.storageAdvised, .true, $0.reason, $0.message) }
+        return self.builder.storageAdvice.map { self.make(.storageAdvised, .true, $0.reason, $0.message) }
     }
 }
 
 extension MembershipRules {
-
     /// Tells of claims that do not become what the spec asks for, and once of storage classes that people regret.
     mutating func reportVolumes() {
         if let failure = self.input.observed.volumes?.clientServiceFailure {
@@ -49,18 +47,8 @@ extension MembershipRules {
 extension RuleContext {
     fileprivate var knowsStorageClasses: Bool { self.input.observed.volumes?.classes != nil }
 
-    fileprivate static var storageAdvised: String { "StorageAdvised" }
-
     fileprivate var knownStorageAdvice: Condition? {
-        self.cluster.status.conditions.first { $0.type == Self.storageAdvised }
-    }
-
-    /// Why backups would be lost with the operator's pod; nil if they would not.
-    var ephemeralStore: String? {
-        guard case .directory(let path) = self.input.paths.backups,
-            self.input.observed.volumes?.controllerMounts?.isDurable(path) == false
-        else { return nil }
-        return "\(path) is not on a persistent volume of the operator, and is lost with its pod"
+        self.cluster.status.conditions[.storageAdvised]
     }
 
     /// Why claims do not have the size that the spec wants.

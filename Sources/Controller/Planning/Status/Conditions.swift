@@ -1,3 +1,4 @@
+internal import BackupPlanning
 internal import Backups
 internal import ClusterState
 internal import EtcdWire
@@ -6,7 +7,7 @@ internal import Resources
 
 /// The conditions of a cluster. What cannot be observed is Unknown. An old value is kept only where quorum is out of sight for
 /// so short a time that it says nothing; see ``DecisionBuilder/isLossPassing``.
-struct Conditions {
+package struct Conditions {
     let builder: DecisionBuilder
     let status: EtcdClusterStatus
     /// Why the turn does what it does.
@@ -17,47 +18,47 @@ struct Conditions {
     var view: ClusterView { self.builder.view }
     var isBlind: Bool { self.builder.input.observed.runtimeFailure != nil }
 
-    func make(_ type: String, _ value: Condition.Status, _ reason: String, _ message: String) -> Condition {
-        let before = self.builder.cluster.status.conditions.first { $0.type == type }
+    func make(_ type: ConditionKind, _ value: Condition.Status, _ reason: String, _ message: String) -> Condition {
+        let before = self.builder.cluster.status.conditions[type]
         let since = before?.status == value ? before?.lastTransitionTime : nil
         return Condition(
-            type: type, status: value, reason: reason, message: message,
+            type: type.rawValue, status: value, reason: reason, message: message,
             observedGeneration: self.builder.cluster.metadata.generation, lastTransitionTime: since ?? self.builder.now)
     }
 
     func available() -> Condition {
-        if self.isBlind { return self.make("Available", .unknown, "RuntimeUnreadable", self.why) }
+        if self.isBlind { return self.make(.available, .unknown, "RuntimeUnreadable", self.why) }
         if self.view.isServing {
             let alarms = self.builder.input.observed.alarms ?? []
             if alarms.contains(where: { $0.alarm == .corrupt }) {
-                return self.make("Available", .false, "Corrupt", "Writes are refused, because the members' data differs.")
+                return self.make(.available, .false, "Corrupt", "Writes are refused, because the members' data differs.")
             }
             if alarms.contains(where: { $0.alarm == .noSpace }) {
-                return self.make("Available", .false, "NoSpace", "A database is full: writes are refused.")
+                return self.make(.available, .false, "NoSpace", "A database is full: writes are refused.")
             }
             if let removed = self.newMembersRemoved { return removed }
             if self.builder.awaitsAuthentication {
                 return self.make(
-                    "Available", .false, "AuthenticationPending", "spec.auth is set, but authentication is not enabled yet.")
+                    .available, .false, "AuthenticationPending", "spec.auth is set, but authentication is not enabled yet.")
             }
-            return self.make("Available", .true, "QuorumAvailable", "The cluster serves reads and writes.")
+            return self.make(.available, .true, "QuorumAvailable", "The cluster serves reads and writes.")
         }
-        if let notice = self.builder.emptyStartNotice { return self.make("Available", .false, notice.reason, notice.message) }
-        if let withheld = self.withheld("Available") { return withheld }
-        if let kept = self.kept("Available") { return kept }
+        if let notice = self.builder.emptyStartNotice { return self.make(.available, .false, notice.reason, notice.message) }
+        if let withheld = self.withheld(.available) { return withheld }
+        if let kept = self.kept(.available) { return kept }
         if let member = self.builder.memberHoldingUpQuorum {
-            return self.make("Available", .false, member.disruption.rawValue, self.why)
+            return self.make(.available, .false, member.disruption.rawValue, self.why)
         }
-        if let failure = self.failure { return self.make("Available", .false, failure.reason, failure.message) }
-        if self.status.phase == .quorumLost { return self.make("Available", .false, "QuorumLost", self.why) }
+        if let failure = self.failure { return self.make(.available, .false, failure.reason, failure.message) }
+        if self.status.phase == .quorumLost { return self.make(.available, .false, "QuorumLost", self.why) }
         let reason = self.status.clusterID == nil ? "Creating" : "NoLeader"
-        return self.make("Available", .false, reason, self.why)
+        return self.make(.available, .false, reason, self.why)
     }
 
     /// What was said of the quorum, while a silence is too short to say anything else.
-    func kept(_ type: String) -> Condition? {
+    func kept(_ type: ConditionKind) -> Condition? {
         guard self.builder.isLossPassing else { return nil }
-        return self.builder.cluster.status.conditions.first { $0.type == type && $0.status == .true }
+        return self.builder.cluster.status.conditions.first { $0.type == type.rawValue && $0.status == .true }
     }
 
     /// The failure that stands in the way now, if any. One that occurred once or twice is an event and a blocked action, but no
@@ -69,7 +70,7 @@ struct Conditions {
     }
 
     func degraded() -> Condition {
-        if self.isBlind { return self.make("Degraded", .unknown, "RuntimeUnreadable", self.why) }
+        if self.isBlind { return self.make(.degraded, .unknown, "RuntimeUnreadable", self.why) }
         let sick = self.status.members.filter { $0.state == .unhealthy }
         if !sick.isEmpty {
             // The last is what the controller itself found.
@@ -77,15 +78,15 @@ struct Conditions {
                 let message = self.startProblem(of: member.name) ?? member.errors.last
                 return message.map { "\(member.name) (\($0))" } ?? member.name
             }
-            return self.make("Degraded", .true, "UnhealthyMembers", names.joined(separator: "; "))
+            return self.make(.degraded, .true, "UnhealthyMembers", names.joined(separator: "; "))
         }
-        if let failure = self.failure { return self.make("Degraded", .true, failure.reason, failure.message) }
+        if let failure = self.failure { return self.make(.degraded, .true, failure.reason, failure.message) }
         if self.status.readyReplicas < self.builder.desiredReplicas {
             return self.make(
-                "Degraded", .true, "TooFewMembers",
+                .degraded, .true, "TooFewMembers",
                 "\(self.status.readyReplicas) of \(self.builder.desiredReplicas) members are ready.")
         }
-        return self.make("Degraded", .false, "Healthy", "Every member is healthy.")
+        return self.make(.degraded, .false, "Healthy", "Every member is healthy.")
     }
 
     /// Why a member that ended is not started: that says more than how it ended.
@@ -95,67 +96,67 @@ struct Conditions {
     }
 
     func quorate() -> Condition {
-        if self.isBlind { return self.make("Quorate", .unknown, "RuntimeUnreadable", self.why) }
+        if self.isBlind { return self.make(.quorate, .unknown, "RuntimeUnreadable", self.why) }
         if self.view.isServing {
             let following = self.view.voters.count(where: \.isHealthy)
-            return self.make("Quorate", .true, "Quorate", "\(following) of \(self.view.voters.count) voters follow the leader.")
+            return self.make(.quorate, .true, "Quorate", "\(following) of \(self.view.voters.count) voters follow the leader.")
         }
-        if let withheld = self.withheld("Quorate") { return withheld }
-        if self.status.operation?.type == .restore { return self.make("Quorate", .false, "Restoring", self.why) }
-        if let kept = self.kept("Quorate") { return kept }
+        if let withheld = self.withheld(.quorate) { return withheld }
+        if self.status.operation?.type == .restore { return self.make(.quorate, .false, "Restoring", self.why) }
+        if let kept = self.kept(.quorate) { return kept }
         if let member = self.builder.memberHoldingUpQuorum {
-            return self.make("Quorate", .unknown, member.disruption.rawValue, self.why)
+            return self.make(.quorate, .unknown, member.disruption.rawValue, self.why)
         }
         if self.status.clusterID == nil, self.status.phase != .quorumLost {
-            return self.make("Quorate", .false, "Creating", "The cluster is being created.")
+            return self.make(.quorate, .false, "Creating", "The cluster is being created.")
         }
-        return self.make("Quorate", .false, "QuorumLost", self.why)
+        return self.make(.quorate, .false, "QuorumLost", self.why)
     }
 
     /// The most severe of the findings that belong to a condition; nil if it has none.
     /// - Parameter failing: The condition's status for a critical finding.
-    func displayFinding(as type: String, failing: Condition.Status = .false) -> Condition? {
-        self.findings.first { $0.condition == type }.map {
+    func displayFinding(as type: ConditionKind, failing: Condition.Status = .false) -> Condition? {
+        self.findings.first { $0.conditionKind == type }.map {
             self.make(type, [.critical, .warning].contains($0.severity) ? failing : .unknown, $0.reason, $0.text)
         }
     }
 
     /// A standby has it only while it could not take over, or has a critical finding.
     func backupReady() -> Condition? {
-        if let failure = self.displayFinding(as: "BackupReady") { return failure }
+        if let failure = self.displayFinding(as: .backupReady) { return failure }
         guard !self.status.isStandby, let last = self.status.backup.lastSnapshot else { return nil }
         let end = self.builder.spec.backup?.suspend == true ? " No more are taken: spec.backup.suspend is true." : ""
         let window = self.status.backup.recoveryWindow?.summary ?? ""
         let hasDamage = self.builder.input.observed.snapshots?.damaged.isEmpty == false
         let damage = hasDamage ? " Older files are damaged: \(self.builder.cluster.howTo(.readBackups, "see "))." : ""
         return self.make(
-            "BackupReady", .true, "SnapshotSucceeded", "The last one holds revision \(last.revision).\(window)\(damage)\(end)")
+            .backupReady, .true, "SnapshotSucceeded", "The last one holds revision \(last.revision).\(window)\(damage)\(end)")
     }
 
     func certificateExpiry() -> Condition {
         guard self.builder.spec.tls != nil || self.status.tls != nil else {
-            return self.make("CertificateExpiry", .false, "NoCertificates", "The cluster uses plaintext.")
+            return self.make(.certificateExpiry, .false, "NoCertificates", "The cluster uses plaintext.")
         }
         if let problem = self.builder.certificateProblem {
-            return self.make("CertificateExpiry", .true, problem.reason, problem.message)
+            return self.make(.certificateExpiry, .true, problem.reason, problem.message)
         }
         guard let end = self.status.tls?.certificateExpiry else {
-            return self.make("CertificateExpiry", .unknown, "NoCertificates", "There are no certificates yet.")
+            return self.make(.certificateExpiry, .unknown, "NoCertificates", "There are no certificates yet.")
         }
-        return self.make("CertificateExpiry", .false, "Valid", "The first certificate expires at \(end).")
+        return self.make(.certificateExpiry, .false, "Valid", "The first certificate expires at \(end).")
     }
 
     func schedulesReady() -> Condition {
         let unknown = self.builder.unknownZones
-        guard !unknown.isEmpty else { return self.make("SchedulesReady", .true, "SchedulesReady", "") }
+        guard !unknown.isEmpty else { return self.make(.schedulesReady, .true, "SchedulesReady", "") }
         return self.make(
-            "SchedulesReady", .false, "UnknownTimeZone",
+            .schedulesReady, .false, "UnknownTimeZone",
             "This host does not have \(unknown.joined(separator: " and ")), so that schedule does not run.")
     }
 
     func alarmsActive() -> Condition {
         guard let alarms = self.builder.input.observed.alarms else {
-            return self.make("AlarmsActive", .unknown, "AlarmsUnknown", "The members' alarms could not be read.")
+            return self.make(.alarmsActive, .unknown, "AlarmsUnknown", "The members' alarms could not be read.")
         }
         let message = alarms.map { alarm in
             let name = self.view.members.first { $0.id == alarm.memberID }?.name
@@ -164,23 +165,23 @@ struct Conditions {
             return "\(alarm.alarm == .corrupt ? "CORRUPT" : "NOSPACE") of \(member)"
         }
         return alarms.isEmpty
-            ? self.make("AlarmsActive", .false, "NoAlarm", "")
-            : self.make("AlarmsActive", .true, "AlarmRaised", message.joined(separator: "; "))
+            ? self.make(.alarmsActive, .false, "NoAlarm", "")
+            : self.make(.alarmsActive, .true, "AlarmRaised", message.joined(separator: "; "))
     }
 
     func clusterIDMismatch() -> Condition {
-        guard let expected = self.status.clusterID else { return self.make("ClusterIDMismatch", .unknown, "NoClusterID", "") }
+        guard let expected = self.status.clusterID else { return self.make(.clusterIDMismatch, .unknown, "NoClusterID", "") }
         guard self.builder.input.observed.probes.contains(where: { $0.status != nil }) else {
-            return self.make("ClusterIDMismatch", .unknown, "NoAnswer", "No member reports its cluster ID.")
+            return self.make(.clusterIDMismatch, .unknown, "NoAnswer", "No member reports its cluster ID.")
         }
         let others = self.builder.input.observed.probes.filter { probe in
             guard let id = probe.status?.header.clusterID, id != 0 else { return false }
             return String(id, radix: 16) != expected
         }
         return others.isEmpty
-            ? self.make("ClusterIDMismatch", .false, "OneCluster", "Every reachable member belongs to cluster \(expected).")
+            ? self.make(.clusterIDMismatch, .false, "OneCluster", "Every reachable member belongs to cluster \(expected).")
             : self.make(
-                "ClusterIDMismatch", .true, "AnotherCluster",
+                .clusterIDMismatch, .true, "AnotherCluster",
                 "\(others.map(\.name).joined(separator: ", ")) \(others.count == 1 ? "answers" : "answer") as a "
                     + "member of a cluster other than \(expected)."
             )
@@ -188,7 +189,7 @@ struct Conditions {
 
     func recovering() -> Condition {
         if let operation = self.status.operation, operation.type == .restore {
-            return self.make("Recovering", .true, operation.step, operation.intent)
+            return self.make(.recovering, .true, operation.step, operation.intent)
         }
         if self.status.phase == .quorumLost {
             let mode = self.builder.spec.recovery.quorumLossMode
@@ -197,33 +198,33 @@ struct Conditions {
                 ? self.builder.cluster.sentence(
                     for: .planRestore, " shows what can be restored, and the command that approves it") + "."
                 : "recovery.quorumLoss.mode is \(mode.rawValue)."
-            return self.make("Recovering", .false, mode == .approve ? "AwaitingApproval" : mode.rawValue, message)
+            return self.make(.recovering, .false, mode == .approve ? "AwaitingApproval" : mode.rawValue, message)
         }
-        return self.make("Recovering", .false, "NotNeeded", "")
+        return self.make(.recovering, .false, "NotNeeded", "")
     }
 
     func paused() -> Condition {
         self.builder.spec.paused
-            ? self.make("Paused", .true, "SpecPaused", "To continue, \(self.builder.cluster.howTo(.resume, "run: "))")
-            : self.make("Paused", .false, "NotPaused", "")
+            ? self.make(.paused, .true, "SpecPaused", "To continue, \(self.builder.cluster.howTo(.resume, "run: "))")
+            : self.make(.paused, .false, "NotPaused", "")
     }
 
     /// Whether the cluster is as its file has it; nil for one that no file has.
     func synced() -> Condition? {
         let cluster = self.builder.cluster
         if let refusal = cluster.metadata.annotations[SpecRefusal.annotation] {
-            return self.make("Synced", .false, "SpecRefused", refusal)
+            return self.make(.synced, .false, "SpecRefused", refusal)
         }
         guard let note = SpecFileNote(cluster.metadata.annotations[SpecFileNote.annotation]) else { return nil }
-        if let problem = note.problem { return self.make("Synced", .false, problem.reason, problem.message) }
+        if let problem = note.problem { return self.make(.synced, .false, problem.reason, problem.message) }
         let differences = note.differences(from: cluster)
         guard !differences.isEmpty else {
-            return self.make("Synced", .true, "AsFile", "The cluster matches \(note.file).")
+            return self.make(.synced, .true, "AsFile", "The cluster matches \(note.file).")
         }
         let shown = differences.prefix(4).joined(separator: "; ")
         let more = differences.count > 4 ? "; and \(differences.count - 4) more" : ""
         return self.make(
-            "Synced", .false, "Differs",
+            .synced, .false, "Differs",
             "\(shown)\(more). This lasts until that part of the file changes, or you run: quorate apply -f \(note.file)")
     }
 }

@@ -1,3 +1,4 @@
+internal import BackupPlanning
 internal import Backups
 internal import ClusterState
 internal import Domain
@@ -59,11 +60,7 @@ extension DecisionBuilder {
         status.observedGeneration = self.cluster.metadata.generation
         var pause = self.jobs.isEmpty ? turn.requeueAfter : min(turn.requeueAfter, Self.jobInterval)
         if self.previewAwaitsArchive { pause = min(pause, Self.busyInterval) }
-        return Decision(
-            status: status, action: turn.action, why: turn.why,
-            requeueAfter: pause, events: self.events,
-            memory: self.memory, snapshots: self.snapshotWrites, restores: self.restoreWrites, cancelledJobs: self.cancelledJobs
-        )
+        return self.decision(turn, status: status, requeueAfter: pause)
     }
 
     private mutating func reportMembers() {

@@ -89,7 +89,7 @@ package struct Diagnosis: Sendable {
     }
 
     private mutating func checkVersions() {
-        if let advice = self.status.conditions.first(where: { $0.type == "UpdateAdvised" }) {
+        if let advice = self.status.conditions[.updateAdvised] {
             self.problems.append(Problem(summary: "Risky version", message: advice.message))
         }
         let levels = Set(self.status.members.compactMap { EtcdLevel($0.version) }).sorted()

@@ -10,9 +10,9 @@ extension EtcdCluster: ShownResource {
         },
         Row(
             "Quorate", "Whether the cluster has quorum.",
-            printed: PrinterColumn("string", #".status.conditions[?(@.type=="Quorate")].status"#)
+            printed: PrinterColumn("string", #".status.conditions[?(@.type=="\#(ConditionKind.quorate)")].status"#)
         ) { cluster, _ in
-            let status = cluster.status.conditions.first { $0.type == "Quorate" }?.status ?? .unknown
+            let status = cluster.status.conditions[.quorate]?.status ?? .unknown
             return .word(status.rawValue, status == .true ? nil : status == .false ? .bad : .notice)
         },
         Row("Leader", "The current leader.", printed: PrinterColumn("string", ".status.leader")) { cluster, _ in
@@ -46,9 +46,9 @@ extension EtcdCluster: ShownResource {
         // Kubernetes cannot compute the column Trouble, and shows these two instead.
         Row(
             "Backups", "Whether backups are working.", commands: .never, api: .never,
-            printed: PrinterColumn("string", #".status.conditions[?(@.type=="BackupReady")].status"#)
+            printed: PrinterColumn("string", #".status.conditions[?(@.type=="\#(ConditionKind.backupReady)")].status"#)
         ) { cluster, _ in
-            .text(cluster.status.conditions.first { $0.type == "BackupReady" }?.status.rawValue)
+            .text(cluster.status.conditions[.backupReady]?.status.rawValue)
         },
         Row(
             "Backup Finding", "The most severe finding about backups, their copies and their verification.", commands: .never,
@@ -87,7 +87,7 @@ extension EtcdCluster: ShownResource {
         },
     ]
 
-    private var synced: Condition? { self.status.conditions.first { $0.type == "Synced" } }
+    private var synced: Condition? { self.status.conditions[.synced] }
 
     /// The change in flight, or else what keeps one from happening, in one line.
     public var doing: String? {

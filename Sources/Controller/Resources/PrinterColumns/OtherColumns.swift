@@ -143,7 +143,7 @@ extension Row where Object: ReadinessReporting {
     fileprivate static var readinessReason: Row {
         Row(
             "Reason", "Why it is ready or not.", commands: .never, api: .never,
-            printed: PrinterColumn("string", #".status.conditions[?(@.type=="Ready")].reason"#, isLast: true)
+            printed: PrinterColumn("string", #".status.conditions[?(@.type=="\#(ConditionKind.ready)")].reason"#, isLast: true)
         ) { object, _ in .word(object.readiness.reason) }
     }
 }

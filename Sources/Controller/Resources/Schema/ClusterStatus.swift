@@ -1,8 +1,6 @@
 internal import Platform
 
-extension EtcdClusterStatus: Fielded {
-    package static var blank: EtcdClusterStatus { EtcdClusterStatus() }
-
+extension EtcdClusterStatus: DefaultFielded {
     package mutating func fields(_ list: inout Fields) {
         list.field(
             "observedGeneration", &self.observedGeneration, .integer,
@@ -102,9 +100,7 @@ extension MemberStatus: Fielded {
     }
 }
 
-extension BackupStatus: Fielded {
-    package static var blank: BackupStatus { BackupStatus() }
-
+extension BackupStatus: DefaultFielded {
     package mutating func fields(_ list: inout Fields) {
         list.field("lastSnapshot", &self.lastSnapshot, .object, "The newest complete snapshot.")
         list.field("oldestSnapshot", &self.oldestSnapshot, .timestamp, "When the oldest complete snapshot was taken.")
@@ -199,9 +195,7 @@ extension SnapshotArtifact: Fielded {
     }
 }
 
-extension MaintenanceStatus: Fielded {
-    package static var blank: MaintenanceStatus { MaintenanceStatus() }
-
+extension MaintenanceStatus: DefaultFielded {
     package mutating func fields(_ list: inout Fields) {
         list.field("lastCompactedRevision", &self.lastCompactedRevision, .integer, "The revision of the last compaction.")
         list.field("lastCompactionTime", &self.lastCompactionTime, .timestamp, "When the last compaction ran.")

@@ -42,7 +42,7 @@ extension Fielded {
     }
 
     static func read(stored node: Node, file: String) throws(SpecErrors) -> Self {
-        var reading = Reading(file: file, origin: .stored)
+        var reading = DocumentReader(file: file, origin: .stored)
         let value = Format<Self>.object.read(node, &reading)
         guard let value, reading.errors.isEmpty else { throw SpecErrors(errors: reading.errors.inOrder) }
         return value
@@ -58,13 +58,19 @@ extension [SpecError] {
     }
 }
 
+extension Resource {
+    mutating func headerFields(_ list: inout Fields) {
+        list.constant("apiVersion", apiVersion)
+        list.constant("kind", Self.kind)
+        list.field("metadata", &self.metadata, .object, "The object's name, labels and annotations.", .required)
+    }
+}
+
 extension EtcdCluster: Fielded {
     package static var blank: EtcdCluster { EtcdCluster(metadata: .blank, spec: .blank) }
 
     package mutating func fields(_ list: inout Fields) {
-        list.constant("apiVersion", apiVersion)
-        list.constant("kind", Self.kind)
-        list.field("metadata", &self.metadata, .object, "The object's name, labels and annotations.", .required)
+        self.headerFields(&list)
         list.field("spec", &self.spec, .object, "The object's desired state.", .required)
         list.observed("status", &self.status, .object, "The observed state, and what the controller is doing.")
         list.checkRequests(of: self)
@@ -78,9 +84,7 @@ extension EtcdSnapshot: Fielded {
     package static var blank: EtcdSnapshot { EtcdSnapshot(metadata: .blank, spec: .blank) }
 
     package mutating func fields(_ list: inout Fields) {
-        list.constant("apiVersion", apiVersion)
-        list.constant("kind", Self.kind)
-        list.field("metadata", &self.metadata, .object, "The object's name, labels and annotations.", .required)
+        self.headerFields(&list)
         list.field("spec", &self.spec, .object, "The object's desired state.", .required)
         self.statusField(&list, "The result of the request.")
         list.checkRequests(of: self)
@@ -94,9 +98,7 @@ extension EtcdRestore: Fielded {
     package static var blank: EtcdRestore { EtcdRestore(metadata: .blank, spec: .blank) }
 
     package mutating func fields(_ list: inout Fields) {
-        list.constant("apiVersion", apiVersion)
-        list.constant("kind", Self.kind)
-        list.field("metadata", &self.metadata, .object, "The object's name, labels and annotations.", .required)
+        self.headerFields(&list)
         list.field("spec", &self.spec, .object, "The object's desired state.", .required)
         self.statusField(&list, "The progress of the restore.")
         list.checkRequests(of: self)

@@ -12,9 +12,7 @@ extension EtcdSnapshotSpec: Fielded {
 /// Of `spec.expires`.
 private let expiryNote = "The request fails if it has not started by this time. The default is ten minutes after its creation."
 
-extension EtcdSnapshotStatus: Fielded {
-    package static var blank: EtcdSnapshotStatus { EtcdSnapshotStatus() }
-
+extension EtcdSnapshotStatus: DefaultFielded {
     package mutating func fields(_ list: inout Fields) {
         list.field("phase", &self.phase, .choice(unknown: .pending), "Pending, InProgress, Succeeded or Failed.")
         list.field("artifact", &self.artifact, .object, "The snapshot, once it is complete.")
@@ -52,9 +50,7 @@ extension EtcdRestoreSpec: Fielded {
     }
 }
 
-extension EtcdRestoreStatus: Fielded {
-    package static var blank: EtcdRestoreStatus { EtcdRestoreStatus() }
-
+extension EtcdRestoreStatus: DefaultFielded {
     package mutating func fields(_ list: inout Fields) {
         // A phase that this program does not know is an error: a restore must not begin anew by mistake.
         list.field("phase", &self.phase, .choice, "The phase of the restore.")
@@ -126,11 +122,9 @@ extension Format where Value == ClosedRange<Int64> {
     }
 }
 
-private struct RevisionFields: Fielded {
+private struct RevisionFields: DefaultFielded {
     var first: Int64 = 0
     var last: Int64 = 0
-
-    static var blank: RevisionFields { RevisionFields() }
 
     mutating func fields(_ list: inout Fields) {
         list.field("first", &self.first, .integer, "The first revision that may be lost.", .required)

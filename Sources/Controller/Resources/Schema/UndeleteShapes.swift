@@ -89,9 +89,7 @@ extension UndeleteFindings: Fielded {
     }
 }
 
-extension UndeleteResult: Fielded {
-    package static var blank: UndeleteResult { UndeleteResult() }
-
+extension UndeleteResult: DefaultFielded {
     package mutating func fields(_ list: inout Fields) {
         list.field("back", &self.back, .integer, "")
         list.field("changedMeanwhile", &self.changedMeanwhile, .integer, "")

@@ -7,7 +7,7 @@ package struct KubernetesNode: Sendable {
     package init(_ node: Node) { self.node = node }
 
     package var isUnschedulable: Bool { self.node["spec"]?["unschedulable"]?.bool == true }
-    package var isReady: Bool { ObjectCondition.all(of: self.node).first { $0.type == "Ready" }?.status == "True" }
+    package var isReady: Bool { ObjectCondition.all(of: self.node).first { $0.kind == .ready }?.status == "True" }
     package var labels: [String: String] {
         Dictionary(self.node["metadata"]?["labels"]?.mapping?.entries.map { ($0.key, $0.value.string ?? "") } ?? []) { $1 }
     }

@@ -2,7 +2,15 @@ internal import YAML
 
 /// An entry of `status.conditions`.
 package struct ObjectCondition: Sendable {
+    /// The types of Kubernetes' own conditions that the operator reads.
+    package enum Kind: String {
+        case ready = "Ready"
+        case podScheduled = "PodScheduled"
+        case fileSystemResizePending = "FileSystemResizePending"
+    }
+
     package let type: String
+    package var kind: Kind? { Kind(rawValue: self.type) }
     package let status: String?
     package let message: String?
 

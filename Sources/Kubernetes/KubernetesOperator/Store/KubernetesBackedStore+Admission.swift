@@ -208,17 +208,17 @@ extension AdmittedResource {
         if isCurrent, conditions.contains(where: { $0["message"]?.string == refusal }) { return nil }
         if Self.self == EtcdCluster.self {
             var cluster = EtcdCluster(metadata: ObjectMeta(name: "refused"), spec: EtcdClusterSpec())
-            let values: [(String, Condition.Status)] = [("Synced", .false), ("Ready", .false), ("Stalled", .true)]
+            let values: [(ConditionKind, Condition.Status)] = [(.synced, .false), (.ready, .false), (.stalled, .true)]
             cluster.status.observedGeneration = generation
             cluster.status.conditions = values.map { type, status in
                 Condition(
-                    type: type, status: status, reason: reason, message: refusal, observedGeneration: generation,
+                    type: type.rawValue, status: status, reason: reason, message: refusal, observedGeneration: generation,
                     lastTransitionTime: now)
             }
             let status = cluster.document["status"]
             guard document.hasStatus else { return status }
             // It may have run before, and what is known of it is still needed.
-            let others = conditions.filter { condition in !values.contains { $0.0 == condition["type"]?.string } }
+            let others = conditions.filter { condition in !values.contains { $0.0.rawValue == condition["type"]?.string } }
             return .mapping([
                 "conditions": .sequence(others + (status?["conditions"]?.sequence ?? [])),
                 "observedGeneration": status?["observedGeneration"] ?? .null,

@@ -61,7 +61,7 @@ extension KubernetesBackedStore {
     private static func wasFollowed(_ cluster: EtcdCluster, _ document: Node) -> Bool {
         cluster.metadata.annotations[SpecRefusal.annotation] == nil
             && document["status"]?["observedGeneration"] == document["metadata"]?["generation"]
-            && !cluster.status.conditions.contains { $0.type == "Synced" && $0.status == .false }
+            && !cluster.status.conditions.has(.synced, .false)
     }
 
     /// Records the locations of an admitted cluster as its namespace's, except those that have an owner.

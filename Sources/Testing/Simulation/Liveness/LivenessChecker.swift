@@ -55,7 +55,7 @@ struct LivenessChecker {
             let isLeaving = standing.quorate != nil && status.members.contains { $0.name == node.name && $0.state == .removing }
             if !isRemoved, !isLeaving { broken.append(.restart(member: node.name)) }
         }
-        let isAvailable = status.conditions.contains { $0.type == "Available" && $0.status == .true }
+        let isAvailable = status.conditions.has(.available, .true)
         if standing.quorate == nil, isAvailable || status.phase == .running { broken.append(.honestStatus) }
         let isDue = status.backup.nextScheduledTime.map { $0 <= now } ?? false
         let isExplained =

@@ -164,7 +164,7 @@ public struct LivenessSimulation {
             guard let status = cluster?.status, Scenario.isSettled(standing, cluster), standing.quorate?.hasAlarms == false,
                 status.backup.lastSnapshot.map({ $0.takenAt >= since }) == true, standing.snapshots.count <= 2,
                 // The turn may have restarted a member with the new quota.
-                status.conditions.contains(where: { $0.type == "Ready" && $0.status == .true })
+                status.conditions.has(.ready, .true)
             else { continue }
             self.note("the cluster has reached its spec")
             await self.machine.setBusy(false)

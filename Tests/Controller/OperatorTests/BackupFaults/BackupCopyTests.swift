@@ -8,6 +8,7 @@ import Synchronization
 import TestSupport
 import Testing
 
+@testable import BackupPlanning
 @testable import ClusterState
 @testable import Planning
 @testable import WALArchive

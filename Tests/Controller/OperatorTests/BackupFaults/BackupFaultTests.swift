@@ -1,3 +1,4 @@
+@testable import BackupPlanning
 @testable import Planning
 @testable import ClusterState
 import Domain

@@ -9,6 +9,7 @@ import Store
 import TestSupport
 import WALArchive
 
+@testable import BackupPlanning
 @testable import ClusterState
 @testable import Operator
 @testable import Planning

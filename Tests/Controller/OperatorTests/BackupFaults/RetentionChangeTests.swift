@@ -5,6 +5,7 @@ import Resources
 import TestSupport
 import Testing
 
+@testable import BackupPlanning
 @testable import ClusterState
 @testable import Planning
 
@@ -141,7 +142,7 @@ struct RetentionChangeTests {
             #expect(row.keptBy == ["gracePeriod"] && row.keptUntil == world.status.backup.pendingRemovals.first?.deadline)
             #expect(world.trace.count { $0.contains("from {keepLast: 30} to {keepLast: 3}") } == 2, "one event for each store")
             try await Self.keep(30, in: world)
-            #expect(!world.status.conditions.contains { $0.type == PendingRemoval.condition })
+            #expect(!world.status.conditions.contains { $0.type == "BackupRemovalPending" })
 
             try await Self.keep(3, in: world)
             world.approvePendingRemovals()
@@ -150,7 +151,7 @@ struct RetentionChangeTests {
             world.approvePendingRemovals()
             try await world.run(for: .seconds(75))
             #expect(try Self.counts(world) == [2, 2])
-            #expect(!world.status.conditions.contains { $0.type == IgnoredRequest.condition })
+            #expect(!world.status.conditions.contains { $0.type == "RequestIgnored" })
 
             try await Self.keep(30, in: world)
             try await world.pass(hours: 1)
@@ -267,7 +268,7 @@ struct RetentionChangeTests {
             try world.store.write(".\(name).pin", [1])
             try await world.pass(hours: 1)
             #expect(try Self.counts(world) == [5, 5])
-            #expect(world.status.conditions.contains { $0.type == IgnoredRequest.condition })
+            #expect(world.status.conditions.contains { $0.type == "RequestIgnored" })
         }
     }
 
@@ -278,7 +279,7 @@ struct RetentionChangeTests {
             world.stored.cluster.metadata.annotations[PinRequest.pinAnnotation] = "\(oldest.name)x"
             for _ in 0..<2 { try await world.pass(hours: 1) }
             #expect(try Self.counts(world) == [6, 6])
-            #expect(world.status.conditions.contains { $0.type == IgnoredRequest.condition })
+            #expect(world.status.conditions.contains { $0.type == "RequestIgnored" })
             #expect(
                 world.status.blocked.contains { $0.action == PinRequest.blockedAction && $0.reason.contains("\(oldest.name)x") }
             )

@@ -11,6 +11,7 @@ import WriteAheadLog
 
 @testable import ClusterState
 @testable import Planning
+@testable import PlanningTestSupport
 
 /// The cluster that is backed up: one member with a real database and WAL, on a disk that never fails. It serves the part of
 /// etcd's API that the observer, snapshots and the archive of an external cluster use.

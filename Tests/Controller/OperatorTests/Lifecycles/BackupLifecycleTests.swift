@@ -7,6 +7,7 @@ import Resources
 import TestSupport
 import Testing
 
+@testable import BackupPlanning
 @testable import ClusterState
 @testable import Planning
 

@@ -7,6 +7,7 @@ import Testing
 @testable import ClusterState
 @testable import Codecs
 @testable import Planning
+@testable import PlanningTestSupport
 
 @Suite("Changes of spec.backup take effect at once")
 struct BackupSpecChangeTests {

@@ -140,7 +140,7 @@ extension Story {
 
     private func waitForCopy() async throws -> BackupCopyStatus {
         let cluster = try await self.wait(until: "the copy is up to date") {
-            $0.condition(BackupCopyStatus.condition)?.status == .true
+            $0.condition("BackupCopiesReady")?.status == .true
         }
         return try #require(cluster.status.backup.copies.first)
     }

@@ -6,7 +6,7 @@ extension Story {
     /// The requests of earlier steps are still on the cluster, and are not reported. A drill with a misspelt one is.
     func reportIgnoredRequests() async throws {
         let description = try await self.quorate("describe", "ec", Workspace.cluster)
-        try #require(!description.contains(IgnoredRequest.condition), "\(description)")
+        try #require(!description.contains("RequestIgnored"), "\(description)")
         let manifest = """
             apiVersion: quorate.dev/v1alpha1
             kind: EtcdDrill

@@ -153,7 +153,7 @@ extension Story {
         self.keepLast = 1
         try await self.apply()
         try await self.snapshot()
-        _ = try await self.wait(until: "the removal is announced") { $0.condition(PendingRemoval.condition)?.status == .true }
+        _ = try await self.wait(until: "the removal is announced") { $0.condition("BackupRemovalPending")?.status == .true }
         let plan = try await self.quorate("plan", Workspace.cluster)
         try #require(!before.isEmpty && before.allSatisfy { plan.contains($0) }, "\(plan)")
         try await self.quorate("backups", Workspace.cluster, "--apply-retention", exitCode: 3)

@@ -33,7 +33,7 @@ extension Story {
         secondSpec += "  standby: {store: {\(ownStore)}}\n"
         try await first.apply(firstSpec)
         try await second.apply(secondSpec)
-        try #require(try await second.wait(for: StandbyStatus.condition).status.members.isEmpty)
+        try #require(try await second.wait(for: "StandbyReady").status.members.isEmpty)
         try #require(try await second.run("restore", Workspace.cluster, "--approve", exitCode: 1).contains("--fenced"))
 
         try await self.switchOver(from: first, firstSpec, to: second)
@@ -54,7 +54,7 @@ extension Story {
 
     private func switchOver(from source: StorySite, _ spec: String, to standby: StorySite) async throws {
         try await source.apply(spec + "  hibernated: true\n")
-        try #require(try await source.wait(for: HibernationStatus.condition).status.members.allSatisfy { $0.pid == nil })
+        try #require(try await source.wait(for: "Hibernated").status.members.allSatisfy { $0.pid == nil })
         let report = try await self.promote(standby, flags: [])
         try #require(report.startRevision == report.revision, "\(report.summary)")
         try await self.checkData(through: self.clients.nextWrite())

@@ -1,3 +1,4 @@
+internal import BackupPlanning
 internal import Backups
 internal import ClusterState
 internal import EtcdWire
@@ -92,12 +93,6 @@ extension MembershipRules {
 }
 
 extension RuleContext {
-    /// Whether members respond, and none of them has a leader.
-    var isLeaderless: Bool {
-        let responses = self.view.members.compactMap(\.response)
-        return !responses.isEmpty && responses.allSatisfy { $0.leader == 0 }
-    }
-
     /// Why an external cluster is not known to serve, and what to do.
     var externalFailure: String {
         if self.isLeaderless {
@@ -121,34 +116,5 @@ extension RuleContext {
         }
         return "\(endpoint) belongs to cluster \(id), not to \(expected). Correct the endpoints or, if that cluster has "
             + "replaced this one, set spec.external.clusterID: \"\(id)\""
-    }
-
-    /// The command that restores an external cluster's backups: on a kubeadm host, or else into a snapshot file.
-    func externalRestoreCommand(for source: RestoreSource) -> String {
-        // These commands have no `--to-end`, because they replay the WAL archive by default.
-        var source = source
-        source.isEndOfArchive = false
-        // After a rollback, only the user knows which timeline has the data that they want.
-        let needsTimeline = !self.heldTimelines.isEmpty || self.hasUnrecordedAcceptance
-        let flags = EtcdRestore.targetFlags(of: source).map { " \($0)" }.joined()
-        let target = flags.isEmpty && needsTimeline && source.from == nil ? " --timeline TIMELINE" : flags
-        let (paths, from) = (self.input.paths, source.from ?? self.storePath)
-        var options = [("--from", from)]
-        let store = ([paths.backups] + paths.copies.map(\.store)).first { "\(from)/".hasPrefix("\($0.path)/") }
-        if case .s3(let bucket)? = store {
-            let access = [
-                ("--s3-endpoint", bucket.endpoint), ("--s3-cacert", bucket.caFile ?? ""),
-                ("--s3-credentials", bucket.credentialsFile ?? ""),
-            ]
-            options += access.filter { !$0.1.isEmpty }
-        }
-        if case .file(let path)? = paths.identity {
-            options.append(("--identity", path))
-        } else if self.spec.backup?.encryption != nil {
-            options.append(("--identity", "KEY_FILE"))
-        }
-        let words = options.map { "\($0) \(EtcdRestore.quoted($1))" }.joined(separator: " ")
-        if self.spec.external?.isKubeadm == true, store?.path == from { return "sudo quorate restore-host \(words)\(target)" }
-        return "quorate restore-files \(words)\(target) --snapshot-file restored.db"
     }
 }

@@ -1,3 +1,4 @@
+internal import BackupPlanning
 internal import Backups
 internal import ClusterState
 internal import EtcdWire
@@ -38,15 +39,6 @@ extension RuleContext {
         self.input.observed.external?.isProxied != true && self.view.listed.allSatisfy { $0.isHealthy && !$0.isLearner }
     }
 
-    /// How far an external cluster's current timeline is archived on the controller's host.
-    var archivedRevisions: SpooledLog? {
-        guard self.mode.archivesFromWatch, let archive = self.input.observed.archive else { return nil }
-        let local =
-            archive.spool
-            ?? SpooledLog(clusterID: archive.clusterID, position: archive.position, completeUntil: archive.completeUntil)
-        return local.clusterID == self.status.currentTimeline ? local : nil
-    }
-
     /// Whether the spool is full or cannot be written. Failed uploads alone do not stop it.
     private var hasSpoolingStopped: Bool {
         guard let archive = self.input.observed.archive, archive.failure != nil else { return false }
@@ -60,13 +52,5 @@ extension RuleContext {
             !self.hasSpoolingStopped
         else { return .max }
         return Int64(clamping: self.archivedRevisions?.position.index ?? 0)
-    }
-
-    /// The quota of a member of an external cluster: the one that it reports, or else the spec's. Nil if there is neither.
-    func externalQuota(of member: MemberView) -> Int64? {
-        let metrics = MemberMetrics.merged(
-            self.input.observed.metrics[member.name], status: member.response, declaredQuota: self.spec.external?.quota,
-            at: self.now)
-        return metrics?.quotaBytes.flatMap { Int64(exactly: $0) }
     }
 }

@@ -9,37 +9,6 @@ internal import Runtimes
 // others, without a process of ours. Nothing is changed before somebody approved it by the cluster's id, and until the first
 // old member left, all of it can be undone.
 
-extension DecisionInput {
-    var adoption: AdoptionStatus? { self.cluster.status.activeAdoption }
-
-    /// With what the old members of a cluster that is being adopted say of it, where none of ours leads.
-    var withAdopted: DecisionInput {
-        var input = self
-        let status = self.cluster.status
-        // The members that were last seen go on without this cluster.
-        if status.clusterID == nil, status.adoption?.withdrawnAt != nil { input.cluster.status.members = [] }
-        guard self.adoption != nil, self.observed.membership == nil, let membership = self.observed.adopted?.membership,
-            String(membership.clusterID, radix: 16) == status.clusterID
-        else { return input }
-        input.observed.membership = membership
-        input.observed.alarms = self.observed.alarms ?? self.observed.adopted?.alarms
-        return input
-    }
-}
-
-extension MemberView {
-    /// Takes over what an old member of an adopted cluster answered.
-    /// - Parameter adoption: Nil where none is under way.
-    mutating func follow(_ adoption: AdoptionStatus?, _ seen: AdoptedMember?) {
-        let id = self.entry.map { String($0.id, radix: 16) } ?? self.previous?.id
-        guard let former = adoption?.members.first(where: { $0.id == id }), former.removedAt == nil else { return }
-        self.isAdopted = true
-        self.adopted = seen
-        // At an address such as localhost another member may answer.
-        if let status = seen?.status, String(status.header.memberID, radix: 16) == former.id { self.response = status }
-    }
-}
-
 extension ClusterView {
     /// Old members of a cluster that is being adopted, and voters of ours.
     var adopted: [MemberView] { self.listed.filter(\.isAdopted) }

@@ -3,11 +3,6 @@ internal import ClusterState
 internal import Platform
 internal import Resources
 
-extension DecisionBuilder {
-    /// The entry of `status.blocked` while both sites may accept writes.
-    static let splitBrainAction = "Standby"
-}
-
 extension MembershipRules {
     /// How long stopped members wait for the other site's store. An outage there must not keep this site down.
     private static var sourceTimeout: Duration { .seconds(15) }

@@ -2,7 +2,6 @@ internal import ClusterState
 internal import EtcdWire
 internal import Platform
 internal import Resources
-internal import Runtimes
 
 extension MaintenanceRules {
     // MARK: Compaction

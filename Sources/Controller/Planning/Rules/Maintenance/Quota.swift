@@ -1,4 +1,3 @@
-internal import Backups
 internal import ClusterState
 internal import EtcdWire
 internal import Platform
@@ -22,41 +21,6 @@ extension MaintenanceRules {
 }
 
 extension RuleContext {
-    /// The quota that members get: the spec's or, while their databases would not fit into that, the one that they have.
-    var quota: Int64 {
-        let wanted = self.spec.storage.quota
-        guard let present = self.presentQuota, wanted < present else { return wanted }
-        return self.hasUnknownSize || wanted < self.leastQuota ? present : wanted
-    }
-
-    /// The quota that a member runs with. Nil for a member of an external cluster whose quota is unknown.
-    func runningQuota(of member: MemberView) -> Int64? {
-        self.mode.runsMembers ? member.process?.tuning?.quota ?? self.quota : self.externalQuota(of: member)
-    }
-
-    /// Whether there is data that was not seen yet, as when a deleted cluster comes back.
-    private var hasUnknownSize: Bool {
-        self.view.members.contains { $0.process?.data == .present && ($0.response?.dbSize ?? $0.previous?.dbSize ?? 0) == 0 }
-    }
-
-    /// The highest that a member runs with, or last did. What is being restored gets one that it fits into.
-    fileprivate var presentQuota: Int64? {
-        let tunings = self.view.members.compactMap { $0.process?.tuning ?? $0.process?.lastTuning }
-        return tunings.map(\.quota).max() ?? (self.restoredSize == nil ? nil : self.leastQuota)
-    }
-
-    private var leastQuota: Int64 {
-        let sizes = self.view.members.compactMap { $0.response?.dbSize ?? $0.previous?.dbSize }
-        return StorageSpec.leastQuota(forDatabaseOf: (sizes + [self.restoredSize ?? 0]).max() ?? 0)
-    }
-
-    /// The size of the database that is being restored.
-    private var restoredSize: Int64? {
-        guard let restoration = self.restoration else { return nil }
-        let listed = self.input.observed.snapshots?.snapshots.first { $0.uri == restoration.snapshot?.uri }
-        return restoration.sizeBytes > 0 ? restoration.sizeBytes : listed?.sizeBytes
-    }
-
     /// Whether a restored member's file is too large for the spec's quota, and a defragmentation may change that. The first one
     /// is tried whatever `dbSizeInUse` says, which may be stale.
     func mayShrinkToQuota(_ member: MemberView) -> Bool {

@@ -1,4 +1,3 @@
-internal import ClusterState
 internal import Resources
 
 extension MaintenanceRules {

@@ -1,9 +1,9 @@
+internal import BackupPlanning
 internal import Backups
 internal import ClusterState
 internal import EtcdWire
 internal import Platform
 internal import Resources
-internal import Runtimes
 
 // Recovery from a NOSPACE alarm. Each turn takes the least destructive step that can still help:
 //
@@ -84,7 +84,7 @@ extension MaintenanceRules {
 
     /// When the alarm was first seen.
     private var alarmSince: Timestamp {
-        let condition = self.cluster.status.conditions.first { $0.type == "AlarmsActive" && $0.status == .true }
+        let condition = self.cluster.status.conditions.first { $0.kind == .alarmsActive && $0.status == .true }
         return min(condition?.lastTransitionTime ?? self.now, self.now)
     }
 

@@ -1,3 +1,4 @@
+internal import BackupPlanning
 internal import ClusterState
 internal import Domain
 internal import EtcdWire

@@ -1,5 +1,4 @@
 internal import ClusterState
-internal import Domain
 internal import Platform
 internal import Resources
 internal import Runtimes

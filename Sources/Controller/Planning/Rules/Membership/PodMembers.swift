@@ -75,8 +75,6 @@ extension MembershipRules {
 }
 
 extension RuleContext {
-    var runtime: RuntimeCapabilities { self.spec.runtime.kind.capabilities }
-
     /// Whether something else has the name that a new member was to get.
     func isTaken(_ name: String) -> Bool {
         self.runtime.needsFreshNames && self.view[name] == nil && self.input.observed.takenNames.contains(name)

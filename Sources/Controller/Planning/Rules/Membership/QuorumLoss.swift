@@ -166,7 +166,7 @@ extension RuleContext {
     }
 
     var lostSince: Timestamp {
-        let condition = self.input.cluster.status.conditions.first { $0.type == "Quorate" }
+        let condition = self.input.cluster.status.conditions[.quorate]
         if let condition, condition.status == .false { return condition.lastTransitionTime }
         return self.now
     }

@@ -47,11 +47,6 @@ extension MembershipRules {
 }
 
 extension RuleContext {
-    /// Among a member's errors while its machine or pod does not answer.
-    func unreachable(_ host: String) -> String {
-        self.runtime.choosesNodes ? "its pod does not respond" : "its host \(host) does not respond"
-    }
-
     /// Where members are, for a sentence about several.
     var whereabouts: String { "\(self.runtime.hostNoun)s" }
 }

@@ -37,7 +37,7 @@ extension Conditions {
         let age = self.builder.spec.recovery.keepRemoved
         let rule = age.map { "spec.recovery.keepRemoved deletes it after \($0.textInDays)" }
         return self.make(
-            "RemovedDataKept", .true, "TakesMuch",
+            .removedDataKept, .true, "TakesMuch",
             "Data that was moved aside takes \(removed.bytes >> 20) MiB in removed/, next to "
                 + "\(removed.liveBytes >> 20) MiB of live data. "
                 + "\(rule ?? "spec.recovery.keepRemoved: 7d would delete older data").")

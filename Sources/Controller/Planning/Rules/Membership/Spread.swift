@@ -30,9 +30,9 @@ extension MembershipRules {
     /// Warns once when a concentration appears. The condition lasts as long as it does.
     mutating func reportSpread() {
         guard let first = self.concentrations.first,
-            !self.cluster.status.conditions.contains(where: { $0.type == "QuorumAtRisk" })
+            self.cluster.status.conditions[.quorumAtRisk] == nil
         else { return }
-        self.event("QuorumAtRisk", "\(first.description).", .warning)
+        self.event(ConditionKind.quorumAtRisk.rawValue, "\(first.description).", .warning)
     }
 }
 
@@ -127,6 +127,6 @@ extension Conditions {
                 "A member will be moved. To see when: \(builder.cluster.howTo(.readPlan))"
             }
         let reason = first.domain == .zone ? "QuorumInOneZone" : "QuorumOnOneNode"
-        return self.make("QuorumAtRisk", .true, reason, "\(first.description). \(next)")
+        return self.make(.quorumAtRisk, .true, reason, "\(first.description). \(next)")
     }
 }

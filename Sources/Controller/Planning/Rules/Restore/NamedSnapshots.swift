@@ -1,6 +1,5 @@
 internal import Backups
 internal import ClusterState
-internal import Domain
 internal import Platform
 internal import Resources
 

@@ -1,3 +1,4 @@
+internal import BackupPlanning
 internal import Backups
 internal import ClusterState
 internal import Domain
@@ -145,11 +146,6 @@ extension RuleContext {
         }
     }
 
-    /// The restore that has begun, whether it goes on or has failed.
-    var restoration: Restoration? {
-        if case .restore(let restoration)? = self.operation?.change { restoration } else { nil }
-    }
-
     /// The id of the cluster that a restore would replace. While one is under way, the cluster that that one replaces.
     var replacedClusterID: String? { self.status.clusterID ?? self.restoration?.replacedClusterID }
 
@@ -204,11 +200,18 @@ extension RuleContext {
         return "; \(other.uri) may belong to another cluster: name it to restore it anyway"
     }
 
-    /// How the user names the source of a restore.
-    var fromOption: String { self.cluster.isOperatedWithKubectl ? "spec.from:" : "--from" }
-
-    var unreadableStore: String {
-        "the backup store cannot be read: \(self.input.observed.backupFailure ?? "none is configured")\(self.copyRemedy)"
+    /// Names the copies that have, or may have, more than a restore of the latest point: sentences after a space, or nothing.
+    func copiesNote(on choice: RestoreChoice) -> String {
+        let (question, observed) = (choice.question, self.input.observed)
+        guard question.includesLaterWrites, question.target == .latest else { return "" }
+        let unread = observed.copies.filter {
+            $0.snapshots == nil || $0.archives.failure != nil || !observed.archives.isCurrent
+        }
+        let note = unread.map { " The copy \($0.name) could not be compared, and may have later writes." }.joined()
+        guard observed.archives.isCurrent, let ahead = self.copyAhead(of: question.snapshots) else { return note }
+        let survivors = choice.resolved.usesSurvivors ? ", though the surviving members may have those writes too" : ""
+        return "\(note) The copy \(ahead.location.name) goes further than the backup store, to \(ahead.time)\(survivors). "
+            + "To restore it, use \(self.fromOption) \(ahead.location.store.path)."
     }
 }
 

@@ -1,8 +1,8 @@
-public import Backups
+internal import Backups
 internal import ClusterState
 internal import Domain
 internal import Platform
-public import Resources
+internal import Resources
 
 // The plan and the report of a restore. Both are made from the same values, so they agree.
 
@@ -145,15 +145,5 @@ extension Restoration {
         let earlier = isEarlier ? " That also goes for any between this point and the last restore." : ""
         let lost = "Writes after that revision \(restored == nil ? "will be" : "are") lost\(known ?? "")."
         return "\(point)\(undone). \(lost)\(earlier)\(omitted)"
-    }
-}
-
-extension SnapshotManifest {
-    /// The manifest as resources carry it.
-    public var artifact: SnapshotArtifact {
-        SnapshotArtifact(
-            uri: self.uri, sizeBytes: self.sizeBytes, sha256: self.sha256, revision: self.contents.revision,
-            raftIndex: self.contents.raftIndex, raftTerm: self.contents.raftTerm, clusterID: self.labels.clusterID,
-            takenAt: self.labels.takenAt, member: self.labels.member)
     }
 }

@@ -1,7 +1,8 @@
-internal import Backups
+internal import BackupPlanning
 internal import ClusterState
 internal import Platform
 internal import Resources
+internal import Runtimes
 
 /// An order counts once, and has an end. What cannot be done now is refused: were it to wait for better times, it would be
 /// done when nobody expects it, and a restore would bring old data back over new.
@@ -168,16 +169,21 @@ extension RestoreRules {
             self.write(other, .succeeded, "Duplicate of \(restore.metadata.name), which has completed.")
         }
     }
-}
 
-extension RuleContext {
-    /// Begins the advice for a request that was refused during a pause.
-    var afterResume: String { "After \(self.cluster.isOperatedWithKubectl ? "you " : "")\(self.cluster.howTo(.resume))" }
+    // MARK: Requests that have already run
 
-    /// The restores that are not over, as this turn leaves them.
-    var openRestores: [EtcdRestore] {
-        self.input.requests.restores.map { restore in
-            self.restoreWrites.first { $0.metadata.name == restore.metadata.name } ?? restore
-        }.filter { !$0.isOver }
+    /// Adds to the status what the members' directories record.
+    mutating func followRestoreHistory() {
+        var known = self.view.members.flatMap { $0.process?.completedRestores ?? [] }
+        // Earlier versions kept no history.
+        if self.status.completedRestores.isEmpty, self.status.lastRestore?.name == "", let source = self.spec.bootstrap?.restore
+        {
+            known.append(self.fingerprint(of: source, named: ""))
+        }
+        self.state.completedRestores = RestoreHistory(known, self.status.completedRestores).fingerprints
+    }
+
+    mutating func recordRestore(_ fingerprint: String) {
+        self.state.completedRestores = RestoreHistory(self.status.completedRestores, [fingerprint]).fingerprints
     }
 }

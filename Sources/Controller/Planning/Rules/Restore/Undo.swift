@@ -48,9 +48,6 @@ extension RuleContext {
         return restores.max { $0.movedAt < $1.movedAt }?.label
     }
 
-    /// The label of what is moved aside for `spec.bootstrap.restore`.
-    static var bootstrapLabel: String { "restore" }
-
     /// What else members' data is moved aside for. See `clearPlace`, and the runtime.
     private static var otherLabels: Set<String> { ["leftover", "unwanted", "removed", "broken-restore", "unknown", "deleted"] }
 
@@ -77,9 +74,4 @@ extension RuleContext {
             " Data moved aside on \(silent.joined(separator: ", ")) cannot be read: the host does not respond, or "
             + "its agent is too old."
     }
-}
-
-extension LastRestore {
-    /// The label of the data that it moved aside.
-    var label: String { self.movedAsideAs ?? (self.name.isEmpty ? DecisionBuilder.bootstrapLabel : self.name) }
 }

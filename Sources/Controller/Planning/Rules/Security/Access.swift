@@ -16,7 +16,7 @@ extension SecurityRules {
         return self.wait("\(member) responds, but the controller cannot read its status: \(refusal.message).", for: .seconds(1))
     }
 
-    private func remedy(for refusal: Refusal) -> String {
+    private func remedy(for refusal: MemberRefusal) -> String {
         switch refusal {
         case .certificates:
             self.certificateProblem?.message ?? "both sides accept each other's certificates from spec.tls"
@@ -34,7 +34,7 @@ extension RuleContext {
     }
 
     /// Why it cannot be seen whether there is a quorum: so many members refuse the controller that there may well be one.
-    var withheld: (member: String, refusal: Refusal)? {
+    var withheld: (member: String, refusal: MemberRefusal)? {
         if !self.view.isQuorate, let leader = self.view.leader, let message = self.input.observed.userRefusal {
             return (leader, .user(message))
         }

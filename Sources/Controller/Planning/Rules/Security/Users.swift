@@ -58,7 +58,7 @@ extension RuleContext {
     /// available before it got `spec.auth` stays so.
     var awaitsAuthentication: Bool {
         self.spec.auth != nil && !self.isAdopting && self.input.observed.isAuthEnabled != true
-            && !self.cluster.status.conditions.contains { $0.type == "Available" && $0.status == .true }
+            && !self.cluster.status.conditions.has(.available, .true)
     }
 
     /// What a restore means for those who log in afterwards: a sentence after a space, or nothing.

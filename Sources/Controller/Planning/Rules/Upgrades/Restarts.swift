@@ -92,9 +92,4 @@ extension RuleContext {
         guard process.pid != nil, !self.runsOtherEngine(member) else { return false }
         return process.installed?.isOther(than: member.response?.version)
     }
-
-    /// Whether a person ordered to restart the member, and it still runs as it did then.
-    func isRestartRequested(_ member: MemberView) -> Bool {
-        self.status.restart?.waiting[member.name] != nil
-    }
 }

@@ -1,0 +1,17 @@
+package import Resources
+
+/// The rules for certificates, CAs and authentication.
+package typealias SecurityRules = RuleContext<SecurityState>
+
+/// What ``SecurityRules`` may change.
+package struct SecurityState: AreaState {
+    package var tls: TLSStatus?
+
+    package init(_ all: PlanningState) {
+        self.tls = all.status.tls
+    }
+
+    package func store(in all: inout PlanningState) {
+        all.status.tls = self.tls
+    }
+}

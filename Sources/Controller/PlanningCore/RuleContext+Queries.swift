@@ -1,0 +1,58 @@
+internal import ClusterState
+internal import Detectors
+package import Domain
+internal import EtcdWire
+package import Resources
+internal import Runtimes
+
+extension RuleContext {
+    /// Whether members respond, and none of them has a leader.
+    package var isLeaderless: Bool {
+        let responses = self.view.members.compactMap(\.response)
+        return !responses.isEmpty && responses.allSatisfy { $0.leader == 0 }
+    }
+
+    package var runtime: RuntimeCapabilities { self.spec.runtime.kind.capabilities }
+
+    /// Among a member's errors while its machine or pod does not answer.
+    package func unreachable(_ host: String) -> String {
+        self.runtime.choosesNodes ? "its pod does not respond" : "its host \(host) does not respond"
+    }
+
+    /// Begins the advice for a request that was refused during a pause.
+    package var afterResume: String {
+        "After \(self.cluster.isOperatedWithKubectl ? "you " : "")\(self.cluster.howTo(.resume))"
+    }
+
+    /// The restores that are not over, as this turn leaves them.
+    package var openRestores: [EtcdRestore] {
+        self.input.requests.restores.map { restore in
+            self.restoreWrites.first { $0.metadata.name == restore.metadata.name } ?? restore
+        }.filter { !$0.isOver }
+    }
+
+    /// Whether a person ordered to restart the member, and it still runs as it did then.
+    package func isRestartRequested(_ member: MemberView) -> Bool {
+        self.status.restart?.waiting[member.name] != nil
+    }
+
+    package static var lostData: String { "its data directory is lost" }
+
+    /// Whether a voter that is in step has its data on a disk.
+    package var hasCopy: Bool { self.view.voters.contains { $0.isHealthy && ($0.isAdopted || $0.process?.data == .present) } }
+
+    /// Voters whose data differs from that of a majority. Until a new controller has compared it, they are those of the status.
+    package var differing: [MemberView] {
+        if self.operation?.type == .restore { return [] }
+        return switch self.memory.data.proven {
+        case .same?, .split?: []
+        case .differ(let ids)?: self.view.voters.filter { $0.id.map(ids.contains) ?? false }
+        case nil: self.view.voters.filter(\.wasDiffering)
+        }
+    }
+}
+
+extension DecisionBuilder {
+    /// The entry of `status.blocked` while both sites may accept writes.
+    package static let splitBrainAction = "Standby"
+}

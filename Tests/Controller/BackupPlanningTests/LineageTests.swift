@@ -1,0 +1,73 @@
+@testable import BackupPlanning
+@testable import ClusterModel
+import Backups
+import Domain
+import Platform
+import Resources
+import Testing
+
+@testable import ClusterState
+@testable import Planning
+@testable import PlanningTestSupport
+
+@Suite("Retention by lineage")
+struct LineageTests {
+    /// A snapshot that another cluster took, and that the cluster of a ``Play`` has inherited.
+    private static func snapshot(_ name: String, uid: String, id: String, ancestors: [String] = []) -> SnapshotManifest {
+        var labels = SnapshotLabels(cluster: "orders", uid: uid, clusterID: id, member: "m", takenAt: Timestamp(seconds: 1))
+        labels.ancestorClusterIDs = ancestors
+        labels.mark(as: "default/orders")
+        labels.mark(as: "0f3d")
+        return SnapshotManifest(
+            name: name, uri: "file:///\(name).snapshot", labels: labels, sizeBytes: 1, sha256: name,
+            contents: SnapshotContents(
+                revision: 1, compactRevision: 0, raftIndex: 1, raftTerm: 1, keys: 1, rows: 1, members: []),
+            previous: "")
+    }
+
+    @Test("A cluster continues the lineage of the data that it resumed on or was restored from, and no other")
+    func connected() {
+        var listing = SnapshotListing(
+            snapshots: [
+                Self.snapshot("a1", uid: "a", id: "1"), Self.snapshot("a2", uid: "a", id: "2"),
+                Self.snapshot("b3", uid: "b", id: "3", ancestors: ["2"]), Self.snapshot("c4", uid: "c", id: "4"),
+            ], damaged: [:])
+        var lost = Self.snapshot("d5", uid: "d", id: "5")
+        lost.labels.mark(as: "d")
+        listing.others = [lost]
+        var cluster = Play { $0.backup = BackupSpec() }.cluster
+        func predecessors() -> [String] { SnapshotLineage(cluster, cluster.status, listing).predecessors.map(\.name) }
+        cluster.status.clusterID = "3"
+        #expect(predecessors() == ["c4"])
+        cluster.status.clusterID = "9"
+        #expect(predecessors() == ["a1", "a2", "b3", "c4"])
+        cluster.status.lastRestore = LastRestore(name: "", startRevision: 1)
+        cluster.status.lastRestore?.sourceClusterID = "1"
+        #expect(predecessors() == ["b3", "c4"])
+        #expect(SnapshotLineage(cluster, cluster.status, listing).ancestorClusterIDs == ["1", "2"])
+        cluster.spec.backup?.supersedes = "d"
+        #expect(predecessors() == ["d5", "b3", "c4"])
+    }
+
+    @Test("A cluster that started empty warns of a predecessor's snapshots, and removes them only on request")
+    func startedEmpty() {
+        var play = Play(replicas: 1) { spec in
+            spec.backup = BackupSpec()
+            spec.backup?.schedule = "* * * * *"
+            spec.backup?.retention = Retention(keepLast: 1, hourly: 0, daily: 0, weekly: 0)
+        }
+        play.model.snapshots = [Self.snapshot("precious", uid: "a", id: "aa")]
+        play.cluster.metadata.annotations[BackupRemovalRequest.annotation] = "another aa"
+        play.step(for: .seconds(300))
+        #expect(play.actions.contains { !$0.removedSnapshots.isEmpty } && play.model.snapshots.first?.name == "precious")
+        #expect(play.events.filter { $0.reason == "PredecessorBackups" }.count == 1)
+        #expect(BackupAccount.report(play.input).snapshots.first?.keptBy == [BackupRow.predecessor])
+
+        let shown = BackupAccount.report(play.input).snapshots.prefix(1)
+        let request = BackupRemovalRequest.text(for: play.cluster.metadata, removing: Array(shown))
+        play.cluster.metadata.annotations[BackupRemovalRequest.annotation] = request
+        play.step(for: .seconds(30))
+        #expect(!play.model.snapshots.isEmpty && play.model.snapshots.first?.name != "precious")
+        #expect(!play.status.conditions.contains { $0.type == "PredecessorBackups" })
+    }
+}

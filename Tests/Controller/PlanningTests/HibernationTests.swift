@@ -1,0 +1,367 @@
+import Backups
+import Domain
+import Platform
+import Resources
+import Runtimes
+import Testing
+import WALArchive
+
+@testable import BackupPlanning
+@testable import ClusterModel
+@testable import ClusterState
+@testable import Planning
+@testable import PlanningTestSupport
+
+@Suite struct HibernationTests {
+    private func play(isStandby: Bool = false) -> Play {
+        var play = Play {
+            $0.backup = BackupSpec()
+            $0.backup?.archive = ArchiveSpec()
+            $0.backup?.schedule = "* * * * *"
+            $0.recovery.quorumLossMode = .automatic
+        }
+        play.sites = ModelSites()
+        play.model.trustsSources = true
+        if isStandby { play.nameOtherSite() }
+        play.step(for: .seconds(20))
+        return play
+    }
+
+    private func hibernated() -> Play {
+        var play = self.play()
+        play.cluster.spec.hibernated = true
+        play.expect { $0.status.phase == .hibernated }
+        play.actions = []
+        play.events = []
+        return play
+    }
+
+    @Test func aHibernatedClusterIsLeftAloneAndWakesOnItsData() {
+        var play = self.hibernated()
+        let id = play.status.clusterID
+        play.memory = ClusterMemory()
+        play.step(for: .seconds(420))
+        #expect(play.actions.isEmpty && play.events.isEmpty && play.requests.restores.isEmpty)
+        #expect(play.cluster.troubles(at: play.now) == [])
+        #expect(play.holds("Hibernated") && play.holds("Ready") && play.status.hibernation?.raftIndex == 42)
+        #expect(RetentionPause(play.cluster, play.status, play.input.observed) == .dormant)
+        play.cluster.spec.hibernated = false
+        play.expect { waking in
+            let reasons = waking.status.conditions.map(\.reason)
+            #expect(!reasons.contains("QuorumLost"))
+            return waking.isSettled
+        }
+        #expect(play.status.clusterID == id && play.status.hibernation == nil && !play.actionNames.contains("Retire"))
+    }
+
+    @Test func aStoreThatLosesTheLastWriteIsReported() {
+        var play = self.hibernated()
+        play.sites?.obstacle = "it no longer has entry 42"
+        play.expect { $0.status.blocked.contains { $0.action == "Hibernate" } }
+        #expect(!play.holds("Hibernated") && play.status.hibernation?.step == .archiving)
+        play.sites?.obstacle = nil
+        play.expect { $0.holds("Hibernated") }
+    }
+
+    @Test func anIncompleteArchiveIsReportedAndDoesNotPreventWaking() {
+        var play = self.play()
+        play.sites?.obstacle = "the store is down"
+        play.cluster.spec.hibernated = true
+        play.expect { $0.status.hibernation?.step == .archiving }
+        play.now = play.now + .seconds(180)
+        play.step()
+        #expect(!play.holds("Hibernated") && play.holds("Stalled"))
+        play.cluster.spec.hibernated = false
+        play.expect { $0.isSettled }
+    }
+
+    @Test(arguments: [false, true]) func noMemberStartsUntilBothStoresRespond(isOtherSite: Bool) {
+        var play = self.hibernated()
+        play.nameOtherSite()
+        if isOtherSite { play.sites?.source.failure = "timeout" } else { play.sites?.obstacle = "timeout" }
+        play.cluster.spec.hibernated = false
+        play.step(for: .seconds(90))
+        #expect(play.actions.isEmpty && play.holds("Stalled"))
+        play.sites = ModelSites()
+        play.expect { $0.isSettled }
+    }
+
+    @Test(arguments: [false, true]) func aLostSiteDoesNotReturnAfterAPromotion(keepsData: Bool) throws {
+        var play = self.play()
+        try play.runOtherSite(from: play.status.clusterID ?? "")
+        play.loseSite(keepsData: keepsData)
+        play.expect { $0.status.blocked.contains { $0.action == (keepsData ? "Start" : "Restore") } }
+        play.step(for: .seconds(20))
+        #expect(play.actions.isEmpty && play.requests.restores.isEmpty && play.reportsSplitBrain)
+        play.cluster.spec.hibernated = true
+        play.expect { $0.status.standby != nil }
+    }
+
+    @Test(arguments: [false, true]) func anUnreadableSiteHoldsUpOnlyARestore(keepsData: Bool) {
+        var play = self.play()
+        play.nameOtherSite()
+        play.sites?.source.failure = "timeout"
+        play.loseSite(keepsData: keepsData)
+        play.step(for: .seconds(30))
+        #expect(play.isSettled == keepsData && play.requests.restores.isEmpty)
+        play.sites?.source.failure = nil
+        play.expect { $0.isSettled }
+    }
+
+    @Test(arguments: [false, true]) func twoBranchesAreReportedUntilOneStops(isGivenUp: Bool) throws {
+        var play = self.play()
+        try play.runOtherSite(from: "a")
+        play.step()
+        #expect(play.reportsSplitBrain && play.holds("Available"))
+        if isGivenUp {
+            play.cluster.spec.hibernated = true
+            play.expect { $0.status.phase == .hibernated }
+            play.cluster.spec.hibernated = false
+            play.expect { $0.status.blocked.contains { $0.action == "Wake" } }
+            try play.runOtherSite(from: "a")
+        }
+        play.step(for: .seconds(isGivenUp ? 10 : 320))
+        #expect(!play.reportsSplitBrain && play.status.phase == (isGivenUp ? .standby : .running))
+    }
+
+    @Test func aSupersededClusterStartsOnlyByARestore() throws {
+        var play = self.hibernated()
+        var snapshot = try #require(play.model.snapshots.last)
+        snapshot.labels.ancestorClusterIDs = [snapshot.labels.clusterID]
+        snapshot.labels.clusterID = "b"
+        play.sites?.source.snapshots = [snapshot]
+        play.nameOtherSite()
+        play.cluster.spec.hibernated = false
+        play.step(for: .seconds(10))
+        play.cluster.spec.standby = nil
+        play.step(for: .seconds(90))
+        #expect(play.actions.isEmpty && play.status.phase == .standby)
+
+        play.nameOtherSite()
+        play.hibernateSource(at: 7)
+        play.slowJobs = [.restore]
+        play.promote()
+        play.step(for: .seconds(5))
+        #expect(play.actionNames == ["ResolveTarget"])
+        play.slowJobs = []
+        play.finishJob(.restore)
+        play.expect { $0.isSettled && $0.status.standby == nil }
+    }
+
+    @Test func aPromotionIsLosslessOnlyIfItsOwnStoreWasRead() {
+        var play = self.play(isStandby: true)
+        play.hibernateSource(at: 7)
+        play.promote()
+        var resolved = ResolvedTarget(revision: 5, snapshot: nil, meaning: "")
+        resolved.clusterID = "b"
+        resolved.lastEntry = 7
+        let choice = RestoreChoice(
+            question: TargetQuery(asker: "", target: .latest, snapshots: [], clusterID: ""), resolved: resolved)
+        var (unlisted, stale, damaged) = (play.input, play.input, play.input)
+        unlisted.observed.snapshots = nil
+        stale.observed.storeTrouble = BackupStoreProblem(BackupError(.unavailable, "timeout"))
+        damaged.observed.snapshots?.damaged = ["a.manifest.json": "truncated"]
+        let results = [play.input, unlisted, stale, damaged].map {
+            DecisionBuilder($0).isLossless(choice, for: play.requests.restores.first)
+        }
+        #expect(results == [true, false, false, false])
+    }
+
+    @Test func noEditPromotesAStandby() {
+        var play = self.play(isStandby: true)
+        play.cluster.spec.standby = nil
+        play.cluster.spec.bootstrap = BootstrapSpec()
+        play.cluster.spec.bootstrap?.mode = .auto
+        play.step(for: .seconds(90))
+        #expect(play.actions.isEmpty && play.status.backup.findings.map(\.reason) == ["NoSource"])
+    }
+
+    @Test func aSilentSourceIsBehindAndMustBeFenced() {
+        var play = self.play(isStandby: true)
+        let time = play.now - .seconds(3600)
+        play.sites?.source.time = time
+        play.promote()
+        play.expect { $0.requests.restores.isEmpty }
+        #expect(play.actions.isEmpty && play.status.backup.findings.map(\.reason) == ["SourceBehind"])
+        play.promote(isFenced: true)
+        play.expect { $0.isSettled }
+    }
+
+    @Test func aPromotionWaitsForTheSourcesCurrentState() {
+        var play = self.play(isStandby: true)
+        let time = play.now - .seconds(3)
+        play.hibernateSource(at: 7)
+        play.sites?.stuckSince = time
+        play.promote()
+        play.step(for: .seconds(1))
+        #expect(play.actions.isEmpty)
+        play.sites?.stuckSince = nil
+        play.expect { $0.isSettled }
+    }
+
+    @Test func aPlanDoesNotOutlastTheHibernationThatItSaw() throws {
+        var play = self.play(isStandby: true)
+        play.hibernateSource(at: 7)
+        play.promote(isApproved: false)
+        play.expect { $0.requests.restores.first?.status.phase == .awaitingApproval }
+        try #require(play.requests.restores.count == 1)
+        play.hibernateSource(at: 9)
+        play.requests.restores[0].spec.approved = true
+        #expect(play.step().restores.map(\.status.reason) == ["Outdated"])
+    }
+
+    @Test(arguments: [false, true]) func theSourceIsCheckedAgainBeforeTheFirstMemberStarts(hasWoken: Bool) {
+        var play = self.play(isStandby: true)
+        play.hibernateSource(at: 7)
+        play.promote()
+        play.expect { $0.status.operation?.type == .restore }
+        if hasWoken { play.sites?.source.record = nil } else { play.sites?.source.failure = "timeout" }
+        play.step(for: .seconds(10))
+        #expect(play.model.nodes.allSatisfy { $0.pid == nil } && play.requests.restores.isEmpty == hasWoken)
+        play.sites?.source.failure = nil
+        if hasWoken {
+            #expect(play.status.phase == .standby && play.status.operation == nil && play.holds("StandbyReady"))
+            #expect(play.model.nodes.isEmpty)
+            play.hibernateSource(at: 9)
+            play.promote(named: "again")
+        }
+        play.expect { $0.isSettled }
+    }
+
+    /// A standby with the plan of a fenced promotion, whose source has a snapshot at revision 630.
+    private func planned(_ change: (inout StoreHead) -> Void = { _ in }) throws -> Play {
+        var snapshot = try #require(self.play().model.snapshots.last)
+        snapshot.contents.revision = 630
+        var sites = ModelSites()
+        sites.source.snapshots = [snapshot]
+        change(&sites.source)
+        var play = self.play(isStandby: true)
+        play.sites = sites
+        play.promote(isApproved: false, isFenced: true)
+        play.expect { $0.requests.restores.first?.status.phase == .awaitingApproval }
+        try #require(play.requests.restores.count == 1)
+        return play
+    }
+
+    @Test func aFencedPromotionIncludesWhatArrivedSinceItsPlan() throws {
+        var play = try self.planned()
+        var snapshot = try #require(play.sites?.source.snapshots.last)
+        play.requests.restores[0].status.report?.artifact = snapshot.artifact
+        play.requests.restores[0].status.report?.revision = 640
+        play.requests.restores[0].spec.approved = true
+        let action = try #require(decide(play.input).action)
+        guard case .resolveTarget(let query) = action else {
+            Issue.record("unexpected action: \(action)")
+            return
+        }
+        #expect(query.target == .latest && query.plannedRevision == nil)
+        snapshot.uri += ".later"
+        for isSameTimeline in [true, false] {
+            if !isSameTimeline { snapshot.labels.clusterID = "c" }
+            let resolved = ResolvedTarget(revision: 656, snapshot: snapshot, meaning: "")
+            var input = play.input
+            input.memory.resolved["promote"] = TargetQueryResult(
+                question: action.id, resolution: .restorable(resolved), time: play.now)
+            let status = try #require(decide(input).restores.last).status
+            #expect(isSameTimeline ? status.report?.revision == 656 : status.reason == "Outdated")
+        }
+    }
+
+    @Test(arguments: [false, true]) func aPlanDoesNotOutlastTheSourcesTimeline(hasSnapshot: Bool) throws {
+        var play = try self.planned()
+        if hasSnapshot {
+            play.sites?.source.snapshots[0].labels.clusterID = "c"
+        } else {
+            play.sites?.source.newTimelineID = "c"
+        }
+        play.requests.restores[0].spec.approved = true
+        #expect(play.step().restores.map(\.status.reason) == ["Outdated"])
+    }
+
+    @Test func aPromotionSkipsTheRevisionsOfATimelineWithoutASnapshot() throws {
+        var play = try self.planned { $0.newTimelineID = "c" }
+        play.requests.restores[0].spec.approved = true
+        play.expect { $0.status.operation?.type == .restore }
+        #expect(play.status.operation?.details["highestRevision"] == "1000000630")
+    }
+
+    @Test func aPlanCountsTheSourcesRevisionsAndLacksNoIdentity() throws {
+        let play = try self.planned { $0.missingIdentities = ["a"] }
+        let report = try #require(play.requests.restores[0].status.report)
+        #expect(report.possiblyLost?.upperBound == 630 && !report.summary.contains("An identity"))
+    }
+
+    @Test func aClusterDoesNotWakeOnceTheOtherSiteArchives() {
+        var play = self.hibernated()
+        play.nameOtherSite()
+        play.sites?.source.newTimelineID = "b"
+        play.cluster.spec.hibernated = false
+        play.step(for: .seconds(10))
+        #expect(play.actions.isEmpty && play.holds("Stalled"))
+    }
+
+    @Test func theLastWriteIsWhatAMajorityHas() {
+        func end(_ logs: [UInt64: UInt64]..., voters: Int = 3) -> UInt64? {
+            let tails = logs.enumerated().map { ("m\($0.offset)", LogTail(ends: $0.element, commit: 5)) }
+            return LogTail.lastCommitted(in: Dictionary(uniqueKeysWithValues: tails), voters: voters)?.index
+        }
+        #expect(end([2: 12], voters: 1) == 12)
+        #expect(end([2: 12], [2: 11], [2: 9]) == 11)
+        // Leadership moved while the members stopped.
+        #expect(end([2: 12], [2: 10, 3: 11], [2: 10]) == 10)
+        #expect(end([2: 12], [2: 10, 3: 11], [2: 10, 3: 11]) == 11)
+        // A WAL that cannot be read matters only if it could complete a majority.
+        #expect(end([2: 12], [2: 12]) == 12)
+        #expect(end([2: 12], [2: 11]) == nil)
+        #expect(end([2: 12]) == nil)
+    }
+}
+
+extension Play {
+    fileprivate func holds(_ type: String) -> Bool { self.status.conditions.contains { $0.type == type && $0.status == .true } }
+
+    fileprivate mutating func expect(at location: SourceLocation = #_sourceLocation, _ isDone: (Play) -> Bool) {
+        let isReached = self.run(until: isDone)
+        #expect(isReached, "\(self.status.phase): \(self.status.blocked)", sourceLocation: location)
+    }
+
+    fileprivate var reportsSplitBrain: Bool {
+        self.status.reportedBackupFindings.contains { $0.reason == "SplitBrain" && $0.severity.isFailure }
+    }
+
+    fileprivate mutating func runOtherSite(from ancestor: String) throws {
+        var snapshot = try #require(self.model.snapshots.first)
+        snapshot.labels.ancestorClusterIDs = [ancestor]
+        snapshot.labels.clusterID = "b"
+        let time = self.now
+        self.sites?.source.snapshots = [snapshot]
+        self.sites?.source.time = time
+        self.nameOtherSite()
+    }
+
+    fileprivate mutating func loseSite(keepsData: Bool) {
+        for index in self.model.nodes.indices { self.model.nodes[index].pid = nil }
+        if !keepsData { self.model.nodes = [] }
+        self.cluster.spec.recovery.quorumLossWaitFor = .seconds(5)
+        self.memory = ClusterMemory()
+        self.actions = []
+    }
+
+    fileprivate mutating func nameOtherSite() {
+        self.cluster.spec.standby = StandbySpec()
+        self.cluster.spec.standby?.store.directory = DirectoryStoreSpec(path: "/other")
+    }
+
+    fileprivate mutating func hibernateSource(at index: UInt64) {
+        let record = HibernationRecord(clusterID: "b", raftIndex: index, since: self.now)
+        self.sites?.source.record = record
+    }
+
+    fileprivate mutating func promote(named name: String = "promote", isApproved: Bool = true, isFenced: Bool = false) {
+        var restore = EtcdRestore(metadata: ObjectMeta(name: name), spec: EtcdRestoreSpec(clusterRef: "orders"))
+        restore.metadata.creationTimestamp = self.now
+        restore.spec.approved = isApproved
+        restore.spec.source.isFenced = isFenced
+        self.requests.restores.append(restore)
+    }
+}
