@@ -132,8 +132,7 @@ extension ControllerClient {
     }
 
     package func backups(of cluster: String) async throws -> BackupReport {
-        let node = try Codec.node(await self.send(.GET, self.path(EtcdCluster.plural, cluster, "backups")))
-        return try Codec.read(node)
+        try Codec.read(await self.document(at: self.path(EtcdCluster.plural, cluster, "backups")))
     }
 
     /// What members of a cluster wrote, in whole lines.
@@ -168,7 +167,7 @@ extension ControllerClient {
     /// Has missing keys found, and written where that is approved.
     package func undelete(_ order: UndeleteRequest, in cluster: String, receive: (UndeleteEvent) throws -> Void) async throws {
         let path = self.path(EtcdCluster.plural, cluster, "undelete")
-        try await self.follow(.POST, path, body: order.json()) { line in
+        try await self.follow(path, body: order.json()) { line in
             try receive(Codec.read(Codec.node(line)))
             return true
         }

@@ -11,6 +11,7 @@ internal import NIOSSL
 internal import Platform
 internal import Rendering
 internal import Resources
+package import YAML
 
 /// Speaks with a controller over HTTP. Paths and answers are shaped as Kubernetes shapes its own.
 package struct ControllerClient: Sendable {
@@ -86,16 +87,17 @@ package struct ControllerClient: Sendable {
         }
     }
 
+    package func document(at path: String) async throws -> Node { try Codec.node(await self.send(.GET, path)) }
+
     /// A stream of JSON lines, until the controller ends it or `receive` returns false.
     package func watch(_ path: String, receive: ([UInt8]) async throws -> Bool) async throws {
-        try await self.follow(.GET, path, receive: receive)
+        try await self.follow(path, receive: receive)
     }
 
-    /// The same for any method. If the response to a POST breaks off, this returns normally: the caller must check for its
-    /// final event, and report what may have been done.
-    package func follow(
-        _ method: HTTPMethod, _ path: String, body: [UInt8]? = nil, receive: ([UInt8]) async throws -> Bool
-    ) async throws {
+    /// The same for a POST of `body`, if there is one. If its response breaks off, this returns normally: the caller must
+    /// check for its final event, and report what may have been done.
+    package func follow(_ path: String, body: [UInt8]? = nil, receive: ([UInt8]) async throws -> Bool) async throws {
+        let method: HTTPMethod = body == nil ? .GET : .POST
         // It lives as long as someone looks.
         try await self.exchange(method, path, body: body, type: "application/json", timeout: .hours(24 * 365)) { response in
             var lines = LineSplitter(limit: Self.maximumAnswer)

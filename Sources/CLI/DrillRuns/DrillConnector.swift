@@ -3,6 +3,7 @@ internal import Certificates
 internal import ClusterState
 internal import Domain
 package import EtcdAPI
+internal import EtcdClient
 package import Operator
 package import Platform
 package import Resources
@@ -24,7 +25,7 @@ package final class DrillConnector: EtcdConnector {
     private let pair = KeyPair()
 
     /// - Parameter authorities: Reads Secrets too. Only the controller has them.
-    package init(_ base: any EtcdConnector, authorities: (any CertificateReader)? = nil) {
+    package init(_ base: any EtcdConnector = GRPCConnector(), authorities: (any CertificateReader)? = nil) {
         self.base = base
         self.authorities = authorities
     }

@@ -6,7 +6,6 @@ internal import ClusterState
 package import ControllerService
 package import Domain
 package import Drills
-internal import EtcdClient
 internal import Operator
 package import Platform
 internal import Rendering
@@ -81,7 +80,7 @@ package enum DrillCopy {
         try await ControllerClient.with(ServerAddress(directory.socket)) { client in
             let stage = ControllerStage(
                 client: client, name: order.spec.clusterRef, clock: SystemClock(), disk: disk,
-                members: DrillConnector(GRPCConnector()), directory: directory)
+                members: DrillConnector(), directory: directory)
             return try await stage.run(
                 order.spec, isCopy: true, source: "The copy ran as local processes. \(source)", note: note)
         }

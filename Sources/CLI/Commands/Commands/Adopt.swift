@@ -1,14 +1,11 @@
 internal import APIClient
 internal import Adoption
 internal import ArgumentParser
-internal import ControllerService
 internal import Domain
 internal import EtcdAPI
-internal import EtcdClient
 internal import Platform
 internal import Rendering
 internal import Resources
-internal import Runtimes
 internal import YAML
 
 struct Adopt: ControllerCommand {
@@ -123,17 +120,6 @@ struct Adopt: ControllerCommand {
 
     func run(in context: Context) async throws {
         if self.finish { return try await self.finishAdoption(in: context) }
-        let connector = GRPCConnector()
-        do {
-            try await self.run(in: context, try await self.survey(connector, in: context))
-            await connector.close()
-        } catch {
-            await connector.close()
-            throw error
-        }
-    }
-
-    private func survey(_ connector: GRPCConnector, in context: Context) async throws(CommandError) -> AdoptionSurvey {
         let identity = try self.access.files.map { files throws(CommandError) in
             try ClientIdentity(files) { context.note("warning: \($0)\n") }
         }
@@ -142,19 +128,7 @@ struct Adopt: ControllerCommand {
             if credentials == nil { credentials = ClientCredentials(certificate: nil, key: nil, authorities: nil) }
             credentials?.user = login
         }
-        let shown = credentials
-        var place = RuntimeConfiguration(
-            name: self.name, dataDirectory: absolutePath("data/\(self.name)"), host: "127.0.0.1",
-            engine: EngineChoice(type: .etcd, version: "3.5", binaryDirectory: nil))
-        place.wantsClients = true
-        // Of processes that cannot be seen nothing is said.
-        let processes = (try? await ProcessRuntime().found(for: place)) ?? []
-        var survey = AdoptionSurvey(
-            connector: connector, credentials: shown,
-            metrics: { await HTTPMetricsReader().metrics(at: $0, as: shown).map { String(decoding: $0, as: UTF8.self) } },
-            processes: processes)
-        survey.http = HTTPMetricsReader()
-        return survey
+        try await AdoptionSurvey.with(cluster: self.name, as: credentials) { try await self.run(in: context, $0) }
     }
 
     private func finishAdoption(in context: Context) async throws {

@@ -1,6 +1,5 @@
 internal import APIClient
 internal import ArgumentParser
-internal import NIOHTTP1
 internal import Platform
 internal import Rendering
 internal import Resources
@@ -48,7 +47,7 @@ struct EventList {
         }
         let selector = PercentEncoding.component(tests.joined(separator: ","))
         let path = "/api/v1\(place)/events?fieldSelector=\(selector)"
-        var list = try Codec.node(await context.client.send(.GET, path))
+        var list = try await context.client.document(at: path)
         var items = self.items(of: list)
         if items.isEmpty, self.output == nil || self.output == .wide, !self.watches {
             return context.note("No events found; they are kept for an hour.\n")
@@ -70,7 +69,7 @@ struct EventList {
             }
             // The controller ended the stream: it may be going down, so do not ask again at once.
             try await context.clock.sleep(for: .seconds(1))
-            list = try Codec.node(await context.client.send(.GET, path))
+            list = try await context.client.document(at: path)
             items = self.items(of: list).filter { item in last.map { (item.time ?? $0) > $0 } ?? true }
             last = items.last?.time ?? last
             if !items.isEmpty { try self.show(items, isList: false, hasHead: false, in: context) }

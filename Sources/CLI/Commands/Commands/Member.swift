@@ -2,13 +2,9 @@ internal import ArgumentParser
 internal import Backups
 internal import Domain
 internal import Glibc
-internal import HTTPServer
 internal import MemberCore
 internal import Platform
 internal import Rendering
-#if QUORATE_PLANTED_BUGS
-    internal import EtcdWire
-#endif
 
 /// Runs one member of a cluster. Its flags are etcd's, which is why they are not the parser's.
 struct MemberCommand: AsyncParsableCommand {
@@ -46,10 +42,6 @@ struct MemberCommand: AsyncParsableCommand {
             let text = "etcd Version: \(level.server)\nQuorate: \(Version.number)\n"
             return Terminal.write(text, to: STDOUT_FILENO)
         }
-        #if QUORATE_PLANTED_BUGS
-            ProcessEnvironment.variable("PLANTED_BUG").flatMap { PlantedBug(rawValue: $0) }?.plant()
-        #endif
-        OpenFiles.raiseLimit()
         Terminal.writeFromBackground()
         try await runMember(self.settings(of: self.flags))
     }

@@ -2,7 +2,6 @@ internal import DrillRuns
 internal import APIClient
 internal import Domain
 internal import Drills
-internal import EtcdClient
 internal import Glibc
 internal import Platform
 internal import Rendering
@@ -18,7 +17,7 @@ extension DrillCommand {
         return try await ControllerClient.with(self.server.address()) { client in
             let stage = ControllerStage(
                 client: client, name: cluster.metadata.name, clock: SystemClock(), disk: RealDisk(),
-                members: DrillConnector(GRPCConnector()), directory: nil)
+                members: DrillConnector(), directory: nil)
             return try await RequestCancellation.untilSignal(
                 or: "the drill was interrupted; its changes to the cluster were undone"
             ) {

@@ -1,4 +1,6 @@
+package import Adoption
 package import ControlPlane
+package import EtcdAPI
 internal import ExternalBackups
 internal import ClusterState
 internal import ControllerService
@@ -11,6 +13,7 @@ package import Planning
 internal import Platform
 package import Rendering
 internal import Resources
+internal import Runtimes
 
 /// Reads the state of any running etcd cluster, without a controller. It changes nothing.
 package struct ClusterExaminer {
@@ -99,5 +102,30 @@ package struct ClusterExaminer {
         var host = ProtectionHost(name: ProcessEnvironment.hostName, time: SystemClock().now(), fingerprint: fingerprint)
         host.encryption = encryption
         return (host, observed.probes.count)
+    }
+}
+
+extension AdoptionSurvey {
+    /// Runs `body` with a survey of real members and of this host's processes, and closes its connections.
+    package static func with(
+        cluster name: String, as shown: ClientCredentials?, _ body: (Self) async throws -> Void
+    ) async throws {
+        let connector = GRPCConnector()
+        var place = RuntimeConfiguration(
+            name: name, dataDirectory: absolutePath("data/\(name)"), host: "127.0.0.1",
+            engine: EngineChoice(type: .etcd, version: "3.5", binaryDirectory: nil))
+        place.wantsClients = true
+        // Of processes that cannot be seen nothing is said.
+        let processes = (try? await ProcessRuntime().found(for: place)) ?? []
+        var survey = AdoptionSurvey(
+            connector: connector, credentials: shown,
+            metrics: { await HTTPMetricsReader().metrics(at: $0, as: shown).map { String(decoding: $0, as: UTF8.self) } },
+            processes: processes)
+        survey.http = HTTPMetricsReader()
+        do { try await body(survey) } catch {
+            await connector.close()
+            throw error
+        }
+        await connector.close()
     }
 }

@@ -1,7 +1,6 @@
 internal import APIClient
 internal import Domain
 internal import KubernetesStorage
-internal import NIOHTTP1
 internal import ObjectRecovery
 internal import OfflineBackups
 internal import Platform
@@ -68,7 +67,7 @@ extension ObjectSubcommand {
             try self.print(event, to: output)
             return true
         }
-        try await context.client.follow(.POST, path, body: ObjectJSON.encode(request), receive: receive)
+        try await context.client.follow(path, body: ObjectJSON.encode(request), receive: receive)
         try self.finish(last, plan, cluster: "\(context.client.namespace ?? "default")/\(cluster)")
     }
 
