@@ -50,7 +50,8 @@ extension Alert {
         Alert(
             "EtcdClusterMixed", Self.holds(.clusterIDMismatch, "true"), minutes: 1, .critical,
             "Members of another cluster respond at its addresses.",
-            advice: "Stop writing until you know which cluster these members belong to.", part: ConditionKind.clusterIDMismatch),
+            advice: "Stop writing until you know which cluster these members belong to.",
+            part: ConditionKind.clusterIDMismatch),
         Alert(
             "EtcdAlarm", Self.holds(.alarmsActive, "true") + Self.unless(.memberDiffers), minutes: 1, .critical,
             "A member raised an alarm: its database is full, or its data differs from the others'.",

@@ -1,5 +1,4 @@
 @testable import BackupPlanning
-@testable import Detectors
 import Backups
 import Domain
 import EtcdWire
@@ -16,7 +15,6 @@ import WriteAheadLog
 @testable import ClusterState
 @testable import Operator
 @testable import Planning
-@testable import PlanningCore
 @testable import PlanningTestSupport
 @testable import WALArchive
 
