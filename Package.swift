@@ -48,9 +48,11 @@ let sources: KeyValuePairs<String, [Module]> = [
             "NIOSSL"),
         Module(
             "Recovery",
-            "Backups Bolt Digests Domain EtcdWire KineTable KubernetesStorage Platform Store WALArchive WriteAheadLog YAML"),
+            "Backups Bolt Digests Domain EtcdFiles EtcdWire KineTable KubernetesStorage Platform Store WALArchive",
+            "WriteAheadLog YAML"),
         Module(
             "ExternalBackups", "Backups Codecs Digests KubernetesStorage Platform YAML", isCore ? "" : "Crypto CryptoExtras"),
+        Module("EtcdFiles", "Backups Bolt Digests Domain EtcdWire KineTable Platform Store WALArchive WriteAheadLog YAML"),
     ],
     "Runtimes": [
         Module("Runtimes", "Backups CPlatform Domain MemberConfig Platform")
@@ -64,8 +66,8 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("BackupHealth", "Backups ClusterState Domain Platform Resources"),
         Module(
             "Planning",
-            "BackupHealth BackupPlanning Backups ClusterModel ClusterState Detectors Domain EtcdWire PlanningCore Platform",
-            "Resources Runtimes"),
+            "BackupPlanning Backups ClusterModel ClusterState Detectors Domain EtcdWire PlanningCore Platform Resources",
+            "Runtimes"),
         Module(
             "ObjectRecovery",
             "Backups ClusterState Digests Domain EtcdAPI EtcdWire KubernetesStorage Platform Recovery Resources Runtimes",
@@ -80,26 +82,46 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("EmbeddedStore", "Bolt EtcdAPI EtcdWire Platform Store WriteAheadLog DequeModule"),
         Module(
             "Operator",
-            "BackupPlanning Backups ClusterState Codecs ControllerRuntime Domain EtcdAPI EtcdWire ExternalBackups",
-            "MemberAccess ObjectRecovery Planning Platform Recovery Resources Runtimes StateStore WALArchive WarmReplica",
-            "Logging"),
+            "AdmissionRules BackupAccess BackupJobs BackupPlanning Backups ClusterObservation ClusterState Codecs",
+            "ControllerRuntime EtcdAPI EtcdWire ExternalClusters MemberAccess ObjectRecovery Planning Platform Recovery",
+            "RequestHistory Resources Restores Runtimes StateStore WALArchive WarmReplica Logging"),
         Module(
             "PKI",
             "Certificates ClusterState ControllerRuntime EtcdAPI MemberAccess Platform Resources Runtimes StateStore"),
         Module(
             "DisasterRecovery",
-            "Agents Backups Certificates ClusterState ControllerRuntime Domain EtcdAPI Operator PKI Platform Resources",
-            "Runtimes"),
+            "AdmissionRules Agents BackupJobs Backups Certificates ClusterState ControllerRuntime Domain EtcdAPI PKI Platform",
+            "Resources Runtimes StateStore"),
         Module(
             "APIServer",
             "Certificates ClusterState ControllerRuntime Domain EtcdAPI EtcdWire ExternalBackups HTTPServer ObjectRecovery",
             "Operator Planning Platform Resources Runtimes YAML Logging NIOCore NIOHTTP1 NIOPosix ServiceLifecycle"),
-        Module("MemberAccess", "ClusterState EtcdAPI Platform Resources Runtimes"),
-        Module("StateStore", "ControllerRuntime EtcdAPI EtcdWire Platform Resources"),
+        Module("MemberAccess", "Backups ClusterState EtcdAPI EtcdWire Platform Resources Runtimes StateStore"),
+        Module("StateStore", "ControllerRuntime EtcdAPI EtcdWire Platform Resources Logging"),
         Module(
             "Agents",
             "Certificates ClusterState ControllerRuntime Domain EtcdAPI HTTPClients HTTPServer Platform Resources Runtimes",
             "StateStore AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix NIOSSL ServiceLifecycle"),
+        Module(
+            "ExternalClusters",
+            "BackupAccess Backups ClusterState Codecs Domain EtcdWire ExternalBackups Platform Resources"),
+        Module(
+            "BackupAccess",
+            "Backups ClusterState Codecs Domain ExternalBackups Platform Recovery Resources Runtimes StateStore WALArchive"),
+        Module("RequestHistory", "ControllerRuntime Planning Platform Resources StateStore Logging"),
+        Module(
+            "BackupJobs",
+            "BackupAccess Backups ClusterModel ClusterState Codecs Domain EtcdAPI EtcdWire ExternalBackups MemberAccess",
+            "ObjectRecovery Planning Platform Recovery Resources Runtimes StateStore WALArchive WarmReplica"),
+        Module("AdmissionRules", "BackupAccess Backups ClusterState Codecs Domain Planning Platform Resources Runtimes"),
+        Module(
+            "Restores",
+            "BackupAccess Backups ClusterState Domain ObjectRecovery Platform Recovery Resources Runtimes WALArchive",
+            "WarmReplica"),
+        Module(
+            "ClusterObservation",
+            "BackupAccess Backups ClusterState Domain EtcdAPI EtcdWire ExternalBackups ExternalClusters MemberAccess Planning",
+            "Platform Resources Runtimes StateStore WALArchive"),
     ],
     "Kubernetes": [
         Module("ManifestGenerator", "Resources YAML"),
@@ -200,11 +222,11 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("KineTableTests", "Bolt CSQLite Domain EtcdWire KineTable Platform Recovery TestSupport"),
         Module(
             "RecoveryTests",
-            "BackupHealth BackupPlanning Backups Bolt ClusterState Codecs Digests Domain EtcdWire ExternalBackups",
+            "BackupHealth BackupPlanning Backups Bolt ClusterState Codecs Digests Domain EtcdFiles EtcdWire ExternalBackups",
             "FakeBackupStore Mutations Planning Platform Recovery Resources Store TestSupport WALArchive WriteAheadLog YAML"),
         Module(
             "ExternalArchiveTests",
-            "Backups Bolt Domain EtcdAPI EtcdClient EtcdWire Platform Recovery Store TestSupport WALArchive"),
+            "Backups Bolt Domain EtcdAPI EtcdClient EtcdFiles EtcdWire Platform Recovery Store TestSupport WALArchive"),
         Module("ExternalBackupsTests", "Backups Codecs ExternalBackups FakeBackupStore Platform TestSupport"),
         Module("S3Tests", "Backups HelperPrograms Platform S3 TestSupport"),
     ],
@@ -223,10 +245,11 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("MonitoringTests", "Monitoring Operator Planning Platform Resources TestSupport YAML", exclude: ["Rules"]),
         Module(
             "OperatorTests",
-            "BackupHealth BackupPlanning Backups Bolt CSQLite ClusterModel ClusterState Codecs ControllerRuntime Detectors",
-            "Digests Domain EmbeddedStore EtcdAPI EtcdWire ExternalBackups FakeBackupStore KubernetesStorage ObjectRecovery",
-            "Operator Planning PlanningCore PlanningTestSupport Platform Recovery Resources Runtimes Store TestSupport",
-            "WALArchive WarmReplica WriteAheadLog YAML Logging"),
+            "BackupAccess BackupJobs BackupPlanning Backups Bolt CSQLite ClusterModel ClusterObservation ClusterState Codecs",
+            "ControllerRuntime Detectors Digests Domain EmbeddedStore EtcdAPI EtcdFiles EtcdWire ExternalBackups",
+            "ExternalClusters FakeBackupStore KubernetesStorage ObjectRecovery Operator Planning PlanningCore",
+            "PlanningTestSupport Platform Recovery RequestHistory Resources Restores Runtimes Store TestSupport WALArchive",
+            "WarmReplica WriteAheadLog YAML Logging"),
         Module(
             "ObjectRecoveryTests",
             "Domain EmbeddedStore EtcdAPI EtcdWire KubernetesStorage ObjectRecovery Platform Recovery Resources TestSupport",
@@ -245,7 +268,7 @@ let tests: KeyValuePairs<String, [Module]> = [
             "PlanningCore PlanningTestSupport Platform Recovery Resources Runtimes"),
         Module(
             "PlanningTests",
-            "BackupPlanning Backups ClusterModel ClusterState Detectors Domain EtcdWire Planning PlanningCore",
+            "BackupJobs BackupPlanning Backups ClusterModel ClusterState Detectors Domain EtcdWire Planning PlanningCore",
             "PlanningTestSupport Platform Resources Runtimes TestSupport WALArchive WriteAheadLog"),
         Module("ResourcesTests", "Domain ManifestGenerator Platform Resources YAML"),
         Module(
@@ -330,7 +353,7 @@ let isUnoptimised = Context.environment["QUORATE_UNOPTIMISED"] != nil
 /// as long to compile.
 let hotModules = names(
     "Platform YAML EtcdWire Digests Bolt WriteAheadLog Raft Linearizability Store HTTPServer EmbeddedStore WALArchive Recovery",
-    "Backups Codecs MemberConfig MemberCore Member Simulation KubernetesStorage ObjectRecovery FakeBackupStore",
+    "Backups Codecs EtcdFiles MemberConfig MemberCore Member Simulation KubernetesStorage ObjectRecovery FakeBackupStore",
     "TidyTests EtcdWireTests BoltTests WriteAheadLogTests StoreTests EmbeddedStoreTests S3Tests")
 
 let products: [Product] = [

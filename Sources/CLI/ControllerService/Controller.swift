@@ -193,14 +193,13 @@ package enum Controller {
         let executor = LiveExecutor(
             runtime: runtime, connector: connector, archives: archives, authorities: authorities, clock: clock, disk: disk,
             buckets: stores, metrics: HTTPMetricsReader()
-        ).sendingHeartbeats(to: options.kubernetes?.allowedHeartbeats, HeartbeatClient.request)
+        ).withBackgroundWork(
+            on: ProcessEnvironment.hostName, allowedHeartbeats: options.kubernetes?.allowedHeartbeats, HeartbeatClient.request)
         var observer = LiveObserver(
             runtime: runtime, connector: connector, archives: archives, authorities: authorities, clock: clock, disk: disk,
             buckets: stores)
         observer.http = HTTPMetricsReader()
-        return (
-            executor.comparingData().refreshingSizes().protectingExternalClusters(on: ProcessEnvironment.hostName), observer
-        )
+        return (executor, observer)
     }
 
     /// Makes what `quorate host token` prints.

@@ -1,10 +1,12 @@
+internal import AdmissionRules
+internal import BackupJobs
 internal import Backups
 internal import ClusterState
 internal import Domain
-internal import Operator
 internal import Platform
 internal import Resources
 internal import Runtimes
+internal import StateStore
 
 /// A cluster whose record was found, and what is known of it.
 package struct LostCluster: Sendable {

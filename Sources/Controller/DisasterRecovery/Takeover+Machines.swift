@@ -1,10 +1,10 @@
 internal import Agents
 internal import Certificates
 internal import ControllerRuntime
-internal import Operator
 internal import Platform
 internal import Resources
 internal import Runtimes
+internal import StateStore
 
 extension Takeover {
     /// Has the controller know the machines that a cluster's members are on: without them it would look as if all data were

@@ -1,10 +1,11 @@
+internal import AdmissionRules
 internal import Backups
 internal import ClusterState
 internal import Domain
-internal import Operator
 internal import Platform
 internal import Resources
 internal import Runtimes
+internal import StateStore
 
 /// The backup store in which a cluster's record was found.
 struct FoundStore: Sendable, Hashable {

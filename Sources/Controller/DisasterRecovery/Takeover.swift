@@ -4,11 +4,11 @@ internal import ClusterState
 internal import ControllerRuntime
 package import Domain
 package import EtcdAPI
-internal import Operator
 internal import PKI
 package import Platform
 package import Resources
 package import Runtimes
+internal import StateStore
 
 /// `quorate run --recover`: finds clusters whose controller lost its memory, and goes on with them.
 package struct Takeover: Sendable {

@@ -1,20 +1,8 @@
+internal import BackupAccess
+internal import BackupJobs
 public import ClusterState
+internal import ExternalClusters
 public import Resources
-
-/// Observes a cluster, and cannot change it. Plans use this.
-public protocol ClusterObserver: Sendable {
-    /// Observes everything once, with at most one probe of each member. Never throws: the observation names what could not be
-    /// read.
-    func observe(_ cluster: EtcdCluster) async -> ObservedCluster
-    /// See ``RuntimeReader/unusedMarks(of:)``.
-    func unusedMarks(of cluster: EtcdCluster) async -> Set<String>
-    /// Why members cannot be restarted with the engine of the spec; see ``RuntimeReader/checkEngine(of:)``.
-    func engineRefusal(of cluster: EtcdCluster) async -> String?
-}
-
-extension ClusterObserver {
-    public func engineRefusal(of cluster: EtcdCluster) async -> String? { nil }
-}
 
 /// Observes a cluster and carries out actions on it, in production or in a simulation. `decide` never calls it.
 public protocol ActionExecutor: Sendable {
@@ -28,9 +16,20 @@ public protocol ActionExecutor: Sendable {
     func perform(
         _ action: Action, on cluster: EtcdCluster, progress: @escaping @Sendable (ActionProgress) -> Void
     ) async throws -> Outcome
+    /// What else takes part in each turn; by default, nothing.
+    var hooks: ReconcilerHooks { get }
+}
+
+/// The reconciler's optional collaborators. An executor without real members and backup stores has none.
+public struct ReconcilerHooks: Sendable {
+    var idleMonitor: (any IdleClusters.Monitor)?
+    var heartbeats: Heartbeats?
+    var externalTasks: ExternalTasks?
+    var stores: StoreAccess?
 }
 
 extension ActionExecutor {
+    public var hooks: ReconcilerHooks { ReconcilerHooks() }
     public func unusedMarks(of cluster: EtcdCluster) async -> Set<String> { [] }
 
     public func perform(

@@ -3,6 +3,7 @@ public import ControllerRuntime
 public import EtcdAPI
 public import Logging
 public import Platform
+internal import RequestHistory
 public import Resources
 internal import Synchronization
 

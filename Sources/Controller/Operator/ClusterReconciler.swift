@@ -1,11 +1,13 @@
 internal import Backups
 public import ClusterState
 public import ControllerRuntime
+internal import ExternalClusters
 public import Logging
 public import Planning
 public import Platform
 public import Resources
 internal import Runtimes
+internal import StateStore
 internal import Synchronization
 
 /// Brings one cluster a step nearer to its spec each time: observes it, decides, stores what it is about to do, does it, and
@@ -17,6 +19,7 @@ public final class ClusterReconciler: Sendable {
     private let objects: ObjectStore
     private let clusters: DecodingCache<EtcdCluster>
     private let executor: any ActionExecutor
+    private let hooks: ReconcilerHooks
     private let clock: any WallClock
     private let requests: RequestSource
     private let zones: @Sendable (String) -> ZoneRules?
@@ -46,9 +49,8 @@ public final class ClusterReconciler: Sendable {
         onJobCompletion: @escaping @Sendable (_ key: String) -> Void = { _ in }
     ) {
         self.jobs = JobRunner(executor: jobExecutor, clock: clock, onCompletion: onJobCompletion)
-        self.idle = (executor as? any IdleClusters.Monitor).map {
-            IdleClusters(monitor: $0, clock: clock, wake: onJobCompletion)
-        }
+        self.idle = executor.hooks.idleMonitor.map { IdleClusters(monitor: $0, clock: clock, wake: onJobCompletion) }
+        self.hooks = executor.hooks
         self.objects = objects
         self.clusters = DecodingCache(objects.reader)
         self.events = EventRecorder(objects: objects)
@@ -107,7 +109,7 @@ public final class ClusterReconciler: Sendable {
         cluster.status = decision.status
         onStatus(cluster, decision.memory.metrics)
         self.problems.update(cluster, events: decision.events, at: now)
-        (self.executor as? LiveExecutor)?.heartbeats?.sendIfDue(for: cluster)
+        self.hooks.heartbeats?.sendIfDue(for: cluster)
         do {
             try await self.end(others, "it was requested for an earlier cluster of this name")
             return try await self.carryOut(decision, on: stored)
@@ -218,7 +220,7 @@ public final class ClusterReconciler: Sendable {
     }
 
     private func startJob(_ action: Action, as kind: JobKind, on cluster: EtcdCluster) {
-        self.jobs.start(action, as: kind, on: cluster, probe: self.executor.storeProbe(for: action, on: cluster)) {
+        self.jobs.start(action, as: kind, on: cluster, probe: self.hooks.stores?.storeProbe(for: action, on: cluster)) {
             [executor, mayAct] progress in
             func failure(_ message: String) -> Result<Outcome, ActionError> {
                 .failure(ActionError(action: action.description, reason: "Other", message: message))
@@ -365,7 +367,7 @@ public final class ClusterReconciler: Sendable {
 
     /// Stores what has changed in an external cluster's shared policy, before anything acts on it.
     private func recordPolicy(_ cluster: EtcdCluster) async throws -> EtcdCluster {
-        guard let policy = await (self.executor as? LiveExecutor)?.externalTasks?.sharePolicy(of: cluster),
+        guard let policy = await self.hooks.externalTasks?.sharePolicy(of: cluster),
             policy != cluster.status.backup.policy
         else { return cluster }
         var cluster = cluster

@@ -1,4 +1,8 @@
+@_exported public import AdmissionRules
+@_exported public import BackupAccess
+@_exported public import BackupJobs
 public import Backups
+@_exported public import ClusterObservation
 @_exported public import ClusterState
 public import ControllerRuntime
 public import EtcdAPI

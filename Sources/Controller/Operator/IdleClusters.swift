@@ -1,10 +1,13 @@
+internal import ClusterObservation
 internal import ClusterState
 internal import EtcdAPI
 internal import EtcdWire
+internal import MemberAccess
 internal import Planning
 internal import Platform
 internal import Resources
 internal import Synchronization
+internal import WALArchive
 
 /// Lets a healthy cluster that takes few or no writes be reconciled rarely.
 ///
@@ -221,5 +224,23 @@ extension Decision {
     fileprivate func changesNothing(in old: EtcdClusterStatus) -> Bool {
         self.action == nil && self.requeueAfter >= DecisionBuilder.steadyInterval && self.events.isEmpty
             && self.snapshots.isEmpty && self.restores.isEmpty && self.status.withoutMeasurements == old.withoutMeasurements
+    }
+}
+
+struct LiveIdleMonitor: IdleClusters.Monitor {
+    let members: MemberClient
+    let archives: LogArchives
+
+    func pollStatus(
+        at endpoint: String, of cluster: EtcdCluster, onEvent: @escaping @Sendable (StatusPollEvent) -> Void
+    ) -> (@Sendable () -> Void)? {
+        // A timeout only starts a turn, whose own probe decides. So a short one is safe, and adds little to the detection time.
+        (self.members.connector as? any StatusPoller)?.pollStatus(
+            of: endpoint, as: self.members.credentials.scoped(to: cluster)[endpoint], every: DecisionBuilder.steadyInterval,
+            timeout: MemberClient.probeTimeout / 4, onEvent: onEvent)
+    }
+
+    func confirmCommit(_ index: UInt64, at time: Timestamp, of key: String) -> Bool {
+        self.archives.confirmCommit(index, at: time, of: key)
     }
 }

@@ -11,6 +11,11 @@ extension Disk {
         return bytes
     }
 
+    /// The names in a directory; none if it does not exist.
+    func names(in path: String) throws(RuntimeError) -> [String] {
+        try RuntimeError.onDisk { () throws(DiskError) in try self.stat(path) == nil ? [] : self.list(path) }
+    }
+
     /// Puts a file in place whole: written beside, synced, renamed.
     public func replace(_ path: String, with bytes: [UInt8]) throws(DiskError) {
         let file = try self.open(path + ".tmp", .create)
@@ -23,7 +28,7 @@ extension Disk {
     }
 
     /// Makes all files and names below a directory durable.
-    func syncTree(_ path: String) throws(DiskError) {
+    package func syncTree(_ path: String) throws(DiskError) {
         for name in try self.list(path) {
             let child = path + "/" + name
             if try self.stat(child)?.isDirectory == true {

@@ -24,9 +24,7 @@ public struct MemberProcesses: Sendable {
 
     /// Kills every member whose place is in a cluster's directory, and returns when none runs there any more. Blocks.
     public func killAll(in clusterDirectory: String, disk: any Disk) throws(RuntimeError) {
-        let names = try RuntimeError.onDisk { () throws(DiskError) in
-            try disk.stat(clusterDirectory) == nil ? [] : try disk.list(clusterDirectory)
-        }
+        let names = try disk.names(in: clusterDirectory)
         let directories = Set(names.map { MemberDirectory(path: "\(clusterDirectory)/\($0)").data })
         while true {
             let running = try self.table.scan(for: directories).filter { !$0.value.isEmpty }

@@ -106,9 +106,7 @@ struct PortRegistry: Sendable {
 
     /// The directories of all clusters that have members on this machine, as far as the machine was not restarted since.
     func clusterDirectories() throws(RuntimeError) -> Set<String> {
-        let names = try RuntimeError.onDisk { () throws(DiskError) in
-            try self.disk.stat(self.directory) == nil ? [] : try self.disk.list(self.directory)
-        }
+        let names = try self.disk.names(in: self.directory)
         var directories: Set<String> = []
         for port in names.compactMap({ Int($0) }) {
             guard let member = try self.owner(of: port)?.member else { continue }

@@ -183,9 +183,7 @@ extension ProcessRuntime {
     /// What was moved aside of this cluster.
     private func movedAside(of cluster: RuntimeConfiguration) throws(RuntimeError) -> [String] {
         let removed = try cluster.removedDirectory()
-        let names = try RuntimeError.onDisk { () throws(DiskError) in
-            try self.disk.stat(removed) == nil ? [] : try self.disk.list(removed)
-        }
+        let names = try self.disk.names(in: removed)
         var paths: [String] = []
         for directory in names.map({ MemberDirectory(path: "\(removed)/\($0)") }) {
             // One that cannot be read may be another's.

@@ -100,10 +100,7 @@ extension ProcessRuntime {
         guard !process.clientURLs.isEmpty, !process.peerURLs.isEmpty, !addresses.contains(nil) else {
             return "\(process.name) has a URL without host and port: each should be like http://10.0.0.5:2379"
         }
-        let names = try RuntimeError.onDisk { () throws(DiskError) in
-            let log = process.dataDirectory + "/member/wal"
-            return try self.disk.stat(log) == nil ? [] : try self.disk.list(log)
-        }
+        let names = try self.disk.names(in: process.dataDirectory + "/member/wal")
         return names.contains { $0.hasSuffix(".wal") } ? nil : "there is no data in \(process.dataDirectory)"
     }
 

@@ -164,9 +164,7 @@ public actor ProcessRuntime: Runtime {
         of cluster: RuntimeConfiguration
     ) throws(RuntimeError) -> [(directory: MemberDirectory, record: MemberRecord)] {
         let path = try cluster.directory()
-        let names = try RuntimeError.onDisk { () throws(DiskError) in
-            try self.disk.stat(path) == nil ? [] : self.disk.list(path)
-        }
+        let names = try self.disk.names(in: path)
         var places: [(MemberDirectory, MemberRecord)] = []
         for name in names {
             guard let directory = try? cluster.memberDirectory(name), let record = try directory.record(on: self.disk)

@@ -50,9 +50,7 @@ extension ProcessRuntime {
 
     func listRemoved(of cluster: RuntimeConfiguration) throws(RuntimeError) -> RemovedListing {
         let removed = try cluster.removedDirectory()
-        let names = try RuntimeError.onDisk { () throws(DiskError) in
-            try self.disk.stat(removed) == nil ? [] : try self.disk.list(removed).sorted()
-        }
+        let names = try self.disk.names(in: removed).sorted()
         // What was moved aside does not change: each is read once.
         let known = self.removedData[cluster.uid] ?? [:]
         var found: [String: RemovedData] = [:]

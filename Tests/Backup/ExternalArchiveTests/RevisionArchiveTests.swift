@@ -8,6 +8,7 @@ import Store
 import TestSupport
 import Testing
 
+@testable internal import EtcdFiles
 @testable import Recovery
 @testable import WALArchive
 

@@ -6,6 +6,7 @@ import Synchronization
 import Testing
 import WriteAheadLog
 
+@testable internal import EtcdFiles
 @testable import Recovery
 
 @Suite("A reader reaches its target or fails, whenever the WAL archive changes under it")

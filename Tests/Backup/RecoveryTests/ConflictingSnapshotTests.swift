@@ -4,6 +4,7 @@ import Platform
 import Testing
 import WriteAheadLog
 
+@testable internal import EtcdFiles
 @testable import Recovery
 @testable import WALArchive
 

@@ -4,6 +4,7 @@ import Mutations
 import Platform
 import Testing
 
+@testable internal import EtcdFiles
 @testable import Recovery
 
 /// Whole databases checked in bounded memory, against the store that made them; and what is wrong in one, found where it is.

@@ -8,6 +8,7 @@ import Runtimes
 import Synchronization
 import Testing
 
+@testable internal import ClusterObservation
 @testable import ClusterState
 @testable import Operator
 @testable import Planning

@@ -1,3 +1,4 @@
+@testable internal import BackupAccess
 @testable import ClusterModel
 import Backups
 import Domain

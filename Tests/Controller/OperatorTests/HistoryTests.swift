@@ -7,6 +7,7 @@ import TestSupport
 import Testing
 
 @testable import Operator
+@testable internal import RequestHistory
 
 @Suite("Objects that are over go", .timeLimit(.minutes(10)))
 struct HistoryTests {

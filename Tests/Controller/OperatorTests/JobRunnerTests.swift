@@ -4,6 +4,7 @@ import Synchronization
 import TestSupport
 import Testing
 
+@testable internal import BackupAccess
 @testable import ClusterState
 @testable import Operator
 

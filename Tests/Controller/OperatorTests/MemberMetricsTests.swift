@@ -1,3 +1,4 @@
+@testable internal import ClusterObservation
 @testable import Detectors
 import Platform
 import Resources

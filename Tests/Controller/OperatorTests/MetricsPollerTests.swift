@@ -6,6 +6,7 @@ import Synchronization
 import TestSupport
 import Testing
 
+@testable internal import ClusterObservation
 @testable import ClusterState
 @testable import Operator
 

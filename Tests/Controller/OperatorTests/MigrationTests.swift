@@ -6,6 +6,7 @@ import Resources
 import Runtimes
 import Testing
 
+@testable internal import ClusterObservation
 @testable import ClusterState
 @testable import Operator
 @testable import Planning

@@ -2,6 +2,7 @@ import Backups
 import Runtimes
 import Testing
 
+@testable internal import BackupJobs
 @testable import Operator
 
 @Suite("Clusters' records in backup stores")

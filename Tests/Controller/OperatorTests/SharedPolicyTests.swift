@@ -8,6 +8,7 @@ internal import Resources
 internal import Testing
 internal import YAML
 
+@testable internal import ExternalClusters
 @testable internal import Operator
 
 /// A controller as far as the policy concerns it. It restarts after every turn.

@@ -31,7 +31,9 @@ import WriteAheadLog
             archives: LogArchives(disk: disk, clock: clock), clock: clock, disk: disk, boundsStoreWaits: false)
         let deadline = ContinuousClock.now + hangTimeout
         while ContinuousClock.now < deadline {
-            if let site = await executor.observeSites(of: cluster, ClusterPaths(cluster), ObservedCluster()) { return site }
+            if let site = await executor.sites.observeSites(of: cluster, ClusterPaths(cluster), ObservedCluster()) {
+                return site
+            }
             try await Task.sleep(for: .milliseconds(10))
         }
         throw TestSupportError("the round did not end")

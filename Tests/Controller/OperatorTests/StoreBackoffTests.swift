@@ -4,6 +4,7 @@ import Synchronization
 import TestSupport
 import Testing
 
+@testable internal import BackupAccess
 @testable import Operator
 @testable import WALArchive
 

@@ -1,3 +1,4 @@
+@testable internal import BackupJobs
 @testable import ClusterModel
 import EtcdWire
 import Platform

@@ -13,8 +13,10 @@ enum Architecture {
 
     /// Imports that the ranks would allow, and the design does not.
     static let never: [String: Set<String>] = [
-        "Operator": memberInternals, "ClusterState": memberInternals,
         "Planning": effects, "PlanningCore": effects, "BackupPlanning": effects,
+        "Operator": memberInternals, "ClusterState": memberInternals, "ClusterObservation": memberInternals,
+        "MemberAccess": memberInternals, "BackupAccess": memberInternals, "BackupJobs": memberInternals,
+        "Restores": memberInternals, "ExternalClusters": memberInternals,
         // They use the protocols of EtcdAPI, and ControllerService supplies the connection.
         "ControllerRuntime": ["EtcdClient"], "EmbeddedStore": ["EtcdClient"], "APIServer": ["EtcdClient"],
         "Simulation": ["EtcdClient", "KubernetesClient"], "Drills": ["EtcdClient", "KubernetesClient"],
@@ -24,13 +26,13 @@ enum Architecture {
     static let independent: [String: Set<String>] = [
         "APIClient": ["ControllerService", "KubernetesOperator", "APIServer", "Operator"],
         "Planning": ["MemberCore", "Raft", "Store", "Bolt"], "Operator": ["MemberCore", "NIOCore"],
-        "PKI": ["Operator"], "Agents": ["Operator"],
+        "PKI": ["Operator"], "Agents": ["Operator"], "DisasterRecovery": ["Operator"],
     ]
 
     /// The modules that may import FoundationEssentials.
     static let usesFoundation: Set<String> = [
         "ExternalBackups",
-        "Agents", "Certificates", "Codecs", "KubernetesOperator", "ObjectRecovery", "Operator", "Runtimes", "StateStore",
+        "Agents", "Certificates", "Codecs", "KubernetesOperator", "ObjectRecovery", "Restores", "Runtimes", "StateStore",
     ]
 
     /// Modules that come with the toolchain.

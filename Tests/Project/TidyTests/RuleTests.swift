@@ -37,7 +37,7 @@ struct RuleTests {
         "Foundation",
         arguments: [
             ("Sources/Controller/Operator/A.swift", "internal import Foundation", false),
-            ("Sources/Controller/Operator/A.swift", "internal import FoundationEssentials", true),
+            ("Sources/Controller/StateStore/A.swift", "internal import FoundationEssentials", true),
             ("Sources/Etcd/Store/A.swift", "internal import FoundationEssentials", false),
             ("Tests/StoreTests/A.swift", "import Foundation", false),
         ])

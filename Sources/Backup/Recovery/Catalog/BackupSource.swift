@@ -261,10 +261,3 @@ extension SnapshotManifest {
         self.init(name: name, uri: uri, labels: labels, sizeBytes: 0, sha256: "", contents: contents, previous: "")
     }
 }
-
-extension RecoveryError {
-    /// Runs a call of a backup store, with its errors as a recovery's.
-    static func inStore<Value>(_ body: () throws(BackupError) -> Value) throws(RecoveryError) -> Value {
-        do throws(BackupError) { return try body() } catch { throw RecoveryError(error) }
-    }
-}

@@ -78,7 +78,6 @@ public struct CatalogReader {
             if !readsAll { unread.segments.removeFirst(lastSound ?? 0) }
             if try !self.verify(unread, snapshots: snapshots) { return path }
         }
-
     }
 
     /// Replays a path whose gap, if any, is known to the caller. The database exists while `body` runs.
@@ -224,14 +223,5 @@ public struct CatalogReader {
         self.firstError = self.firstError ?? error
         self.results.damagedSnapshots[snapshot.name] = error.description
         self.catalog = BackupCatalog(self.contents, self.results)
-    }
-}
-
-extension SnapshotManifest {
-    /// The snapshot's file, for a disk that reads backup stores.
-    var path: String {
-        get throws(RecoveryError) {
-            try RecoveryError.inStore { () throws(BackupError) in try SnapshotLocation.parse(self.uri).path }
-        }
     }
 }

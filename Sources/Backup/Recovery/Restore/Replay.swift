@@ -123,3 +123,19 @@ struct Replay {
         return store.revision == before
     }
 }
+
+/// Limits how often a pass over WAL entries reports its progress: by their number if they are small, and by bytes otherwise.
+struct ProgressInterval {
+    private var entries = 0
+    private var bytes = 0
+
+    /// Counts an entry of this size.
+    /// - Returns: Whether to report now.
+    mutating func isDue(after size: Int) -> Bool {
+        self.entries += 1
+        self.bytes += size
+        guard self.entries >= 1000 || self.bytes >= 1 << 20 else { return false }
+        self = ProgressInterval()
+        return true
+    }
+}

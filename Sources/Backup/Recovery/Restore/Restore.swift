@@ -118,7 +118,7 @@ extension BuiltState {
         // etcdutl keeps the alarm NOSPACE, which is dropped here.
         let isAsByEtcdutl = self.isUnchangedSnapshot && self.report.bump == 0 && !restored.hasAlarms
         self.report.peerCheck = isAsByEtcdutl ? .unchecked : .clusterID
-        return isAsByEtcdutl ? identity : identity.bound(to: restored)
+        return isAsByEtcdutl ? identity : identity.bound(to: restored.digest)
     }
 
     fileprivate mutating func becomeNewCluster(_ identity: ClusterIdentity, release: EtcdLevel?) throws(RecoveryError) {

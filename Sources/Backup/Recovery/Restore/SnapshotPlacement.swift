@@ -34,20 +34,6 @@ final class SnapshotPlacement {
 }
 
 extension DatabaseSummary {
-    /// What a manifest says of its snapshot, which is the first source.
-    init(_ snapshot: SnapshotManifest) throws(RecoveryError) {
-        self.file = DatabaseFile(
-            path: try snapshot.path, imageSize: SavedSnapshot.imageSize(ofFile: snapshot.sizeBytes) ?? 0, hasHash: true,
-            modified: snapshot.labels.takenAt)
-        self.source = 0
-        self.index = snapshot.contents.raftIndex
-        self.term = 0
-        self.revision = snapshot.contents.reached
-        self.compactRevision = snapshot.contents.compactRevision
-        self.members = snapshot.contents.members.compactMap { UInt64($0, radix: 16) }
-        self.removedMembers = []
-    }
-
     /// Describes the snapshot of a path without opening it; nil if it must be opened.
     static func ofSnapshot(
         in backups: ChosenBackups?, writer: DataDirectoryWriter, disk: any Disk

@@ -15,11 +15,11 @@ package protocol ObjectService: Sendable {
 
 extension LiveExecutor: KeyUndeleter, ObjectService {
     public func undelete(_ order: UndeleteRequest, in cluster: EtcdCluster) -> AsyncStream<[UndeleteEvent]> {
-        ExecutorCluster(executor: self.scoped(to: cluster), resource: cluster).undelete(order)
+        ExecutorCluster(executor: self, resource: cluster).undelete(order)
     }
 
     package func run(_ request: ObjectRequest, in cluster: EtcdCluster) -> AsyncStream<ObjectEvent> {
-        ExecutorCluster(executor: self.scoped(to: cluster), resource: cluster).run(request)
+        ExecutorCluster(executor: self, resource: cluster).run(request)
     }
 }
 
@@ -28,18 +28,20 @@ private struct ExecutorCluster: RunningCluster {
     let resource: EtcdCluster
 
     private var paths: ClusterPaths { ClusterPaths(self.resource) }
-    var clock: any WallClock { self.executor.clock }
-    var disk: any Disk { self.executor.disk }
-    var backupDisk: any Disk { self.executor.backupDisk(for: self.paths) }
-    var archives: LogArchives { self.executor.archives }
+    var clock: any WallClock { self.executor.stores.clock }
+    var disk: any Disk { self.executor.stores.disk }
+    var backupDisk: any Disk { self.executor.stores.backupDisk(for: self.paths) }
+    var archives: LogArchives { self.executor.stores.archives }
     var key: String { self.resource.storeKey }
     var prefixPreviews: PrefixPreviews { self.executor.prefixPreviews }
 
     func observe() async -> ObservedCluster { await self.executor.observe(self.resource) }
-    func connect(_ endpoints: [String]) -> any EtcdConnection { self.executor.connect(endpoints) }
+    func connect(_ endpoints: [String]) -> any EtcdConnection {
+        self.executor.members.scoped(to: self.resource).connect(endpoints)
+    }
 
     func snapshots() async throws -> (own: [SnapshotManifest], others: [SnapshotManifest]) {
-        let listing = try await self.executor.store(self.paths.backups).list(of: self.paths.snapshotOwner)
+        let listing = try await self.executor.stores.store(self.paths.backups).list(of: self.paths.snapshotOwner)
         return (listing.snapshots, listing.others)
     }
 
@@ -48,6 +50,6 @@ private struct ExecutorCluster: RunningCluster {
     }
 
     func holdingBackups(and source: String?, _ work: () async -> Void) async {
-        await self.executor.holdingBackups(of: self.paths, and: source, work)
+        await self.executor.stores.holdingBackups(of: self.paths, and: source, work)
     }
 }

@@ -1,53 +1,36 @@
+internal import BackupAccess
+package import BackupJobs
 public import Backups
+public import ClusterObservation
 public import ClusterState
 public import EtcdAPI
-internal import EtcdWire
-internal import ExternalBackups
-internal import Planning
+internal import ExternalClusters
+public import MemberAccess
 internal import ObjectRecovery
 public import Platform
 public import Resources
+internal import Restores
 public import Runtimes
 public import WALArchive
 internal import WarmReplica
 
-/// The production executor. It acts through a runtime, etcd's API and the backup stores.
+/// The production executor. It passes each action, and each part of an observation, to the collaborator for its subject.
 public struct LiveExecutor: ActionExecutor {
     let runtime: any Runtime
-    let connector: any EtcdConnector
-    let store: @Sendable (BackupLocation) -> any SnapshotStore
-    let listings: RemoteListings
-    let archiveListings: ArchiveListings
-    let archives: LogArchives
-    /// Nil where members' data is not compared.
-    var dataWatch: DataWatch?
-    var migrationWatch: MigrationWatch?
-    var sizeRefresher: SizeRefresher?
-    /// Nil where external clusters hold no election.
-    var externalTasks: ExternalTasks?
+    let authorities: any CertificateAuthorities
+    let members: MemberClient
+    let security: SecurityActions
+    let stores: StoreAccess
     let copies: CopyWorkers
-    let replicas: ReplicaWorkers
-    let siteTasks: PeriodicTasks<SiteObservation>
-    let retentionRecorder: RetentionRecorder
+    let replicas: ReplicaKeeper
+    let restorer: Restorer
+    let sites: SiteObserver
+    let records: RecordKeeper
+    let prefixPreviews = PrefixPreviews()
+    var observer: LiveObserver
+    var monitor: MemberMonitor
     /// Nil if no heartbeats are sent.
     var heartbeats: Heartbeats?
-    let sentRecords = SentRecords()
-    let identityChecks = IdentityChecks()
-    let clientScans = ClientScans()
-    let metrics: MetricsPoller
-    let authorities: any CertificateAuthorities
-    /// What to show members, by client URL; anew at each look at a cluster.
-    var credentials = Credentials()
-    let clock: any WallClock
-    let disk: any Disk
-    let prefixPreviews = PrefixPreviews()
-    /// Reads the Secrets with identities; nil where there are none.
-    var buckets: (any BackupStores)?
-
-    /// How long one member may take to answer.
-    static let probeTimeout: Duration = .seconds(1)
-    /// How long a change may take.
-    static let callTimeout: Duration = .seconds(7)
 
     /// - Parameters:
     ///   - metrics: Nil where members are not to be asked for their figures.
@@ -58,278 +41,132 @@ public struct LiveExecutor: ActionExecutor {
         authorities: any CertificateAuthorities = NoAuthorities(), clock: any WallClock, disk: any Disk,
         metrics: (any MetricsReader)? = nil, boundsStoreWaits: Bool = true
     ) {
-        self.metrics = MetricsPoller(metrics, clock)
-        self.authorities = authorities
+        let access = StoreAccess(
+            store: store, buckets: nil, archives: archives, disk: disk, clock: clock, boundsWaits: boundsStoreWaits)
+        self.init(runtime, MemberClient(connector: connector), access, authorities, metrics, isAwaited: !boundsStoreWaits)
+    }
+
+    /// Hands that keep snapshots in directories of the disk that members are on, and in buckets.
+    /// - Parameters:
+    ///   - disk: Reads by path what is in any store.
+    ///   - freeBytes: The room at a path, or nil where that is not known.
+    ///   - metrics: Nil where members are not to be asked for their figures.
+    ///   - boundsStoreWaits: False to wait for backup stores without a limit, as a deterministic simulation must.
+    public init(
+        runtime: any Runtime, connector: any EtcdConnector, archives: LogArchives,
+        authorities: any CertificateAuthorities = NoAuthorities(), clock: any WallClock, disk: any Disk,
+        buckets: (any BackupStores)? = nil,
+        freeBytes: @escaping @Sendable (_ path: String) -> Int64? = freeBytes(at:), metrics: (any MetricsReader)? = nil,
+        boundsStoreWaits: Bool = true
+    ) {
+        let stores = SnapshotStores(buckets: buckets, disk: disk, freeBytes: freeBytes)
+        let access = StoreAccess(
+            store: { stores.open($0) }, buckets: buckets, archives: archives, disk: disk, clock: clock,
+            boundsWaits: boundsStoreWaits)
+        self.init(runtime, MemberClient(connector: connector), access, authorities, metrics, isAwaited: !boundsStoreWaits)
+    }
+
+    private init(
+        _ runtime: any Runtime, _ members: MemberClient, _ stores: StoreAccess, _ authorities: any CertificateAuthorities,
+        _ metrics: (any MetricsReader)?, isAwaited: Bool
+    ) {
+        let replicas = ReplicaWorkers(disk: stores.disk, clock: stores.clock, isAwaited: isAwaited)
         self.runtime = runtime
-        self.connector = connector
-        self.store = store
-        self.listings = RemoteListings(clock, isBounded: boundsStoreWaits)
-        self.archiveListings = ArchiveListings(disk: disk, clock: clock)
-        self.retentionRecorder = RetentionRecorder(clock: clock)
-        self.copies = CopyWorkers(isAwaited: !boundsStoreWaits)
-        self.replicas = ReplicaWorkers(disk: disk, clock: clock, isAwaited: !boundsStoreWaits)
-        self.siteTasks = PeriodicTasks(clock)
-        self.archives = archives
-        self.clock = clock
-        self.disk = disk
+        self.authorities = authorities
+        self.members = members
+        self.security = SecurityActions(members: members, authorities: authorities, clock: stores.clock)
+        self.stores = stores
+        self.copies = CopyWorkers(isAwaited: isAwaited)
+        self.replicas = ReplicaKeeper(stores: stores, workers: replicas)
+        self.restorer = Restorer(runtime: runtime, stores: stores, replicas: replicas)
+        self.sites = SiteObserver(stores: stores)
+        self.records = RecordKeeper(runtime: runtime, authorities: authorities, stores: stores)
+        self.monitor = MemberMonitor(members: members, metrics: metrics, clock: stores.clock)
+        self.observer = LiveObserver(runtime: runtime, members: members, stores: stores, authorities: authorities)
+        self.observer.http = metrics as? any HTTPProbe
     }
-}
 
-extension LiveExecutor {
-    /// The files of a backup store. Blocks.
-    func files(of store: BackupLocation) throws(BackupError) -> any BackupFiles {
-        try store.files(on: self.disk, buckets: self.buckets)
+    /// The same executor, which compares members' data too.
+    public func comparingData() -> LiveExecutor {
+        var executor = self
+        executor.monitor.dataWatch = DataWatch(self.stores.clock)
+        executor.monitor.migrationWatch = MigrationWatch(self.stores.clock)
+        return executor
     }
-}
 
-extension BackupLocation {
-    /// Blocks.
-    func files(on disk: any Disk, buckets: (any BackupStores)?) throws(BackupError) -> any BackupFiles {
-        // A copy may come from the stored policy, which admission does not see.
-        if !self.isInBucket, let problem = HiddenPaths.current.problem(with: self.path) { throw BackupError(.refused, problem) }
-        guard self.isInBucket else { return DirectoryFiles(path: self.path, disk: disk) }
-        guard let buckets else { throw BackupError(.refused, "\(self.path): buckets are not supported here") }
-        return try buckets.files(of: self)
+    /// The same executor with all of a running controller's background work: data comparisons, size refreshes, heartbeats, and
+    /// the election and host files of external clusters.
+    /// - Parameters:
+    ///   - host: The name of this host.
+    ///   - allowedHeartbeats: The origins that specs may name, where tenants write them; nil for any.
+    package func withBackgroundWork(
+        on host: String, allowedHeartbeats: [String]?, _ request: @escaping Heartbeats.Request
+    ) -> LiveExecutor {
+        var executor = self.comparingData()
+        executor.monitor.sizeRefresher = SizeRefresher(self.stores.clock)
+        executor.observer.externalTasks = ExternalTasks(host: host, stores: self.stores)
+        executor.heartbeats = Heartbeats(
+            allowedURLs: allowedHeartbeats, disk: self.stores.disk, secrets: self.stores.buckets, clock: self.stores.clock,
+            request: request)
+        return executor
     }
-}
 
-extension LiveObserver {
+    public var hooks: ReconcilerHooks {
+        ReconcilerHooks(
+            idleMonitor: LiveIdleMonitor(members: self.members, archives: self.stores.archives), heartbeats: self.heartbeats,
+            externalTasks: self.observer.externalTasks, stores: self.stores)
+    }
+
+    func snapshots(of cluster: EtcdCluster) -> SnapshotJobs {
+        SnapshotJobs(
+            members: self.members.scoped(to: cluster), stores: self.stores, copies: self.copies, replicas: self.replicas.workers
+        )
+    }
+
+    /// Observes, and keeps in order what it comes by: places and snapshots without a mark get one, and the archive follows what
+    /// it is to follow.
     public func observe(_ cluster: EtcdCluster) async -> ObservedCluster {
-        let beganAt = self.clock.now()
-        var (cluster, places) = (cluster, ClusterPaths(cluster))
-        var observed =
-            if let external = places.external { await self.observeExternal(external, of: cluster) } else {
-                await self.observeMembers(of: cluster, places)
-            }
-        let continuesArchive = await self.followElection(&cluster, &observed)
-        if observed.external?.election != nil { places = ClusterPaths(cluster) }
-        if cluster.status.operation?.type == .restore,
-            let known = self.listings(places.backups).listingBeforeRestore(at: places.backups, for: places.snapshotOwner)
-        {
-            observed.snapshots = known
-        } else {
-            await self.observeSnapshots(places, &observed)
+        var unsynchronized: String?
+        do { if cluster.mode.runsMembers { try await self.authorities.synchronize(cluster) } } catch {
+            unsynchronized = error.message
         }
-        await self.storeHostFiles(of: cluster, &observed)
-        observed.archive = await self.archive(of: cluster, places, observed, beganAt, continuesArchive: continuesArchive)
-        if cluster.spec.backup?.archive != nil, !cluster.status.isStandby,
-            let snapshots = observed.snapshots?.archiveBases(for: cluster),
-            let listings = self.archiveListings
-        {
-            let damaged = observed.damagedSegmentPaths(cluster.status)
-            // Listing a long archive takes seconds, which must not delay the start of a restored cluster.
-            let isRestoring = cluster.status.operation?.type == .restore && cluster.status.clusterID == nil
-            observed.archives =
-                observed.storeTrouble == nil && !isRestoring
-                ? await listings.listing(of: places, snapshots, archive: observed.archive, damaged: damaged)
-                : listings.lastListing(of: places, damaged: damaged)
+        let paths = ClusterPaths(cluster)
+        if paths.formerSpool != nil, cluster.spec.backup?.archive != nil, !self.stores.archives.isFollowing(cluster.storeKey) {
+            // If this fails, the archive continues from the bucket, as on a new host.
+            try? await blocking { [disk = self.stores.disk] in try paths.migrateSpool(on: disk) }
         }
+        let observedAt = self.stores.clock.now()
+        var observed = await self.observer.observe(cluster)
+        if let unsynchronized {
+            observed.authorities = nil
+            observed.authorityFailure = unsynchronized
+        }
+        let place = paths.cluster
+        observed.isBackupStoreHeld = self.stores.archives.holds.isHeld(paths.backups.path)
+        if cluster.mode.runsMembers { observed.stagedFiles = (try? StagedData(place, disk: self.stores.disk).names()) ?? [] }
+        observed.identityIDs = await self.stores.observeIdentityIDs(paths)
+        observed.hasIdentityMismatch = paths.matchesNoRecipient(observed.identityIDs)
+        observed.metrics = self.monitor.latestMetrics(of: observed.members, in: cluster)
+        await self.records.keepRecord(of: cluster, observed)
+        observed.copies = await self.copies.observe(cluster, paths, observed, stores: self.stores)
+        observed.site = await self.sites.observeSites(of: cluster, paths, observed)
+        observed.heartbeatFailure = self.heartbeats?.failure(of: cluster)
+        // People may have made root themselves: when the spec names another password, theirs is needed to change it.
+        if let root = observed.root, root.login == .asSpecified, !root.isKept, observed.isAuthEnabled == true {
+            _ = try? await self.authorities.keepRootPassword(of: cluster)
+        }
+        await self.monitor.check(cluster, paths, &observed, observedAt: observedAt)
+        if observed.replica == nil { observed.replica = await self.replicas.observeReplica(of: cluster, paths, observed) }
         return observed
     }
 
-    private func observeMembers(of cluster: EtcdCluster, _ places: ClusterPaths) async -> ObservedCluster {
-        var (observed, places) = (ObservedCluster(), places)
-        if self.wantsClients(of: cluster) { places.cluster.wantsClients = true }
-        do {
-            observed.processes = try await self.runtime.members(of: places.cluster)
-            try await self.addDisplaced(to: &observed.processes, cluster, places.cluster)
-            observed.hosts = await self.runtime.hosts(for: places.cluster)
-            observed.strangers = try await self.runtime.strangers(of: places.cluster)
-            observed.takenNames = try await self.runtime.takenNames(of: places.cluster)
-            observed.removed = await self.runtime.removed(of: places.cluster)
-            observed.volumes = await self.runtime.volumes(of: places.cluster)
-            if cluster.spec.bootstrap?.adopt?.inPlace == true {
-                observed.found = try await self.runtime.found(for: places.cluster)
-            }
-        } catch {
-            observed.runtimeFailure = error.message
-        }
-        await self.observeCertificates(of: cluster, places, &observed)
-        let adoption = await self.adoption(of: cluster, places, observed)
-        await self.observeRoot(of: cluster, adoption?.user, &observed)
-        observed.probes = await self.probe(observed.processes.filter { $0.pid != nil }, of: cluster, observed.authorities)
-        let leader = Self.leader(observed, of: cluster.expectedClusterID(observed.probes))
-        observed.membership = await self.membership(of: observed, leader)
-        observed.alarms = await self.alarms(of: observed, leader)
-        observed.userRefusal = await self.userRefusal(of: observed, leader)
-        observed.isAuthEnabled = await self.isAuthEnabled(of: cluster, observed, leader)
-        if let adoption, cluster.adoptee != nil { observed.adopted = await self.look(at: adoption, of: cluster, observed) }
-        if let adoption { await self.addCompatibility(adoption, of: cluster, &observed) }
-        await self.addTokenKind(of: cluster, &observed)
-        await self.addOldPods(places.cluster, &observed)
-        await self.addClients(places.cluster, &observed)
-        return observed
+    public func unusedMarks(of cluster: EtcdCluster) async -> Set<String> {
+        await self.observer.unusedMarks(of: cluster)
     }
 
-    private func observeSnapshots(_ places: ClusterPaths, _ observed: inout ObservedCluster) async {
-        let (store, owner) = (self.store(places.backups), places.snapshotOwner)
-        let look = await self.listings(places.backups).look(at: places.backups, for: owner) { () throws(BackupError) in
-            try await store.list(of: owner)
-        }
-        observed.snapshots = look.snapshots
-        observed.storeTrouble = look.trouble
-        if observed.snapshots == nil { observed.backupFailure = observed.storeTrouble?.error.message }
-    }
+    /// Stops following backup stores, when this controller no longer leads.
+    package func stopReplicas() { self.replicas.workers.stop() }
 
-    /// - Parameter continuesArchive: See ``followElection(_:_:)``.
-    private func archive(
-        of cluster: EtcdCluster, _ places: ClusterPaths, _ observed: ObservedCluster, _ observedAt: Timestamp,
-        continuesArchive: Bool?
-    ) async -> ArchiveObservation? {
-        // Once the archive is complete, the members' hosts may be shut down.
-        if cluster.status.isDormant, ![.stopping, .archiving].contains(cluster.status.hibernation?.step) {
-            return await self.archives.state(of: cluster.storeKey, following: nil)
-        }
-        // While the store is missing, the spool keeps the writes for when it is back.
-        guard let spec = cluster.spec.backup?.archive, [nil, .missing].contains(observed.snapshots?.conflict),
-            let continuesArchive, !cluster.status.isStandby
-        else {
-            return await self.archives.state(of: cluster.storeKey, following: nil)
-        }
-        var source = LogArchives.Source(
-            cluster: "\(places.cluster.key)/\(places.snapshotOwner.uid)", root: places.spool,
-            store: places.backups, log: "", endpoints: [], maxLag: spec.maxLag,
-            kept: observed.storeTrouble == nil
-                ? KeptSnapshots(
-                    observed.snapshots, cluster, retention: StoreRetention(cluster, cluster.status, observed.snapshots)) : nil,
-            writer: places.snapshotOwner.writer)
-        source.storeID = places.snapshotOwner.storeID
-        source.encoding = places.encoding
-        source.spoolLimit = spec.spoolLimit
-        source.newestSnapshotEntry = observed.snapshots?.snapshots.last { $0.labels.clusterID == places.timelineID }?.lastEntry
-        source.damagedSegments = cluster.status.backup.verification?.damagedSegmentPaths ?? []
-        let hasSource =
-            places.external == nil
-            ? await self.addLog(of: cluster, observed, observedAt, to: &source)
-            : self.addWatch(of: cluster, observed, continuesArchive: continuesArchive, to: &source)
-        return hasSource ? await self.archives.state(of: cluster.storeKey, following: source) : nil
-    }
-
-    /// Makes the archive read the WAL of the leader, which is the first to know what is committed. Returns false if no member
-    /// has a WAL.
-    private func addLog(
-        of cluster: EtcdCluster, _ observed: ObservedCluster, _ observedAt: Timestamp, to source: inout LogArchives.Source
-    ) async -> Bool {
-        if let hibernation = cluster.status.hibernation, let index = hibernation.raftIndex,
-            let stopped = observed.processes.first(where: { $0.place.name == hibernation.member && $0.pid == nil })
-        {
-            source.log = "\(stopped.place.dataDirectory)/member/wal"
-            source.commit = LogArchiver.Commit(index: index, at: observedAt)
-            return true
-        }
-        let leader = Self.leader(observed, of: cluster.expectedClusterID(observed.probes))
-        // Only a member with a process has a WAL that can be read.
-        let running = observed.members.compactMap(\.process).filter { $0.pid != nil && $0.data == .present }
-        let stopped = running.isEmpty ? self.unflushedMember(of: cluster, observed) : nil
-        guard let member = running.first(where: { $0.place.name == leader }) ?? running.first ?? stopped?.process else {
-            return false
-        }
-        let isLeader = member.place.name == leader
-        var said = observed.probes.first { isLeader && $0.name == leader }?.status
-        if leader == nil, let other = observed.adopted?.leader { said = await self.follower(member.place, of: other) }
-        source.log = "\(member.place.dataDirectory)/member/wal"
-        // Every member has the same WAL, but the watch stream of one whose data differs would contradict it.
-        let differing = Set(cluster.status.members.filter(\.isReportedDifferent).map(\.name))
-        source.endpoints = running.filter { !differing.contains($0.place.name) }.map(\.place.clientURL)
-        source.credentials = self.credentials[member.place.clientURL]
-        source.commit =
-            said.map { LogArchiver.Commit(index: $0.raftIndex, at: observedAt, by: $0.header.memberID) } ?? stopped?.commit
-        return true
-    }
-
-    /// The stopped member of a deleted cluster that had got furthest, if this controller started after the members were
-    /// stopped. The deletion flushes the archive from that member's WAL.
-    private func unflushedMember(
-        of cluster: EtcdCluster, _ observed: ObservedCluster
-    ) -> (process: MemberProcess, commit: LogArchiver.Commit)? {
-        guard let deletedAt = cluster.metadata.deletionTimestamp, cluster.status.clusterID != nil,
-            !self.archives.isFollowing(cluster.storeKey)
-        else { return nil }
-        let present = observed.processes.filter { $0.data == .present && !$0.isUnreachable }
-        // A member that was not stopped by the controller has an output: it crashed, or its pod is gone.
-        let readable = present.contains { $0.lastOutput == nil } ? present.filter { $0.lastOutput == nil } : present
-        for member in cluster.status.members.sorted(by: { $0.raftIndex > $1.raftIndex }) where member.state != .removing {
-            guard let process = readable.first(where: { $0.place.name == member.name }) else { continue }
-            return (process, LogArchiver.Commit(index: member.raftIndex, at: deletedAt, by: UInt64(member.id, radix: 16)))
-        }
-        return nil
-    }
-
-    /// What a member says of its log under a leader that is none of ours; nil while it lacks something that the leader had
-    /// committed. It is asked after the leader: what it has then is all that was committed when the look began.
-    func follower(_ place: MemberLocation, of leader: StatusResponse) async -> StatusResponse? {
-        let status = try? await self.connect([place.clientURL], timeout: Self.probeTimeout).status()
-        guard var status, status.header.clusterID == leader.header.clusterID else { return nil }
-        // A follower's commit index can be ahead of its WAL, which may still hold a former leader's entries at those indexes.
-        status.raftIndex = status.raftAppliedIndex
-        return status.raftIndex >= leader.raftIndex ? status : nil
-    }
-
-    private func probe(
-        _ running: [MemberProcess], of cluster: EtcdCluster, _ authorities: [AuthorityStatus]?
-    ) async -> [MemberProbe] {
-        await withTaskGroup(of: MemberProbe.self) { group in
-            for process in running {
-                group.addTask {
-                    let url = process.place.clientURL
-                    var probe = await self.connect([url], timeout: Self.probeTimeout).probe(process.place.name, at: url)
-                    probe.provenAuthority = await self.provenAuthority(of: process, cluster, authorities)
-                    return probe
-                }
-            }
-            var probes: [MemberProbe] = []
-            for await probe in group { probes.append(probe) }
-            return probes.sorted { $0.name < $1.name }
-        }
-    }
-
-    /// Finds out whether etcd's users are on. Up to 3.5.27 everybody is told how a member is, and changes alone are refused.
-    private func userRefusal(of observed: ObservedCluster, _ leader: String?) async -> String? {
-        // Who was let in just now is not refused.
-        guard observed.root?.login != .asSpecified, let member = observed.member(named: leader) else { return nil }
-        return await self.userRefusal(at: member.endpoint)
-    }
-
-    func userRefusal(at endpoint: String, timeout: Duration = Self.probeTimeout) async -> String? {
-        let connection = self.connect([endpoint], timeout: timeout)
-        do {
-            _ = try await connection.range(RangeRequest(key: [0], serializable: true))
-            return nil
-        } catch {
-            return error.needsUser ? error.description : nil
-        }
-    }
-
-    /// The name of the leader. If several members claim to lead, the one with the newest term does.
-    /// - Parameter clusterID: See ``EtcdCluster/expectedClusterID(_:)``.
-    static func leader(_ observed: ObservedCluster, of clusterID: UInt64?) -> String? {
-        observed.probes.filter { probe in
-            guard let status = probe.status, clusterID == nil || status.header.clusterID == clusterID else { return false }
-            return status.leader != 0 && status.leader == status.header.memberID
-        }.max { ($0.status?.raftTerm ?? 0) < ($1.status?.raftTerm ?? 0) }?.name
-    }
-
-    /// The member list from the leader itself: another member's may be old.
-    private func membership(of observed: ObservedCluster, _ leader: String?) async -> ObservedMembership? {
-        guard let member = observed.member(named: leader) else { return nil }
-        return await self.membership(at: member.endpoint)
-    }
-
-    /// - Parameter isCurrent: Whether the list must be what a quorum has agreed on. Else it may be old.
-    func membership(
-        at endpoint: String, isCurrent: Bool = true, timeout: Duration = Self.probeTimeout
-    ) async -> ObservedMembership? {
-        let connection = self.connect([endpoint], timeout: timeout)
-        guard let list = try? await connection.memberList(MemberListRequest(linearizable: isCurrent)) else { return nil }
-        return ObservedMembership(clusterID: list.header.clusterID, members: list.members.sorted { $0.id < $1.id })
-    }
-
-    /// The alarms from the leader. It is asked only when a member reports an alarm, since each request is an entry of the log.
-    private func alarms(of observed: ObservedCluster, _ leader: String?) async -> [AlarmMember]? {
-        guard let member = observed.member(named: leader) else { return nil }
-        let errors = observed.probes.flatMap { $0.status?.errors ?? [] }
-        guard errors.contains(where: { $0.contains("alarm:") }) else { return [] }
-        let connection = self.connect([member.endpoint], timeout: Self.probeTimeout)
-        return try? await connection.alarms()
-    }
+    /// See ``ExternalTasks/releaseLeases()``.
+    package func releaseLeases() async { await self.observer.externalTasks?.releaseLeases() }
 }

@@ -1,3 +1,4 @@
+internal import BackupAccess
 internal import Backups
 internal import ClusterState
 internal import Platform

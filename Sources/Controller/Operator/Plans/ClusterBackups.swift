@@ -1,5 +1,7 @@
 internal import BackupPlanning
+internal import BackupAccess
 internal import Backups
+internal import ClusterObservation
 internal import ClusterState
 internal import Codecs
 internal import Planning
@@ -12,10 +14,13 @@ extension ClusterPlans {
     /// What there is to restore a cluster from. Nothing is changed.
     /// - Parameter disk: Reads the WAL archives.
     public func backups(of cluster: EtcdCluster, disk: any Disk) async throws -> BackupReport {
-        var input = try await self.withoutArchiveListing.input(for: cluster)
+        let lister = self.observer.backupLister
+        var plans = self
+        if let lister { plans.observer = lister.observerWithoutArchives }
+        var input = try await plans.input(for: cluster)
         let snapshots = input.observed.snapshots?.snapshots ?? []
-        if !snapshots.isEmpty || cluster.spec.backup?.encryption != nil, let observer = self.observer as? LiveObserver {
-            input.observed.copies = await observer.observeCopies(of: input.cluster, findsRecipients: true)
+        if !snapshots.isEmpty || cluster.spec.backup?.encryption != nil, let lister {
+            input.observed.copies = await lister.copies(input.cluster, true)
         }
         // A store that does not respond is not asked again for its archives.
         guard !snapshots.isEmpty else {
@@ -28,7 +33,7 @@ extension ClusterPlans {
         let source = places.backupSource(snapshots, current: cluster.status.currentTimeline)
         // Segments that do not match their manifests are read, which a listing does without identities.
         let disk = DecodingDisk(disk, keyring: Keyring(remedy: "it is not read"), scratch: places.cluster.dataDirectory)
-        let listings = (self.observer as? LiveObserver)?.archiveListings
+        let listings = lister?.archiveListings
         let times = listings?.times ?? SegmentTimesCache()
         let found = try await blocking {
             let reader = CatalogReader(source, disk: disk, comparesManifests: true)

@@ -1,3 +1,4 @@
+public import ClusterObservation
 internal import ClusterState
 public import ControllerRuntime
 internal import Planning
@@ -8,7 +9,7 @@ public import Resources
 /// to write with.
 public struct ClusterPlans: Sendable {
     private let objects: ObjectReader
-    private(set) var observer: any ClusterObserver
+    var observer: any ClusterObserver
     private let clock: any WallClock
     private let baseDirectory: String
     private let zones: @Sendable (String) -> ZoneRules?
@@ -40,7 +41,7 @@ public struct ClusterPlans: Sendable {
         }
         var input = try await self.input(for: cluster)
         input.observed.engineRefusal = await self.observer.engineRefusal(of: cluster)
-        input.observed.copies = await (self.observer as? LiveObserver)?.observeCopies(of: input.cluster) ?? []
+        input.observed.copies = await self.observer.backupLister?.copies(input.cluster, false) ?? []
         if cluster.sharesPolicy, cluster.status.backup.policy?.shared.id.isEmpty == false {
             if input.cluster.spec.policyValues != inForce.policyValues {
                 warnings.append("This changes the backup policy that the cluster's hosts share.")
@@ -50,15 +51,6 @@ public struct ClusterPlans: Sendable {
         var plan = Planner.plan(input)
         plan.summary = ([plan.summary] + warnings).joined(separator: " ")
         return plan
-    }
-
-    /// For a caller that lists the WAL archives itself. A week's archive takes about a hundred requests.
-    var withoutArchiveListing: ClusterPlans {
-        guard var observer = self.observer as? LiveObserver else { return self }
-        var plans = self
-        observer.archiveListings = nil
-        plans.observer = observer
-        return plans
     }
 
     /// What `decide` would be given now.

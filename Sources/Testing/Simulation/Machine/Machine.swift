@@ -273,20 +273,6 @@ extension ClientResponse {
 }
 
 extension SimulatedDisk {
-    /// Makes all files and names below a directory durable.
-    func syncTree(_ path: String) throws(DiskError) {
-        for child in try self.list(path).map({ "\(path)/\($0)" }) {
-            if try self.stat(child)?.isDirectory == true {
-                try self.syncTree(child)
-            } else {
-                let file = try self.open(child, .readWrite)
-                try file.sync()
-                try file.close()
-            }
-        }
-        try self.syncDirectory(path)
-    }
-
     /// Deletes a directory with all that is in it. Nothing when nothing is there.
     func removeTree(_ path: String) throws(DiskError) {
         guard let info = try self.stat(path) else { return }

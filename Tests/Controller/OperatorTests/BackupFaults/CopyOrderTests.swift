@@ -2,6 +2,7 @@ import Backups
 import Resources
 import Testing
 
+@testable internal import BackupJobs
 @testable import ClusterState
 @testable import Operator
 @testable import Planning

@@ -174,7 +174,9 @@ struct ReplicaTests {
         defer { world.killController() }
         let (executor, snapshot) = (try #require(world.controller).executor, try self.newestSnapshot(world))
         func replays() async throws -> Bool {
-            let found = try await executor.verify(snapshot, .restore, inCopy: nil, of: world.stored.cluster) { _ in }
+            let found = try await executor.snapshots(of: world.stored.cluster).verify(
+                snapshot, .restore, inCopy: nil, of: world.stored.cluster
+            ) { _ in }
             #expect(found.result.isGood, "\(found)")
             return found.replayedRevision != nil
         }

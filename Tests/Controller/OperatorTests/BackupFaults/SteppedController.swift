@@ -6,6 +6,7 @@ import Resources
 import Runtimes
 import TestSupport
 
+@testable internal import ClusterObservation
 @testable import ClusterState
 @testable import Operator
 @testable import Planning
@@ -25,7 +26,7 @@ final class SteppedController {
     private(set) var lastInput: DecisionInput?
 
     private let clock: TestClock
-    let executor: LiveExecutor
+    private(set) var executor: LiveExecutor
     private let archive: SteppedArchive
     private var memory = ClusterMemory()
 
@@ -39,6 +40,7 @@ final class SteppedController {
             archives: LogArchives(disk: disk, clock: clock), clock: clock, disk: disk, buckets: buckets,
             freeBytes: { _ in nil }, boundsStoreWaits: false)
         self.archive = SteppedArchive(disk: disk, buckets: buckets, cluster: source, clock: clock)
+        self.executor.observer.archives = self.archive
     }
 
     /// Lets the archiver, the sender and housekeeping each do what is due.
@@ -47,7 +49,7 @@ final class SteppedController {
 
     /// Lists the copies as `quorate backups` does.
     func listCopies(of cluster: EtcdCluster) async -> [CopyObservation] {
-        await self.executor.observer(self.archive).observeCopies(of: cluster)
+        await self.executor.observer.observeCopies(of: cluster)
     }
 
     /// Gives the replica the result of one comparison of the members, which otherwise runs in the background.
@@ -60,7 +62,7 @@ final class SteppedController {
         else { return nil }
         observed.comparison = await DataWatch.compare(voters, 1, source.revision, questions)
         observed.comparison?.observedAt = self.clock.now()
-        _ = await self.executor.observeReplica(of: cluster, ClusterPaths(cluster), observed)
+        _ = await self.executor.replicas.observeReplica(of: cluster, ClusterPaths(cluster), observed)
         return observed.comparison?.agreedHash?.revision
     }
 
@@ -74,7 +76,7 @@ final class SteppedController {
     /// One turn of the reconciler, with its action.
     /// - Returns: Nil if the controller was killed before it could store its decision.
     func reconcile(_ stored: inout StoredState) async throws -> (decision: Decision, failure: ActionError?)? {
-        let observed = await self.executor.observe(stored.cluster, archives: self.archive)
+        let observed = await self.executor.observe(stored.cluster)
         guard !self.disk.isKilled else { return nil }
         let now = self.clock.now()
         self.memory.follow(now: now, uptime: self.clock.uptime())

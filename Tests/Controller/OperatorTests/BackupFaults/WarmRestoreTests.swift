@@ -8,8 +8,10 @@ import TestSupport
 import Testing
 
 @testable import ClusterState
+@testable internal import EtcdFiles
 @testable import Operator
 @testable import Recovery
+@testable internal import Restores
 
 @Suite("The controller restores from the warm replica")
 struct WarmRestoreTests {

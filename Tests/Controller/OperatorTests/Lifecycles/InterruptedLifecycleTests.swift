@@ -5,6 +5,7 @@ import EtcdWire
 import FakeBackupStore
 import Platform
 import Resources
+internal import Restores
 import Runtimes
 import Synchronization
 import TestSupport
@@ -121,11 +122,11 @@ struct InterruptedLifecycleTests {
         _ = try await controller.executor.perform(
             .takeSnapshot(name: "s", labels: labels, endpoint: ""), on: controller.cluster)
         let paths = ClusterPaths(controller.cluster)
-        let snapshots = try await controller.executor.store(paths.backups).list().snapshots
+        let snapshots = try await controller.executor.stores.store(paths.backups).list().snapshots
         func resolve() async throws -> ResolvedTarget? {
             var question = TargetQuery(asker: "", target: .latest, snapshots: snapshots, clusterID: "")
             question.includesLaterWrites = true
-            let resolution = try await controller.executor.resolve(question, paths) { _ in }
+            let resolution = try await controller.executor.restorer.resolve(question, paths) { _ in }
             guard case .restorable(let resolved) = resolution else { return nil }
             return resolved
         }
@@ -210,6 +211,6 @@ private struct RestartedController {
 
     func lastArchivedEntry() throws -> UInt64? {
         let path = "\(ClusterPaths(self.cluster).archives)/abc-0000000000000000"
-        return try LogReader.read(path, after: WALSnapshot(), disk: ArchiveDisk(self.executor.disk)).entries.last?.index
+        return try LogReader.read(path, after: WALSnapshot(), disk: ArchiveDisk(self.executor.stores.disk)).entries.last?.index
     }
 }

@@ -1,0 +1,203 @@
+package import BackupAccess
+internal import Backups
+package import ClusterState
+internal import Domain
+internal import Platform
+internal import Recovery
+package import Resources
+internal import Runtimes
+internal import WALArchive
+
+/// Reads and writes the backup stores through which a standby and its source coordinate.
+package struct SiteObserver: Sendable {
+    let stores: StoreAccess
+    package let siteTasks: PeriodicTasks<SiteObservation>
+
+    package init(stores: StoreAccess) {
+        self.stores = stores
+        self.siteTasks = PeriodicTasks(stores.clock)
+    }
+
+    /// Makes the hibernation records match the stored status, and reads the store of `spec.standby`. A cluster's rounds never
+    /// overlap, so a slow write of a record cannot overtake its withdrawal.
+    package func observeSites(
+        of cluster: EtcdCluster, _ paths: ClusterPaths, _ observed: ObservedCluster
+    ) async -> SiteObservation? {
+        let status = cluster.status
+        guard status.hibernation != nil || paths.standbySource != nil else { return nil }
+        let isAwaited = status.blocked.contains { $0.action == StandbyStatus.sourceCheck }
+        let isChanging = status.hibernation.map { $0.step != .hibernated } ?? false
+        // An automatic restore must not miss a recent promotion.
+        let activeSeconds = status.phase == .quorumLost ? 2 : 60
+        let steadySeconds = !status.isDormant ? activeSeconds : paths.standbySource == nil ? 30 : 5
+        let interval: Duration = isAwaited ? .milliseconds(200) : .seconds(isChanging ? 1 : steadySeconds)
+        // A paused cluster's round withdraws no record, so its result must not count for the hibernation after a resume.
+        let hibernation = cluster.spec.paused ? nil : status.hibernation
+        let input = [hibernation.hashValue, paths.standbySource.hashValue, interval.hashValue].map { String($0) }
+        var site = await self.siteTasks.result(for: cluster.metadata.uid, input: input) { _ in
+            var site = SiteObservation(for: hibernation, startedAt: self.stores.clock.now())
+            if isChanging { await self.advanceHibernation(of: cluster, paths, observed, &site) }
+            if let hibernation, hibernation.isArchived, status.standby == nil, cluster.spec.backup?.archive != nil,
+                let index = hibernation.raftIndex, let clusterID = status.clusterID
+            {
+                let record = HibernationRecord(clusterID: clusterID, raftIndex: index, since: hibernation.since)
+                for store in [paths.backups] + paths.copies.map(\.store) {
+                    let (head, latest) = await self.readHead(of: store, paths, identityIDs: [])
+                    // An outage has a finding of its own, and does not show that anything is lost.
+                    guard head.failure == nil, latest.map(record.matches) != true else { continue }
+                    site.obstacles.append("\(store.path): it no longer has entry \(index)")
+                }
+            }
+            if let source = paths.standbySource {
+                site.source = await self.readHead(of: source, paths, identityIDs: observed.identityIDs ?? []).head
+            }
+            return (site, interval)
+        }
+        if site?.source?.path != paths.standbySource?.path { site?.source = nil }
+        return site
+    }
+
+    private func advanceHibernation(
+        of cluster: EtcdCluster, _ paths: ClusterPaths, _ observed: ObservedCluster, _ site: inout SiteObservation
+    ) async {
+        guard let hibernation = site.hibernation, let backup = cluster.spec.backup else { return }
+        let (name, clusterID) = (cluster.metadata.name, cluster.status.clusterID)
+        let stores = [(paths.backups, paths.snapshotOwner)] + paths.copies.map { ($0.store, paths.snapshotOwner(in: $0)) }
+        for (store, owner) in stores {
+            let isListed = hibernation.stores.contains(store.path)
+            do {
+                if hibernation.step == .archiving, let index = hibernation.raftIndex, let clusterID {
+                    let record = HibernationRecord(clusterID: clusterID, raftIndex: index, since: hibernation.since)
+                    let (head, latest) = await self.readHead(of: store, paths, identityIDs: [])
+                    guard let latest, record.matches(latest) else {
+                        let cause = head.failure ?? head.refusal ?? "it does not have entry \(index) yet"
+                        site.obstacles.append("\(store.path): \(cause)")
+                        continue
+                    }
+                    site.completeStores.append(store.path)
+                    guard isListed else { continue }
+                    try await blocking {
+                        let files = try self.stores.files(of: store)
+                        try record.write(of: name, to: FencedFiles(files: files, writer: owner.boundWriter))
+                    }
+                } else if isListed {
+                    try await blocking {
+                        let files = try self.stores.files(of: store)
+                        guard try !HibernationRecord.remove(of: name, from: files), clusterID != nil else { return }
+                        // An unmounted store has no record either.
+                        try owner.boundWriter.requireOwnership(of: files, isClaimRequired: true)
+                    }
+                    self.stores.listings.change(store)
+                }
+            } catch {
+                site.obstacles.append("\(error)")
+            }
+        }
+        if hibernation.step == .archiving, hibernation.raftIndex == nil, backup.archive != nil {
+            await self.readLastCommitted(of: cluster, observed, &site)
+        }
+    }
+
+    private func readLastCommitted(of cluster: EtcdCluster, _ observed: ObservedCluster, _ site: inout SiteObservation) async {
+        let voters = cluster.status.members.filter { !$0.id.isEmpty && $0.state != .learner && $0.state != .removing }
+        var tails: [String: LogTail] = [:]
+        var causes: [String] = []
+        for name in voters.map(\.name) {
+            guard let process = observed.processes.first(where: { $0.place.name == name }), process.pid == nil,
+                process.data == .present, !process.isUnreachable
+            else {
+                causes.append("\(name) is unreachable or has no data")
+                continue
+            }
+            do {
+                tails[name] = try await blocking {
+                    try LogTail.read("\(process.place.dataDirectory)/member/wal", disk: self.stores.disk)
+                }
+            } catch {
+                causes.append("\(name): \(error)")
+            }
+        }
+        guard let end = LogTail.lastCommitted(in: tails, voters: voters.count) else {
+            return site.obstacles.append("the last acknowledged write is not known, because \(causes.joined(separator: "; "))")
+        }
+        site.raftIndex = end.index
+        site.member = end.member
+    }
+
+    /// Changes nothing in the store, and decrypts nothing.
+    /// - Returns: Also the files of the latest point, unless its restore would be refused.
+    private func readHead(
+        of store: BackupLocation, _ paths: ClusterPaths, identityIDs: Set<String>
+    ) async -> (head: StoreHead, latest: RecoveryPath?) {
+        do {
+            let listing = try await self.stores.store(store).list()
+            return try await blocking { () -> (head: StoreHead, latest: RecoveryPath?) in
+                var (head, latest) = try self.head(of: store, listing, paths, identityIDs: identityIDs)
+                guard store == paths.standbySource else { return (head, latest) }
+                let end = head.time ?? head.snapshots.last?.labels.takenAt
+                head.newTimelineID = try self.newTimeline(in: store, listing, after: end, paths)
+                if head.newTimelineID != nil { head.record = nil }
+                return (head, latest)
+            }
+        } catch {
+            var head = StoreHead(path: store.path)
+            head.failure = "\(error)"
+            return (head, nil)
+        }
+    }
+
+    /// See ``StoreHead/newTimelineID``. Blocks.
+    private func newTimeline(
+        in store: BackupLocation, _ listing: SnapshotListing, after end: Timestamp?, _ paths: ClusterPaths
+    ) throws -> String? {
+        let (root, disk) = ("\(store.path)/archive", self.stores.backupDisk(for: paths))
+        let known = listing.snapshots.flatMap { [$0.labels.clusterID] + $0.labels.ancestorClusterIDs }
+        let archived = try ArchiveRoot(root, disk: disk).locationsWithBranches().map { String($0.clusterID, radix: 16) }
+        var source = BackupSource(snapshots: [], archiveRoots: [root])
+        source.clusterIDs = Set(archived).subtracting(known)
+        guard source.clusterIDs?.isEmpty == false else { return nil }
+        let reader = CatalogReader(source, disk: disk)
+        if let error = reader.unreadableRoots.first { throw error }
+        guard let end else { return reader.contents.segments.last?.clusterID }
+        return reader.contents.segments.last { $0.times?.upperBound ?? end > end }?.clusterID
+    }
+
+    /// Blocks.
+    private func head(
+        of store: BackupLocation, _ listing: SnapshotListing, _ paths: ClusterPaths, identityIDs: Set<String>
+    ) throws -> (head: StoreHead, latest: RecoveryPath?) {
+        var head = StoreHead(path: store.path)
+        var source = BackupSource(snapshots: listing.snapshots, archiveRoots: ["\(store.path)/archive"])
+        if source.clusterNames.contains(paths.cluster.name) { source.select(cluster: paths.cluster.name) }
+        guard let newest = source.snapshots.last, source.clusterNames.count < 2 else {
+            if source.snapshots.isEmpty, let damage = listing.damaged.values.min() { throw BackupError(.damaged, damage) }
+            head.refusal = "it has no snapshot of \(paths.cluster.name)"
+            return (head, nil)
+        }
+        head.snapshots = source.snapshots
+        source.clusterIDs = [newest.labels.clusterID]
+        let disk = self.stores.backupDisk(for: paths)
+        let reader = CatalogReader(source, disk: disk, comparesManifests: true)
+        if let error = reader.unreadableRoots.first { throw error }
+        let plan = RestorePlanner(reader.catalog, current: nil, divergences: source.snapshots.divergences).plan(to: .latest)
+        head.refusal = plan.refusal?.message
+        guard let path = plan.path else { return (head, nil) }
+        let marked = path.segments.last { $0.times != nil }
+        head.time = [path.snapshot?.labels.takenAt, marked?.runs.last?.last.time].compactMap(\.self).max()
+        if let marked, let time = head.time, self.stores.clock.now() - time > .seconds(120) {
+            let marks = try ArchiveDirectory(marked.directory, disk: disk).times(of: marked.name)
+            let idleSince = marks.first { $0.index == marks.last?.index }?.time ?? time
+            head.idleAllowance = TimeMark.idleInterval(since: idleSince, at: time)
+        }
+        head.missingIdentities = Array(RequiredIdentities(along: [path]).missing(from: identityIDs))
+        guard head.refusal == nil else { return (head, nil) }
+        do {
+            let record = try HibernationRecord.read(of: newest.labels.cluster, in: self.stores.files(of: store))
+            if record?.matches(path) == true { head.record = record }
+        } catch {
+            // A damaged record counts as none, but an outage must not pass for a source that woke.
+            if isStoreAway(error) { throw error }
+        }
+        return (head, path)
+    }
+}

@@ -1,0 +1,245 @@
+package import BackupAccess
+public import Backups
+internal import ClusterState
+public import EtcdAPI
+internal import EtcdWire
+package import ExternalClusters
+public import MemberAccess
+public import Platform
+public import Resources
+public import Runtimes
+public import WALArchive
+
+/// The production observer. It has read-only access to runtimes and backup stores, so a plan writes no mark, archive or file.
+public struct LiveObserver: ClusterObserver {
+    let runtime: any RuntimeReader
+    /// Lists a cluster's members. For the reconciler, this also repairs ownership marks.
+    let processes: @Sendable (RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess]
+    let connector: any EtcdConnector
+    let store: @Sendable (BackupLocation) -> any SnapshotReader
+    let listings: @Sendable (BackupLocation) -> RemoteListings
+    /// A simulation replaces it with one that it steps itself.
+    var archives: any ArchiveReader
+    let authorities: any CertificateReader
+    /// What to show members, by client URL; anew at each look at a cluster.
+    let credentials: Credentials
+    let clock: any WallClock
+    /// Nil for those who look once.
+    let clientScans: ClientScans?
+    /// Nil if there is no disk to read WAL archives from.
+    var archiveListings: ArchiveListings?
+    /// Nil for an observer that changes nothing.
+    package var externalTasks: ExternalTasks?
+    /// Nil if the members of an adopted cluster are not probed over HTTP.
+    package var http: (any HTTPProbe)?
+
+    /// How long one member may take to answer.
+    static let probeTimeout = MemberClient.probeTimeout
+    /// The same for a member of a cluster that is being adopted.
+    private(set) var adoptionTimeout = LiveObserver.probeTimeout
+
+    /// An observer that changes nothing.
+    /// - Parameter archives: Of these only what they last found is read.
+    public init(
+        runtime: any RuntimeReader, connector: any EtcdConnector,
+        store: @escaping @Sendable (BackupLocation) -> any SnapshotReader, archives: LogArchives,
+        authorities: any CertificateReader = NoAuthorities(), clock: any WallClock
+    ) {
+        // A person who asks wants to see what is there now, and waits longer than the controller does. The first listing
+        // of a bucket reads the manifest of every snapshot.
+        let buckets = RemoteListings(clock, lifetime: .zero, timeout: .seconds(10), refreshTimeout: .seconds(10))
+        self.runtime = runtime
+        self.processes = { cluster async throws(RuntimeError) in try await runtime.members(of: cluster) }
+        self.connector = connector
+        self.store = store
+        self.listings = { $0.isInBucket ? buckets : RemoteListings(clock, timeout: .seconds(5)) }
+        self.archives = ObservedArchives { await archives.observation(of: $0) }
+        self.authorities = authorities
+        self.credentials = Credentials()
+        self.clock = clock
+        self.clientScans = nil
+        // A preview is the first contact, and has no next observation. Connecting and checking a password can take seconds.
+        self.adoptionTimeout = .seconds(5)
+    }
+
+    /// An observer for snapshots in directories of the disk that members are on, and in buckets.
+    public init(
+        runtime: any RuntimeReader, connector: any EtcdConnector, archives: LogArchives,
+        authorities: any CertificateReader = NoAuthorities(), clock: any WallClock, disk: any Disk,
+        buckets: (any BackupStores)? = nil
+    ) {
+        let stores = SnapshotStores(buckets: buckets, disk: disk)
+        self.init(
+            runtime: runtime, connector: connector, store: { stores.open($0) }, archives: archives, authorities: authorities,
+            clock: clock)
+        self.archiveListings = ArchiveListings(disk: disk, clock: clock)
+    }
+
+    /// The reconciler's observer, which repairs ownership marks and keeps the WAL archives following.
+    package init(runtime: any Runtime, members: MemberClient, stores: StoreAccess, authorities: any CertificateReader) {
+        self.runtime = runtime
+        self.processes = { cluster async throws(RuntimeError) in try await runtime.tend(cluster) }
+        self.connector = members.connector
+        self.store = { ClaimingSnapshotReader(store: stores.store($0), recorder: stores.retentionRecorder) }
+        self.listings = { _ in stores.listings }
+        self.archives = FollowedArchives(archives: stores.archives, connector: members.connector)
+        self.authorities = authorities
+        self.credentials = members.credentials
+        self.clock = stores.clock
+        self.clientScans = ClientScans()
+        self.archiveListings = stores.archiveListings
+    }
+
+    public func unusedMarks(of cluster: EtcdCluster) async -> Set<String> {
+        (try? await self.runtime.unusedMarks(of: ClusterPaths(cluster).cluster)) ?? []
+    }
+
+    public func engineRefusal(of cluster: EtcdCluster) async -> String? {
+        guard cluster.mode.runsMembers else { return nil }
+        do throws(RuntimeError) {
+            try await self.runtime.checkEngine(of: ClusterPaths(cluster).cluster)
+            return nil
+        } catch {
+            return error.message
+        }
+    }
+
+    /// Adds members that still serve clients though somebody deleted their directories. Without a place they would pass for
+    /// members that are gone.
+    func addDisplaced(
+        to processes: inout [MemberProcess], _ cluster: EtcdCluster, _ place: RuntimeConfiguration
+    ) async throws(RuntimeError) {
+        let placed = Set(processes.map(\.place.name))
+        let missing = cluster.status.members.filter { $0.pid != nil && $0.host.isEmpty && !placed.contains($0.name) }
+        guard !missing.isEmpty else { return }
+        let known = missing.map {
+            MemberLocation(name: $0.name, clientURL: $0.endpoint, peerURL: $0.peerURL, dataDirectory: $0.dataDirectory)
+        }
+        processes += try await self.runtime.displaced(known, of: place)
+        processes.sort { $0.place.name < $1.place.name }
+    }
+
+    /// Asks with what the first of the members accepts.
+    func connect(_ endpoints: [String], timeout: Duration, as credentials: ClientCredentials? = nil) -> MemberReader {
+        let shown = credentials ?? endpoints.first.flatMap { self.credentials[$0] }
+        return MemberReader(self.connector, to: endpoints, timeout: timeout, as: shown)
+    }
+}
+
+/// A connection over which members are asked, and nothing is changed.
+struct MemberReader: Sendable {
+    private let connection: any EtcdConnection
+    private let connectWithoutUser: @Sendable () -> any EtcdConnection
+
+    init(_ connector: any EtcdConnector, to endpoints: [String], timeout: Duration, as credentials: ClientCredentials?) {
+        self.connection = connector.connect(to: endpoints, timeout: timeout, as: credentials)
+        self.connectWithoutUser = {
+            var anonymous = credentials
+            anonymous?.user = nil
+            return connector.connect(to: endpoints, timeout: timeout, as: anonymous)
+        }
+    }
+
+    func status() async throws(EtcdError) -> StatusResponse { try await self.connection.status() }
+    func memberList(_ request: MemberListRequest) async throws(EtcdError) -> MemberListResponse {
+        try await self.connection.memberList(request)
+    }
+    func range(_ request: RangeRequest) async throws(EtcdError) -> RangeResponse { try await self.connection.range(request) }
+    func isAuthEnabled() async throws(EtcdError) -> Bool { try await self.connection.isAuthEnabled() }
+    /// Nil if the connection has no token. A JWT has three parts, and a simple token two.
+    func issuesJWTs() async throws(EtcdError) -> Bool? {
+        try await (self.connection as? any AuthTokenSource)?.authToken().map { token in token.count { $0 == "." } == 2 }
+    }
+
+    func alarms() async throws(EtcdError) -> [AlarmMember] { try await self.connection.alarm(AlarmRequest()).alarms }
+
+    func probe(_ name: String, at endpoint: String) async -> MemberProbe {
+        var probe = MemberProbe(name: name, status: nil)
+        probe.endpoint = endpoint
+        do {
+            probe.status = try await self.status()
+        } catch {
+            probe.failure = error.description
+            probe.isRefusal = error.code == .unauthenticated || error.needsUser
+            probe.needsUser = error.needsUser
+            // etcd asks its quorum before it looks who reads: so a refused read proves that there is one.
+            guard error.needsUser else { return probe }
+            var failure = await Self.readFailure(over: self.connection)
+            if let refusal = failure, refusal.needsUser, refusal.isUnsent {
+                // The client remembers a rejected password and sends nothing, so this refusal may predate a quorum loss.
+                failure = await Self.readFailure(over: self.connectWithoutUser()) ?? refusal
+            }
+            if failure == nil, let status = try? await self.status() {
+                // The login took longer than the first call waited for it.
+                probe = MemberProbe(name: name, status: status)
+                probe.endpoint = endpoint
+            } else if let failure, !failure.needsUser {
+                // A learner serves no such read, and its first refusal has the cause.
+                if failure.kind != .notSupportedForLearner {
+                    probe.failure = "it requires a login, which only a voter with a quorum can check: \(failure)"
+                }
+            } else {
+                probe.reachesQuorum = true
+            }
+        }
+        return probe
+    }
+
+    /// The error of a linearizable read, or nil if it succeeds.
+    private static func readFailure(over connection: any EtcdConnection) async -> EtcdError? {
+        do {
+            _ = try await connection.range(RangeRequest(key: [0]))
+            return nil
+        } catch {
+            return error
+        }
+    }
+}
+
+/// Tells the state of clusters' archives.
+protocol ArchiveReader: Sendable {
+    /// - Parameters:
+    ///   - key: The cluster's, in the store.
+    ///   - source: What there is to follow; nil where the spec asks for no archive.
+    func state(of key: String, following source: LogArchives.Source?) async -> ArchiveObservation?
+    /// Whether this reader archives the cluster's WAL already.
+    func isFollowing(_ key: String) -> Bool
+}
+
+/// Reads the last reported state of the WAL archives, and starts none.
+private struct ObservedArchives: ArchiveReader {
+    let look: @Sendable (String) async -> ArchiveObservation?
+
+    func state(of key: String, following source: LogArchives.Source?) async -> ArchiveObservation? {
+        guard source != nil else { return nil }
+        return await self.look(key)
+    }
+
+    func isFollowing(_ key: String) -> Bool { false }
+}
+
+// MARK: While leading
+
+/// Lists snapshots for the reconciler, and lets the store repair ownership marks on the way.
+private struct ClaimingSnapshotReader: SnapshotReader {
+    let store: any SnapshotStore
+    let recorder: RetentionRecorder
+
+    func list() async throws(BackupError) -> SnapshotListing { try await self.store.list() }
+    func list(of owner: SnapshotOwner) async throws(BackupError) -> SnapshotListing {
+        await self.recorder.update(try await self.store.tend(owner), in: self.store, for: owner)
+    }
+}
+
+private struct FollowedArchives: ArchiveReader {
+    let archives: LogArchives
+    let connector: any EtcdConnector
+
+    func state(of key: String, following source: LogArchives.Source?) async -> ArchiveObservation? {
+        if let source { return await self.archives.follow(key, source, self.connector) }
+        await self.archives.end(key)
+        return nil
+    }
+
+    func isFollowing(_ key: String) -> Bool { self.archives.isFollowing(key) }
+}

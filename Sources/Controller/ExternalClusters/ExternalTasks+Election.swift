@@ -1,0 +1,155 @@
+internal import BackupAccess
+internal import Backups
+package import ClusterState
+internal import Codecs
+internal import EtcdWire
+package import ExternalBackups
+internal import Platform
+package import Resources
+
+/// One cluster's election between two steps.
+struct ElectionState: Sendable {
+    var store: BackupLocation
+    var election = WriterElection()
+    /// Why the last step failed, and how many have in a row.
+    var failure: (message: String, count: Int)?
+}
+
+extension ExternalTasks {
+    /// A few failed steps are as common as a slow bucket.
+    private static let reportedFailures = 3
+
+    /// Takes the election's next step if that is due, and adds its result to the observation.
+    /// - Returns: Whether the archive of the previous writer can be continued.
+    package func elect(_ cluster: EtcdCluster, _ observed: inout ObservedCluster) async -> WriterElection.Continuity {
+        guard cluster.spec.backup != nil else {
+            observed.external?.election = .noLease
+            return .unknown
+        }
+        let (store, candidate) = (ClusterPaths(cluster).backups, self.candidate(cluster, observed))
+        let own = candidate.lease
+        let input = [
+            store.path, "\(own.owner.term) \(own.access)", candidate.role.map { "\($0)" }, own.clusterID, own.timelineID,
+            own.rollbackID, candidate.supersedes, candidate.cluster?.description, candidate.storeID,
+        ]
+        let state = await self.elections.result(for: cluster.metadata.uid, input: input.map { $0 ?? "" }) { last in
+            let before = last.flatMap { $0.store == store ? $0 : nil } ?? ElectionState(store: store)
+            let state = (try? await blocking { self.step(before, candidate) }) ?? before
+            // The lease must follow the claim at once: without it, other hosts take the backups for another cluster's.
+            let isUnclaimed = state.election.outcome == .noLease && state.failure == nil
+            return (state, isUnclaimed ? .zero : state.election.interval)
+        }
+        guard let state, state.store == store else {
+            observed.external?.election = .pending
+            return .unknown
+        }
+        if let failure = state.failure, failure.count >= Self.reportedFailures {
+            observed.external?.electionFailure = failure.message
+        }
+        switch state.election.outcome(seeing: candidate.cluster) {
+        case nil: break
+        case .noLease: observed.external?.election = .noLease
+        case .standby(let lease, let liveness):
+            var seen = ElectionObservation.Lease(lease, isStandby: true)
+            seen.liveness =
+                state.failure != nil || liveness == .notSeen ? .notSeen : liveness == .expired ? .expired : .renewing
+            observed.external?.election = .elected(seen)
+        case .excluded(let lease, let current):
+            var seen = ElectionObservation.Lease(lease, isStandby: true)
+            seen.liveness = .notSeen
+            seen.exclusion = ElectionObservation.Exclusion(currentCluster: current.description, token: lease.takeoverToken)
+            observed.external?.election = .elected(seen)
+        case .writer(let lease, let continuity):
+            observed.external?.election = .elected(ElectionObservation.Lease(lease, isStandby: false))
+            return continuity
+        }
+        return .unknown
+    }
+
+    private func step(_ before: ElectionState, _ candidate: WriterElection.Candidate) -> ElectionState {
+        var state = before
+        do throws(BackupError) {
+            try state.election.step(candidate, in: try self.stores.files(of: state.store), at: self.stores.clock.uptime())
+            state.failure = nil
+        } catch {
+            state.failure = (error.message, (before.failure?.count ?? 0) + 1)
+        }
+        return state
+    }
+
+    private func candidate(_ cluster: EtcdCluster, _ observed: ObservedCluster) -> WriterElection.Candidate {
+        let (paths, status) = (ClusterPaths(cluster), cluster.status)
+        let writer = paths.snapshotOwner.writer
+        var lease = WriterLease(
+            owner: StoreWriter(cluster: writer.cluster, uid: writer.uid, term: writer.term), holder: cluster.metadata.uid,
+            host: self.host)
+        let responses = observed.probes.compactMap(\.status)
+        lease.access = observed.external?.revision != nil ? .quorum : responses.isEmpty ? .unreachable : .withoutQuorum
+        let seen = observed.membership.map { String($0.clusterID, radix: 16) }
+        // A timeline belongs to the cluster that the status names.
+        lease.clusterID = status.timelineID == nil ? seen ?? status.clusterID : status.clusterID
+        lease.timelineID = status.timelineID
+        lease.rollbackID = status.rollbackID
+        if lease.access == .quorum, seen == lease.clusterID, let newest = responses.max(by: { $0.raftIndex < $1.raftIndex }) {
+            lease.position = WriterLease.Position(
+                revision: newest.header.revision, raftIndex: newest.raftIndex, raftTerm: newest.raftTerm)
+        }
+        let voters = (observed.membership?.members ?? []).filter { !$0.isLearner && !$0.name.isEmpty }
+        lease.members = voters.flatMap { member in member.peerURLs.map { "\(member.name)=\($0)" } }.joined(separator: ",")
+        lease.recipients = paths.encoding.recipients.map(\.description)
+        var candidate = WriterElection.Candidate(
+            lease, role: status.backup.writer.map { $0.isStandby ? .standby : .writer },
+            supersedes: cluster.spec.backup?.supersedes)
+        candidate.cluster = observed.fingerprint
+        candidate.storeID = paths.snapshotOwner.hasUsedStore ? status.backup.storeID : nil
+        return candidate
+    }
+
+    /// Whether another cluster at the endpoints belongs to the lineage of the one whose backups the store has.
+    package func isInLineage(_ other: ClusterFingerprint, of cluster: EtcdCluster) async -> Bool {
+        guard cluster.spec.backup != nil else { return false }
+        let paths = ClusterPaths(cluster)
+        let input = [paths.backups.path, other.description]
+        let record = await self.records.result(for: cluster.metadata.uid, input: input) { _ in
+            let record = try? await blocking {
+                try StoreRecord.read(of: paths.snapshotOwner.key, in: try self.stores.files(of: paths.backups))
+            }
+            return (record ?? StoreRecord(), .seconds(5))
+        }
+        return record.map { ![.unclaimed, .foreign].contains($0.standing(of: other)) } ?? false
+    }
+
+    /// Releases the leases that this controller holds, so that standbys take over at once. Call it after the last upload.
+    package func releaseLeases() async {
+        // The caller is cancelled, and could not wait. A lease that is not released expires.
+        await Task {
+            await within(.seconds(3), self.stores.clock) {
+                for state in self.elections.states {
+                    try? await blocking { try state.election.release(in: try self.stores.files(of: state.store)) }
+                }
+            }
+        }.value
+    }
+}
+
+extension ElectionObservation.Lease {
+    fileprivate init(_ lease: WriterLease, isStandby: Bool) {
+        self.init(BackupWriter(uid: lease.owner.uid, term: lease.owner.term, host: lease.host, isStandby: isStandby))
+        self.holder = lease.holder
+        self.supportsFailover = lease.supportsFailover
+        self.clusterID = lease.clusterID
+        self.timelineID = lease.timelineID
+        self.rollbackID = lease.rollbackID
+    }
+}
+
+extension ObservedCluster {
+    /// What identifies the cluster that an ``ExternalProbe`` has observed; nil if no member could be read.
+    package var fingerprint: ClusterFingerprint? {
+        guard let id = self.membership?.clusterID, let identity = self.external?.identity else { return nil }
+        var fingerprint = ClusterFingerprint(clusterID: String(id, radix: 16))
+        fingerprint.kubeSystemUID = identity.kubeSystemUID
+        fingerprint.authorities = identity.authorities
+        return fingerprint
+    }
+}

@@ -1,0 +1,138 @@
+internal import BackupAccess
+internal import Backups
+package import ClusterState
+internal import Codecs
+package import ExternalBackups
+internal import Platform
+package import Resources
+
+/// What was last stored of one cluster's host files, and what was found about its encryption at rest.
+struct HostFileState: Sendable {
+    struct Stored: Sendable {
+        var files: HostFiles
+        var recipients: [AgeRecipient]
+        /// With the writer's term: the newest version must be this host's again after another controller has written.
+        var destination: [String]
+        var version: HostFileStore.Version
+    }
+
+    var stored: Stored?
+    /// The files as they were last read, and since when they are like that. The store may accept them much later.
+    var seen: (files: HostFiles, since: Timestamp)?
+    /// The newest snapshot when that version was last seen in the store.
+    var confirmedAt: String?
+    var failure: String?
+    /// What the store was last told, with its destination and newest snapshot at that time.
+    var recorded: (record: HostFilesRecord, store: [String])?
+    /// With the uptime at which the values were sampled.
+    var encryption: (found: EncryptionAtRest, at: Duration)?
+}
+
+extension ExternalTasks {
+    /// How often the files are compared with what was stored.
+    private static let hostFileInterval = Duration.seconds(15)
+    private static let sampleInterval = Duration.seconds(600)
+
+    /// Stores `spec.external.hostFiles` when they have changed, and checks that they have the keys for encryption at rest.
+    /// - Parameter sample: Reads values of the cluster; nil if it does not respond.
+    package func storeHostFiles(
+        of cluster: EtcdCluster, _ observed: inout ObservedCluster, sample: @escaping @Sendable () async -> EncryptionAtRest?
+    ) async {
+        guard cluster.spec.backup != nil, !cluster.status.isStandby else { return }
+        let names = cluster.spec.external?.hostFiles ?? []
+        if !names.isEmpty { observed.external?.hostFiles = .pending }
+        // The first snapshot shows that the store is this cluster's.
+        guard let listing = observed.snapshots, listing.conflict == nil, !listing.snapshots.isEmpty else { return }
+        let paths = ClusterPaths(cluster)
+        let input = names + paths.encoding.recipients.map(\.description) + Self.destination(paths)
+        let state = await self.hostFiles.result(for: cluster.metadata.uid, input: input) { last in
+            let before = last ?? HostFileState()
+            var state = (try? await blocking { self.update(before, cluster, listing) }) ?? before
+            let now = self.stores.clock.uptime()
+            if state.encryption.map({ now - $0.at >= Self.sampleInterval }) ?? true, let found = await sample() {
+                state.encryption = (found, now)
+            }
+            let assessed = state
+            state = (try? await blocking { try self.record(assessed, cluster, listing) }) ?? assessed
+            return (state, Self.hostFileInterval)
+        }
+        guard let state else { return }
+        if !names.isEmpty {
+            observed.external?.hostFiles = state.failure.map { .failed($0) } ?? (state.stored == nil ? .pending : .stored)
+        }
+        observed.external?.missingEncryptionKeys = state.encryption?.found.missingKeys(in: state.stored?.files)
+        observed.external?.kmsAdvice = state.encryption?.found.kmsAdvice
+    }
+
+    /// Leaves the state in the store for `quorate check`. Blocks.
+    private func record(_ before: HostFileState, _ cluster: EtcdCluster, _ listing: SnapshotListing) throws -> HostFileState {
+        var record = HostFilesRecord()
+        record.isRequired = cluster.spec.external?.hostFiles.isEmpty == false
+        record.failure = before.failure
+        record.missingKeys = before.encryption?.found.missingKeys(in: before.stored?.files)
+        record.kmsAdvice = before.encryption?.found.kmsAdvice
+        let paths = ClusterPaths(cluster)
+        let store = Self.destination(paths) + listing.snapshots.suffix(1).map(\.name)
+        guard before.recorded?.record != record || before.recorded?.store != store else { return before }
+        let writer = paths.snapshotOwner.boundWriter
+        let files = FencedFiles(files: try self.stores.files(of: paths.backups), writer: writer, isClaimRequired: true)
+        // What an earlier writer found about the keys holds until the cluster responds.
+        if before.encryption == nil, let earlier = try? HostFilesRecord(of: writer.cluster, in: files) {
+            record.missingKeys = earlier.missingKeys
+            record.kmsAdvice = earlier.kmsAdvice
+        }
+        try record.write(of: writer.cluster, to: files)
+        var state = before
+        state.recorded = (record, store)
+        return state
+    }
+
+    private static func destination(_ paths: ClusterPaths) -> [String] {
+        [paths.backups.path, "\(paths.snapshotOwner.writer.term)"]
+    }
+
+    /// Blocks.
+    private func update(_ before: HostFileState, _ cluster: EtcdCluster, _ listing: SnapshotListing) -> HostFileState {
+        let snapshots = listing.snapshots
+        var state = before
+        state.failure = nil
+        guard let names = cluster.spec.external?.hostFiles, !names.isEmpty else {
+            state.stored = nil
+            return state
+        }
+        let paths = ClusterPaths(cluster)
+        let (files, problems) = HostFiles.read(names, host: self.host, on: self.stores.disk)
+        // An incomplete set must not become the newest version, which a restore would take for all there is.
+        guard problems.isEmpty else {
+            state.failure = problems.prefix(3).joined(separator: "; ")
+            return state
+        }
+        let since = before.seen.flatMap { $0.files == files ? $0.since : nil } ?? self.stores.clock.now()
+        state.seen = (files, since)
+        do throws(BackupError) {
+            let writer = paths.snapshotOwner.boundWriter
+            let fenced = FencedFiles(files: try self.stores.files(of: paths.backups), writer: writer, isClaimRequired: true)
+            let store = HostFileStore(of: writer.cluster, in: fenced)
+            let (recipients, destination) = (paths.encoding.recipients, Self.destination(paths))
+            let current = state.stored.flatMap {
+                $0.files == files && $0.recipients == recipients && $0.destination == destination ? $0.version : nil
+            }
+            if current != nil, state.confirmedAt == snapshots.last?.name { return state }
+            if try store.versions().last != current || current == nil {
+                guard cluster.hasTrustedHostFiles else {
+                    throw BackupError(.refused, "no valid spec file names them together with the present recipients")
+                }
+                let version = try store.add(
+                    files, for: recipients, at: state.stored?.files == files ? self.stores.clock.now() : since)
+                state.stored = .init(files: files, recipients: recipients, destination: destination, version: version)
+            }
+            state.confirmedAt = snapshots.last?.name
+            // Old versions only take a little space, and the next snapshot tries again.
+            let kept = snapshots + listing.others.filter { $0.labels.cluster == cluster.metadata.name }
+            if let oldest = kept.map(\.labels.takenAt).min() { try? store.removeVersions(replacedBefore: oldest) }
+        } catch {
+            state.failure = error.message
+        }
+        return state
+    }
+}

@@ -1,0 +1,247 @@
+package import BackupAccess
+internal import Backups
+package import ClusterState
+internal import Domain
+internal import Platform
+internal import Recovery
+internal import Resources
+package import Runtimes
+package import WarmReplica
+
+/// Builds the database for a restore or its preview, and makes it the first member's data.
+package struct Restorer: Sendable {
+    let runtime: any Runtime
+    let stores: StoreAccess
+    let replicas: ReplicaWorkers
+
+    package init(runtime: any Runtime, stores: StoreAccess, replicas: ReplicaWorkers) {
+        self.runtime = runtime
+        self.stores = stores
+        self.replicas = replicas
+    }
+
+    /// Restores a target on a copy, beside the members' data, and keeps the result for the approval or the restore.
+    /// - Throws: Only errors that may pass, such as an unavailable store, and none for a preview.
+    package func resolve(
+        _ question: TargetQuery, _ places: ClusterPaths, _ report: @escaping ActionProgress.Report
+    ) async throws -> TargetResolution {
+        let (disk, name) = (
+            self.stores.backupDisk(for: places, progress: ActionProgress.decoding(report)),
+            "\(self.stores.clock.now().nanoseconds).db"
+        )
+        let staged = StagedData(places.cluster, disk: disk)
+        // The replica's timeline ends with this restore, so its file need not be copied. It is, if the follower is busy.
+        let replica = self.replicas.progress(in: places.replicaDirectory)?.status
+        let takesReplica = question.stagesData && question.reusablePreview == nil && replica != nil
+        let handover = ReplicaHandover()
+        if takesReplica {
+            // A comparison may be running. Waiting for it, about 2 s for each GiB, costs less than a copy and its sync.
+            await self.stores.listings.wait(atMost: .milliseconds(500 + min(10_000, (replica?.sizeBytes ?? 0) >> 19))) {
+                await self.replicas.suspend(places.replicaDirectory, for: handover)
+            }
+        }
+        var hasTakenReplica = false
+        defer {
+            handover.close()
+            if takesReplica, !hasTakenReplica { self.replicas.resume(places.replicaDirectory) }
+        }
+        do {
+            let built = try await self.build(question, places, staged, disk, handover, report)
+            var resolved = built.resolved
+            if !built.isAsPreviewed { try await self.addLostTimelines(to: &resolved, question, places, disk) }
+            // A job that was cancelled must not replace what a later one has staged.
+            try Task.checkCancellation()
+            if question.stagesData {
+                try await blocking { try staged.keep(built.database, as: name, survivors: built.survivors) }
+                resolved.staged = name
+                hasTakenReplica = resolved.usesReplica
+            } else {
+                let kept = try await blocking {
+                    defer { try? staged.removeWork() }
+                    return try staged.keepPreview(built.database, as: name)
+                }
+                resolved.kept = kept.map { KeptPreview(name: $0, answering: question, survivors: built.survivors) }
+            }
+            return .restorable(resolved)
+        } catch {
+            try? await blocking { try staged.removeWork() }
+            // A backup of the cluster's own store that cannot be read now may be readable at the next attempt.
+            let isUnreadable = question.from == nil && (error as? RecoveryError)?.code == .disk
+            if question.stagesData, isStoreAway(error) || isUnreadable { throw error }
+            return .refused("\(error)")
+        }
+    }
+
+    /// Builds the database in the work directory, or takes the one that the preview of this restore built. Cancelling the task
+    /// ends the replay, which frees its disk space.
+    private func build(
+        _ question: TargetQuery, _ places: ClusterPaths, _ staged: StagedData, _ disk: any Disk, _ handover: ReplicaHandover,
+        _ report: @escaping ActionProgress.Report
+    ) async throws -> RestoreBuilder.Built {
+        let cancellation = Cancellation()
+        return try await withTaskCancellationHandler {
+            try await blocking {
+                try? staged.removeAbandonedWork()
+                // Another preview may need the downloads again. A restore needs their space for the first member's data.
+                let downloads = question.stagesData ? self.stores.disk as? BackupDisk : nil
+                defer { downloads?.discardDownloads() }
+                let builder = RestoreBuilder(
+                    places: places, staged: staged, disk: disk, progress: ActionProgress.progress(report),
+                    cancellation: cancellation,
+                    handover: handover)
+                if let built = try builder.continuePreview(of: question) { return built }
+                // This build needs the space.
+                try staged.removePreviews()
+                // An encoded snapshot may be downloaded or decoded into a file of its own first.
+                try staged.requireSpace(for: question.snapshots.last.map { $0.sizeBytes * ($0.stored == nil ? 1 : 2) } ?? 0)
+                return try builder.build(question)
+            }
+        } onCancel: {
+            cancellation.cancel()
+        }
+    }
+
+    /// Writes the data of the restored cluster's first member: the staged database, as the first state of a new cluster.
+    package func restore(
+        _ member: String, _ uri: String?, _ options: RestoreOptions, _ places: ClusterPaths,
+        _ report: @escaping ActionProgress.Report
+    ) async throws {
+        // The old members are stopped, and this is the data of their successor.
+        let disk = self.stores.backupDisk(for: places, reserve: .disabled, progress: ActionProgress.decoding(report))
+        let origin = DataOrigin(source: uri ?? RestoreOptions.leftovers, token: options.token)
+        guard let wish = try await self.runtime.needsData(member, of: places.cluster, from: origin) else { return }
+        let (directory, data) = try await blocking { () -> (String, RestoredData) in
+            let staged = StagedData(places.cluster, disk: disk)
+            try? staged.removeAbandonedWork()
+            let builder = RestoreBuilder(places: places, staged: staged, disk: disk, progress: ActionProgress.progress(report))
+            let name = options.staged ?? "rebuilt-\(options.token).db"
+            let database = InPlaceRestore(staged.location(of: name), disk: disk)
+            let data: RestoredData
+            do {
+                data = try Self.complete(database, named: name, uri, options, builder)
+                let only = NewCluster.Member(name: member, peerURLs: [wish.place.peerURL])
+                try database.become(
+                    NewCluster(name: member, members: [only], token: options.token),
+                    startingAt: data.startRevision > data.revision ? data.startRevision : nil,
+                    release: EtcdLevel(validating: places.cluster.engine.version))
+            } catch let error as RecoveryError where error.code != .disk {
+                // The next attempt builds it again.
+                try staged.removeAll()
+                throw error
+            }
+            // The runtime takes the staged directory itself, so that it is still there after a transfer that failed.
+            guard places.cluster.runtime == .processes, try !staged.canRename(to: wish.directory) else {
+                return (database.directory, data)
+            }
+            try staged.copy(database.directory, to: wish.directory, progress: builder.progress)
+            return (wish.directory, data)
+        }
+        try Task.checkCancellation()
+        try await self.runtime.fill(member, of: places.cluster, from: origin, with: directory, report: data)
+        try? await self.discardStagedData(places)
+    }
+
+    package func discardStagedData(_ places: ClusterPaths) async throws {
+        let disk = self.stores.disk
+        try await blocking { try StagedData(places.cluster, disk: disk).removeAll() }
+    }
+
+    /// Gives the staged database its final content, and records the revision at which the new cluster starts.
+    ///
+    /// Members of a lost cluster ran until after the database was staged, so what their WALs have gained is applied. If that
+    /// fails, the staged database is restored alone: it has everything that the plan promised.
+    private static func complete(
+        _ database: InPlaceRestore, named name: String, _ uri: String?, _ options: RestoreOptions, _ builder: RestoreBuilder
+    ) throws -> RestoredData {
+        let (staged, record) = (builder.staged, try builder.staged.record(of: name))
+        if let result = record.result, try database.exists() { return result }
+        var options = options
+        var logs = record.survivors
+        var notes: [String] = []
+        var survivors: [String] = []
+        let lost = options.target == .latest ? options.lostCluster : nil
+        if let lost {
+            do {
+                let directories = lost.survivors.map { "\($0)/data" }
+                survivors = try builder.survivors(directories, of: lost.id)
+                if logs?.matches(builder.fingerprints(of: survivors)) != true { logs = nil }
+                if logs == nil, !survivors.isEmpty, let path = try staged.path(of: name) {
+                    var request = RestoreRequest(from: survivors, to: staged.workDirectory)
+                    request.base = BuiltDatabase(path: path)
+                    let (file, report) = try Restore.materialize(request, disk: builder.disk, progress: builder.progress)
+                    if try database.isSuperseded(by: report) {
+                        try staged.keep(file.path, as: name, survivors: nil)
+                        logs = SurvivorLogs(fingerprints: nil, hasMajority: report.hasMajority)
+                    } else {
+                        try staged.removeWork()
+                    }
+                    options.lastSeen = max(options.lastSeen, report.highestRevision)
+                }
+            } catch {
+                logs = nil
+                notes = ["the members' data could not be read again after they were stopped: \(error)"]
+            }
+        }
+        if try staged.path(of: name) == nil {
+            try staged.removeAll()
+            let built = try Self.rebuild(uri, &options, builder)
+            try staged.keep(built.database, as: name, survivors: built.survivors)
+            logs = built.survivors
+        }
+        var result = try database.revisions(lastSeen: options.lastSeen, hasMajority: lost != nil && logs?.hasMajority == true)
+        if options.keepsRevision { result.startRevision = result.revision }
+        if result.revision > options.revision {
+            notes.append("revisions after \(options.revision) were found in the members' data after they were stopped")
+        }
+        // The plan names the members' data by the paths that it had before it was moved aside.
+        result.sources = survivors.map { "\($0): the current location of a surviving member's data" } + options.sources + notes
+        try staged.write(StagedData.Record(result: result), of: name)
+        return result
+    }
+
+    /// Builds the database again, where the staged one is gone or an earlier version began the restore.
+    private static func rebuild(
+        _ uri: String?, _ options: inout RestoreOptions, _ builder: RestoreBuilder
+    ) throws -> RestoreBuilder.Built {
+        do {
+            let built = try builder.build(try options.question(uri, builder.disk))
+            let resolved = built.resolved
+            if let expected = options.sha256, let found = resolved.snapshot, options.from == nil, found.sha256 != expected {
+                throw RecoveryError(
+                    .damaged, found.uri, "its image has SHA-256 \(found.sha256), not \(expected) as in the plan")
+            }
+            guard resolved.revision >= options.revision else {
+                throw RecoveryError(
+                    .unreachable, "",
+                    "the sources now end at revision \(resolved.revision), not at \(options.revision) as planned")
+            }
+            (options.revision, options.sources) = (resolved.revision, resolved.sources)
+            options.lastSeen = max(options.lastSeen, resolved.highestRevision)
+            return built
+        } catch let error as RecoveryError where error.code != .disk {
+            throw ActionError(action: "Restore", reason: ActionError.unrestorable, message: error.description)
+        }
+    }
+}
+
+extension RestoreOptions {
+    /// The question that leads to the same data, now that the members' data is moved aside.
+    fileprivate func question(_ uri: String?, _ disk: any Disk) throws -> TargetQuery {
+        let clusterID = self.lostCluster?.id ?? self.snapshotClusterID
+        var question = TargetQuery(asker: "", target: self.target, snapshots: [], clusterID: clusterID, from: self.from)
+        if let uri, self.from == nil {
+            let manifest = try SnapshotManifest.beside(try SnapshotLocation.parse(uri).path, disk: disk)
+            if let manifest { question.snapshots = [manifest] } else { question.from = uri }
+        }
+        if uri != nil, !self.snapshotClusterID.isEmpty, let from = self.from,
+            try BackupSource.isStore(try SnapshotLocation.parse(from).path, disk: disk)
+        {
+            question.timeline = self.snapshotClusterID
+        }
+        question.includesLaterWrites = self.lostCluster != nil
+        question.survivors = self.lostCluster?.survivors.map { "\($0)/data" } ?? []
+        question.aside = self.aside
+        question.allowsDamagedLog = self.allowsDamagedLog
+        return question
+    }
+}
