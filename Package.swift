@@ -102,22 +102,19 @@ let sources: KeyValuePairs<String, [Module]> = [
             "Agents",
             "Certificates ClusterState ControllerRuntime Domain EtcdAPI HTTPClients HTTPServer Platform Resources Runtimes",
             "StateStore AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix NIOSSL ServiceLifecycle"),
-        Module(
-            "ExternalClusters",
-            "BackupAccess Backups ClusterState Codecs Domain EtcdWire ExternalBackups Platform Resources"),
+        Module("ExternalClusters", "BackupAccess Backups ClusterState Codecs EtcdWire ExternalBackups Platform Resources"),
         Module(
             "BackupAccess",
             "Backups ClusterState Codecs Domain ExternalBackups Platform Recovery Resources Runtimes StateStore WALArchive"),
         Module("RequestHistory", "ControllerRuntime Planning Platform Resources StateStore Logging"),
         Module(
             "BackupJobs",
-            "BackupAccess Backups ClusterModel ClusterState Codecs Domain EtcdAPI EtcdWire ExternalBackups MemberAccess",
-            "ObjectRecovery Planning Platform Recovery Resources Runtimes StateStore WALArchive WarmReplica"),
+            "BackupAccess Backups ClusterState Codecs EtcdAPI EtcdWire ExternalBackups MemberAccess ObjectRecovery",
+            "PlanningCore Platform Recovery Resources Runtimes StateStore WALArchive WarmReplica"),
         Module("AdmissionRules", "BackupAccess Backups ClusterState Codecs Domain Planning Platform Resources Runtimes"),
         Module(
             "Restores",
-            "BackupAccess Backups ClusterState Domain ObjectRecovery Platform Recovery Resources Runtimes WALArchive",
-            "WarmReplica"),
+            "BackupAccess Backups ClusterState Domain Platform Recovery Resources Runtimes WALArchive WarmReplica"),
         Module(
             "ClusterObservation",
             "BackupAccess Backups ClusterState Domain EtcdAPI EtcdWire ExternalBackups ExternalClusters MemberAccess Planning",
@@ -195,6 +192,7 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("PlatformTests", "Platform"),
         Module("SchedulesTests", "Platform Schedules"),
         Module("YAMLTests", "YAML"),
+        Module("HelperProgramsTests", "HelperPrograms"),
     ],
     "Etcd": [
         Module("BoltTests", "Bolt Platform TestSupport"),
@@ -214,6 +212,7 @@ let tests: KeyValuePairs<String, [Module]> = [
             exclude: isCore ? ["DifferentialTests.swift", "ReplayTests.swift", "ReplayWorkload.swift"] : []),
         Module("WriteAheadLogTests", "EtcdWire Platform TestSupport WriteAheadLog"),
         Module("MemberConfigTests", "MemberConfig Platform"),
+        Module("EtcdAPITests", "EtcdAPI"),
     ],
     "Backup": [
         Module("KubernetesStorageTests", "KubernetesStorage Mutations Platform YAML", exclude: ["Served"]),
@@ -228,7 +227,14 @@ let tests: KeyValuePairs<String, [Module]> = [
             "ExternalArchiveTests",
             "Backups Bolt Domain EtcdAPI EtcdClient EtcdFiles EtcdWire Platform Recovery Store TestSupport WALArchive"),
         Module("ExternalBackupsTests", "Backups Codecs ExternalBackups FakeBackupStore Platform TestSupport"),
-        Module("S3Tests", "Backups HelperPrograms Platform S3 TestSupport"),
+        Module("S3Tests", "Backups Platform S3 TestSupport"),
+        Module("EtcdFilesTests", "Backups Bolt EtcdFiles EtcdWire Mutations Platform Recovery"),
+        Module("BackupClientsTests", "BackupClients Backups HTTPClients Platform S3 TestSupport"),
+        Module(
+            "WALArchiveTests",
+            "BackupPlanning Backups ClusterModel ClusterState Codecs Detectors Domain EtcdAPI EtcdFiles EtcdWire",
+            "ExecutorFixtures FakeBackupStore Operator Planning PlanningCore PlanningTestSupport Platform Recovery Resources",
+            "Runtimes TestSupport WALArchive WriteAheadLog"),
     ],
     "Runtimes": [
         Module("RuntimesTests", "Domain Platform Runtimes TestSupport")
@@ -245,11 +251,10 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("MonitoringTests", "Monitoring Operator Planning Platform Resources TestSupport YAML", exclude: ["Rules"]),
         Module(
             "OperatorTests",
-            "BackupAccess BackupJobs BackupPlanning Backups Bolt CSQLite ClusterModel ClusterObservation ClusterState Codecs",
-            "ControllerRuntime Detectors Digests Domain EmbeddedStore EtcdAPI EtcdFiles EtcdWire ExternalBackups",
-            "ExternalClusters FakeBackupStore KubernetesStorage ObjectRecovery Operator Planning PlanningCore",
-            "PlanningTestSupport Platform Recovery RequestHistory Resources Restores Runtimes Store TestSupport WALArchive",
-            "WarmReplica WriteAheadLog YAML Logging"),
+            "BackupAccess BackupPlanning Backups CSQLite ClusterModel ClusterState Codecs ControllerRuntime Detectors Digests",
+            "Domain EmbeddedStore EtcdAPI EtcdWire ExecutorFixtures FakeBackupStore KubernetesStorage ObjectRecovery Operator",
+            "Planning PlanningTestSupport Platform Recovery Resources Restores Runtimes TestSupport WALArchive WriteAheadLog",
+            "Logging"),
         Module(
             "ObjectRecoveryTests",
             "Domain EmbeddedStore EtcdAPI EtcdWire KubernetesStorage ObjectRecovery Platform Recovery Resources TestSupport",
@@ -273,8 +278,52 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("ResourcesTests", "Domain ManifestGenerator Platform Resources YAML"),
         Module(
             "AgentsTests",
-            "Agents BackupClients Backups Certificates ClusterState ControllerRuntime DisasterRecovery Domain EmbeddedStore",
-            "EtcdAPI Operator PKI Platform Resources Runtimes TestSupport Logging"),
+            "Agents Certificates ControllerRuntime Domain EmbeddedStore Operator Platform Resources Runtimes TestSupport",
+            "Logging"),
+        Module(
+            "ExecutorFixtures",
+            "BackupPlanning Backups Bolt ClusterObservation ClusterState Codecs Digests Domain EmbeddedStore EtcdAPI EtcdWire",
+            "FakeBackupStore Operator Planning PlanningTestSupport Platform Recovery Resources Runtimes Store TestSupport",
+            "WALArchive WriteAheadLog"),
+        Module("AdmissionRulesTests", "AdmissionRules ClusterState Domain Platform Resources Runtimes TestSupport"),
+        Module(
+            "BackupJobsTests",
+            "BackupJobs BackupPlanning Backups ClusterState Codecs Domain EtcdWire ExecutorFixtures FakeBackupStore Operator",
+            "Planning Platform Resources Runtimes TestSupport WALArchive WriteAheadLog"),
+        Module(
+            "WarmReplicaTests",
+            "Backups ClusterState Domain EtcdWire ExecutorFixtures FakeBackupStore Operator Platform Recovery Resources",
+            "Runtimes Store TestSupport WarmReplica"),
+        Module(
+            "RequestHistoryTests",
+            "ControllerRuntime EmbeddedStore Platform RequestHistory Resources StateStore TestSupport Logging"),
+        Module(
+            "PKITests",
+            "Certificates ClusterState EmbeddedStore EtcdAPI EtcdWire PKI Platform Resources Runtimes TestSupport"),
+        Module(
+            "ExternalClustersTests",
+            "Backups Codecs Domain ExternalBackups ExternalClusters FakeBackupStore Platform Resources YAML"),
+        Module(
+            "DisasterRecoveryTests",
+            "Agents BackupClients BackupJobs Backups Certificates ClusterState ControllerRuntime DisasterRecovery Domain",
+            "EmbeddedStore EtcdAPI FakeBackupStore PKI Platform Resources Runtimes S3 StateStore TestSupport Logging"),
+        Module(
+            "MemberAccessTests",
+            "Backups ClusterModel ClusterObservation ClusterState Domain EtcdAPI EtcdWire ExecutorFixtures Operator Planning",
+            "PlanningTestSupport Platform Resources Runtimes WALArchive"),
+        Module(
+            "RestoresTests",
+            "Backups Bolt ClusterState Domain EtcdFiles EtcdWire ExecutorFixtures Operator Platform Recovery Resources",
+            "Restores Runtimes TestSupport WALArchive WriteAheadLog"),
+        Module("StateStoreTests", "ControllerRuntime EmbeddedStore Platform Resources StateStore"),
+        Module(
+            "BackupAccessTests",
+            "AdmissionRules BackupAccess Backups ClusterModel ClusterState Domain Planning PlanningCore PlanningTestSupport",
+            "Platform Recovery Resources Runtimes TestSupport WALArchive"),
+        Module(
+            "ClusterObservationTests",
+            "BackupJobs ClusterModel ClusterObservation ClusterState Detectors Domain EtcdAPI EtcdWire ExecutorFixtures",
+            "Operator Planning PlanningCore PlanningTestSupport Platform Resources Runtimes TestSupport WALArchive"),
     ],
     "Kubernetes": [
         Module("FakeKubernetes", "KubernetesClient Platform YAML"),
@@ -301,11 +350,11 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("SupportBundleTests", "CLITestSupport Domain Platform Resources SupportBundle TestSupport YAML"),
         Module(
             "CommandsTests",
-            "APIClient APIServer Adoption BackupClients Backups CLITestSupport Certificates ClusterState Commands",
-            "ControllerRuntime ControllerService DisasterRecovery Domain DrillRuns Drills EmbeddedStore EtcdAPI EtcdClient",
-            "EtcdWire FakeBackupStore FakeKubernetes HTTPClients HTTPServer KubernetesClient KubernetesOperator",
-            "ManifestGenerator OfflineBackups Operator PKI Platform Recovery Rendering Resources Runtimes S3 SupportBundle",
-            "TestSupport YAML ArgumentParser Logging NIOCore NIOHTTP1 NIOPosix"),
+            "APIClient APIServer Adoption Backups CLITestSupport Certificates ClusterState Commands ControllerRuntime",
+            "ControllerService DisasterRecovery Domain DrillRuns Drills EmbeddedStore EtcdAPI EtcdClient EtcdWire",
+            "FakeKubernetes HTTPServer KubernetesClient KubernetesOperator ManifestGenerator OfflineBackups Operator PKI",
+            "Platform Recovery Rendering Resources Runtimes SupportBundle TestSupport YAML ArgumentParser Logging NIOCore",
+            "NIOHTTP1 NIOPosix"),
         Module(
             "ControlPlaneTests", "Backups Codecs ControlPlane Domain ExternalBackups FakeBackupStore Platform Resources YAML"),
         Module("DrillsTests", "Domain Drills EtcdAPI EtcdWire Linearizability Platform Resources TestSupport YAML"),
@@ -400,7 +449,8 @@ let settings: [SwiftSetting] =
     let (name, path) = (module.name, "\(directory)/\(module.name)")
     let isHot = hotModules.contains(name) && !isUnoptimised
     let settings = settings + (isHot ? [.unsafeFlags(["-O"], .when(configuration: .debug))] : [])
-    if name.hasSuffix("Tests") {
+    // Fixtures use `@testable import`, which a release build allows no other target.
+    if name.hasSuffix("Tests") || name.hasSuffix("Fixtures") {
         return .testTarget(name: name, dependencies: dependencies, path: path, exclude: module.exclude, swiftSettings: settings)
     }
     return ["quorate", "Benchmarks", "PlantedBugs"].contains(name)

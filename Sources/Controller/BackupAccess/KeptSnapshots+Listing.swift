@@ -1,7 +1,7 @@
-internal import Platform
 package import Backups
 package import ClusterState
 internal import Domain
+internal import Platform
 package import Resources
 package import WALArchive
 

@@ -2,7 +2,7 @@ package import BackupAccess
 internal import Backups
 package import ClusterState
 package import MemberAccess
-internal import Planning
+internal import PlanningCore
 internal import Platform
 public import Resources
 public import Runtimes

@@ -3,8 +3,6 @@ internal import Backups
 package import ClusterState
 internal import Codecs
 internal import EtcdWire
-internal import ObjectRecovery
-internal import Platform
 internal import Recovery
 package import Resources
 package import WarmReplica

@@ -1,7 +1,6 @@
 package import BackupAccess
 internal import Backups
 package import ClusterState
-internal import Domain
 internal import Platform
 internal import Recovery
 package import Resources

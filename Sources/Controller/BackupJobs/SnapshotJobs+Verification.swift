@@ -1,10 +1,8 @@
 package import BackupAccess
-internal import ClusterModel
 internal import MemberAccess
 internal import ObjectRecovery
 package import Backups
 package import ClusterState
-internal import EtcdWire
 internal import Platform
 internal import Recovery
 package import Resources

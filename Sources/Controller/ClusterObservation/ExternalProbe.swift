@@ -2,7 +2,6 @@ package import ExternalBackups
 package import ClusterState
 package import EtcdAPI
 internal import EtcdWire
-internal import Planning
 internal import Platform
 package import Resources
 

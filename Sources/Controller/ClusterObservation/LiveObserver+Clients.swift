@@ -1,6 +1,5 @@
 internal import ClusterState
 internal import EtcdWire
-internal import Planning
 internal import Platform
 internal import Resources
 internal import Runtimes

@@ -2,7 +2,6 @@ package import ClusterState
 package import EtcdAPI
 internal import EtcdWire
 internal import MemberAccess
-internal import Planning
 internal import Resources
 internal import Runtimes
 

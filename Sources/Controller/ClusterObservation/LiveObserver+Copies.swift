@@ -3,7 +3,6 @@ internal import Backups
 package import ClusterState
 internal import Platform
 package import Resources
-internal import Runtimes
 
 /// What plans and backup reports read beyond an observation.
 public struct BackupLister: Sendable {

@@ -1,7 +1,7 @@
 internal import Backups
+internal import ClusterState
 internal import EtcdWire
 internal import ExternalBackups
-internal import ClusterState
 internal import ExternalClusters
 internal import MemberAccess
 internal import Resources

@@ -1,7 +1,6 @@
 internal import Agents
 internal import Certificates
 internal import ControllerRuntime
-internal import Platform
 internal import Resources
 internal import Runtimes
 internal import StateStore

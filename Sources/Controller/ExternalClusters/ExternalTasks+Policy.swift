@@ -1,7 +1,6 @@
 internal import BackupAccess
 internal import Backups
 internal import ClusterState
-internal import Codecs
 internal import ExternalBackups
 internal import Platform
 package import Resources

@@ -1,7 +1,6 @@
 package import Backups
 internal import ClusterState
 package import Codecs
-internal import Domain
 package import ExternalBackups
 internal import Platform
 package import Resources

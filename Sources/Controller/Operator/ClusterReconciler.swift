@@ -1,4 +1,3 @@
-internal import Backups
 public import ClusterState
 public import ControllerRuntime
 internal import ExternalClusters

@@ -1,5 +1,4 @@
 internal import ClusterObservation
-internal import ClusterState
 internal import EtcdAPI
 internal import EtcdWire
 internal import MemberAccess

@@ -1,4 +1,3 @@
-internal import Certificates
 package import ClusterState
 package import EtcdAPI
 internal import MemberAccess

@@ -2,7 +2,6 @@ internal import BackupAccess
 internal import Backups
 internal import ClusterState
 internal import Domain
-internal import ObjectRecovery
 internal import Platform
 internal import Recovery
 internal import Runtimes

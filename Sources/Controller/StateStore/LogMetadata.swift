@@ -1,4 +1,4 @@
-package import Logging
+internal import Logging
 package import Resources
 
 extension Logger.Metadata {
@@ -7,7 +7,9 @@ extension Logger.Metadata {
         ["cluster": .string(name), "namespace": .string(namespace)]
     }
 
-    package static func cluster(_ cluster: EtcdCluster) -> Self { .cluster(cluster.metadata.name, in: cluster.metadata.namespace) }
+    package static func cluster(_ cluster: EtcdCluster) -> Self {
+        .cluster(cluster.metadata.name, in: cluster.metadata.namespace)
+    }
 
     /// The fields of a line `REASON: MESSAGE`, which reports an event or a problem.
     package static func cluster(_ cluster: EtcdCluster, reason: String) -> Self {

@@ -1,5 +1,4 @@
 import Backups
-import HelperPrograms
 import Platform
 import Synchronization
 import TestSupport
@@ -250,12 +249,6 @@ private final class Cloud: S3Transport {
             try self.cloud.write("[default]\ncredential_process = \(command)", to: "/home/.aws/config")
             let message = self.failure(try self.cloud.files([:]))?.message
             #expect(message.map { $0.contains(problem ?? "?") && !$0.contains("hidden") } == problem.map { _ in true })
-        }
-    }
-
-    @Test func killsAProgramThatHangs() {
-        #expect(throws: HelperProgram.Failure.timedOut) {
-            try HelperProgram(["sleep", "3600"]).run(timeout: .milliseconds(50))
         }
     }
 }

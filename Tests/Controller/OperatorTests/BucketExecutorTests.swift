@@ -17,6 +17,7 @@ import Testing
 
 @testable import ClusterState
 @testable import Codecs
+@testable internal import ExecutorFixtures
 @testable import Operator
 @testable import WALArchive
 

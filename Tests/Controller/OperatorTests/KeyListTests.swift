@@ -12,6 +12,7 @@ import TestSupport
 import Testing
 
 @testable import ClusterState
+@testable internal import ExecutorFixtures
 @testable import WALArchive
 
 @Suite("Key lists")

@@ -10,6 +10,7 @@ import Resources
 import Testing
 
 @testable import ClusterState
+@testable internal import ExecutorFixtures
 @testable import Operator
 @testable import PlanningTestSupport
 @testable import Runtimes

@@ -9,6 +9,7 @@ import Testing
 import WriteAheadLog
 
 @testable import ClusterState
+@testable internal import ExecutorFixtures
 @testable import Operator
 @testable import WALArchive
 

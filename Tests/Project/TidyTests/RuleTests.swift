@@ -33,6 +33,15 @@ struct RuleTests {
         #expect(Rules.layering(SourceFile(path: path, text: text), manifest: self.manifest, layers: layers).isEmpty == isFine)
     }
 
+    @Test("Module sizes", arguments: [("Store", 5000, true), ("Store", 5001, false), ("Raft", 5001, true)])
+    func moduleSizes(module: String, count: Int, isFine: Bool) {
+        let files = [
+            SourceFile(path: "Sources/Etcd/Store/A.swift", text: String(repeating: "a\n", count: 5000)),
+            SourceFile(path: "Sources/Etcd/\(module)/B.swift", text: String(repeating: "a\n", count: count)),
+        ]
+        #expect(Rules.moduleSizes(files).isEmpty == isFine)
+    }
+
     @Test(
         "Foundation",
         arguments: [

@@ -125,6 +125,11 @@ struct TidyTests {
         self.expect(Rules.sizes)
     }
 
+    @Test("No module has more than 10,000 lines")
+    func moduleSizes() {
+        self.expect(Rules.moduleSizes(self.files))
+    }
+
     @Test("The repository speaks of itself alone")
     func wording() {
         self.expect(Rules.wording)

@@ -1,6 +1,5 @@
 public import ControllerRuntime
 internal import Logging
-internal import Platform
 internal import Resources
 public import Runtimes
 internal import StateStore

@@ -1,10 +1,7 @@
 internal import BackupAccess
 internal import Backups
 internal import ClusterState
-internal import Domain
-internal import Platform
 internal import Resources
-internal import Runtimes
 internal import WALArchive
 
 /// A snapshot that is about to be streamed to the first store.

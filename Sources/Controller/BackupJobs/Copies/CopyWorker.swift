@@ -4,7 +4,6 @@ internal import ClusterState
 internal import ExternalBackups
 internal import Platform
 internal import Resources
-internal import Runtimes
 internal import Synchronization
 internal import WALArchive
 

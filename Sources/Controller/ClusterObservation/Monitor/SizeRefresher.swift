@@ -1,6 +1,5 @@
 internal import BackupAccess
 internal import ClusterState
-internal import Domain
 internal import EtcdAPI
 internal import EtcdWire
 package import Platform

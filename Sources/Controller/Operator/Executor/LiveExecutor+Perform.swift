@@ -1,10 +1,6 @@
-internal import BackupAccess
-internal import BackupJobs
 internal import Backups
-internal import ClusterObservation
 public import ClusterState
 internal import EtcdAPI
-internal import EtcdWire
 internal import ExternalClusters
 internal import Platform
 internal import Recovery

@@ -1,5 +1,4 @@
 internal import BackupAccess
-internal import Backups
 internal import ClusterState
 internal import Platform
 internal import Resources

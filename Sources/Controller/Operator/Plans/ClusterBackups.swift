@@ -1,10 +1,8 @@
 internal import BackupPlanning
 internal import BackupAccess
 internal import Backups
-internal import ClusterObservation
 internal import ClusterState
 internal import Codecs
-internal import Planning
 public import Platform
 internal import Recovery
 public import Resources

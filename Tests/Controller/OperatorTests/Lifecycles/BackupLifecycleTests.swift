@@ -9,6 +9,7 @@ import Testing
 
 @testable import BackupPlanning
 @testable import ClusterState
+@testable internal import ExecutorFixtures
 @testable import Planning
 
 @Suite("Backups through the lifecycles of a cluster")

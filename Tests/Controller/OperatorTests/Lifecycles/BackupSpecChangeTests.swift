@@ -6,6 +6,7 @@ import Testing
 
 @testable import ClusterState
 @testable import Codecs
+@testable internal import ExecutorFixtures
 @testable import Planning
 @testable import PlanningTestSupport
 

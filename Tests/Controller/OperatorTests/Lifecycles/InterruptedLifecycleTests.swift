@@ -13,6 +13,7 @@ import Testing
 import WriteAheadLog
 
 @testable import ClusterState
+@testable internal import ExecutorFixtures
 @testable import Operator
 @testable import Planning
 @testable import WALArchive

@@ -12,6 +12,7 @@ import TestSupport
 import WALArchive
 
 @testable import ClusterState
+@testable internal import ExecutorFixtures
 @testable import Operator
 @testable import Planning
 

@@ -1,0 +1,120 @@
+import Domain
+import EtcdAPI
+import Platform
+import Runtimes
+import Synchronization
+import TestSupport
+import Testing
+
+@testable internal import ClusterObservation
+@testable import ClusterState
+
+@Suite("Members are asked for their figures", .timeLimit(.minutes(5)))
+struct MetricsPollerTests {
+    private let clock = TestClock()
+    private let place = RuntimeConfiguration(
+        name: "orders", dataDirectory: "/orders", host: "127.0.0.1",
+        engine: EngineChoice(type: .etcd, version: "3.5", binaryDirectory: nil))
+
+    private static func member(_ name: String, space: MemberSpace? = nil) -> ObservedMember {
+        let place = MemberLocation(
+            name: name, clientURL: "http://\(name)", peerURL: "http://\(name)-peer", dataDirectory: "/\(name)")
+        var member = MemberProcess(place: place, pid: 1, startedAt: nil, data: .present)
+        member.space = space
+        return ObservedMember(name: name, endpoint: place.clientURL, process: member)
+    }
+
+    /// Looks until it holds. Every look returns at once.
+    private func look(
+        _ watch: MetricsPoller, at members: [ObservedMember], until isDone: ([String: MemberMetrics]) -> Bool
+    ) async throws -> [String: MemberMetrics] {
+        try await poll(every: .milliseconds(1), "the metrics arrive") {
+            let metrics = watch.look(at: members, of: self.place) { _ in nil }
+            return isDone(metrics) ? metrics : nil
+        }
+    }
+
+    @Test("Every 15 seconds, side by side; one that does not answer delays nobody, and is given up")
+    func interval() async throws {
+        let reader = ScriptedReader()
+        let watch = MetricsPoller(reader, self.clock)
+        let members = [Self.member("m1"), Self.member("m2"), Self.member("silent")]
+        let first = try await self.look(watch, at: members) { $0.count == 2 && reader.asked("silent") == 1 }
+        #expect(first["m1"]?.slowApplies == 1 && first["m1"]?.time == self.clock.now())
+
+        self.clock.advance(by: .seconds(14))
+        #expect(watch.look(at: members, of: self.place) { _ in nil } == first)
+        self.clock.advance(by: .seconds(1))
+        let second = try await self.look(watch, at: members) { $0["m1"]?.slowApplies == 2 && $0["m2"]?.slowApplies == 2 }
+        #expect(second["silent"] == nil)
+        #expect(reader.asked("m1") == 2)
+        // While a question is out no other goes there. Its time ends.
+        try await waitUntil("the request times out") {
+            self.clock.advance(by: .seconds(5))
+            return reader.state.withLock { $0.givenUp } > 0
+        }
+        _ = try await self.look(watch, at: members) { _ in reader.asked("silent") > 1 }
+        // Who has no place any more has no figures.
+        #expect(watch.look(at: [members[0]], of: self.place) { _ in nil }.keys.sorted() == ["m1"])
+    }
+
+    @Test("What the machine tells of the disk is there though the member says nothing")
+    func space() {
+        let members = [Self.member("m1", space: MemberSpace(logBytes: 1, freeBytes: 2, totalBytes: 3)), Self.member("m2")]
+        let metrics = MetricsPoller(nil, self.clock).look(at: members, of: self.place) { _ in nil }
+        #expect(metrics.keys.sorted() == ["m1"])
+        #expect(metrics["m1"].map { [$0.logBytes, $0.diskFreeBytes, $0.diskBytes] } == [1, 2, 3])
+    }
+
+    @Test("A member without a process is scraped, and a stopped one is not")
+    func withoutProcess() async throws {
+        let reader = ScriptedReader()
+        var members = [Self.member("stopped"), ObservedMember(name: "m1", endpoint: "http://m1")]
+        members[0].process?.pid = nil
+        let metrics = try await self.look(MetricsPoller(reader, self.clock), at: members) { $0["m1"] != nil }
+        #expect(metrics.keys.sorted() == ["m1"] && reader.asked("stopped") == 0)
+    }
+
+    @Test("Figures keep their age when the clock is set")
+    func clockSet() async throws {
+        let watch = MetricsPoller(ScriptedReader(), self.clock)
+        let members = [Self.member("m1")]
+        let time = try await self.look(watch, at: members) { !$0.isEmpty }["m1"]?.time
+        self.clock.shiftWallTime(by: .seconds(3600))
+        #expect(watch.look(at: members, of: self.place) { _ in nil }["m1"]?.time == time.map { $0 + .seconds(3600) })
+    }
+
+    @Test("Members with TLS are shown what they accept")
+    func credentials() async throws {
+        let reader = ScriptedReader()
+        let shown = ClientCredentials(certificate: "c", key: "k", authorities: "a")
+        let watch = MetricsPoller(reader, self.clock)
+        _ = watch.look(at: [Self.member("m1")], of: self.place) { $0 == "http://m1" ? shown : nil }
+        _ = try await self.look(watch, at: [Self.member("m1")]) { !$0.isEmpty }
+        #expect(reader.state.withLock { $0.shown } == ["http://m1": shown])
+    }
+}
+
+/// Answers with how often it was asked; `silent` never does.
+private final class ScriptedReader: MetricsReader {
+    struct State {
+        var asked: [String: Int] = [:]
+        var shown: [String: ClientCredentials] = [:]
+        var givenUp = 0
+    }
+    let state = Mutex(State())
+
+    func asked(_ member: String) -> Int { self.state.withLock { $0.asked["http://\(member)"] ?? 0 } }
+
+    func metrics(at endpoint: String, as credentials: ClientCredentials?) async -> [UInt8]? {
+        let count = self.state.withLock { state in
+            state.shown[endpoint] = credentials
+            state.asked[endpoint, default: 0] += 1
+            return state.asked[endpoint] ?? 0
+        }
+        guard endpoint == "http://silent" else { return Array("etcd_server_slow_apply_total \(count)\n".utf8) }
+        while !Task.isCancelled { try? await Task.sleep(for: .seconds(60)) }
+        self.state.withLock { $0.givenUp += 1 }
+        return nil
+    }
+}

@@ -1,0 +1,192 @@
+import Backups
+import Bolt
+import Domain
+import Platform
+import Resources
+import Runtimes
+import TestSupport
+import Testing
+
+@testable import ClusterState
+@testable internal import EtcdFiles
+@testable internal import ExecutorFixtures
+@testable import Operator
+@testable import Recovery
+@testable internal import Restores
+
+@Suite("The controller restores from the warm replica")
+struct WarmRestoreTests {
+    @Test(
+        "The replica is copied into the restore's temporary directory, and is not used if it is damaged",
+        arguments: [false, true])
+    func copyOfReplica(isDamaged: Bool) async throws {
+        let world = try BackupFaultWorld(seed: 0)
+        world.addReplica()
+        world.stored.cluster.spec.backup?.retention = Retention(keepLast: 10)
+        world.startController()
+        defer { world.killController() }
+        try await world.run(for: .seconds(120))
+        let revision = try #require(world.status.backup.replica).revision - 1
+        let (host, paths, disk) = try world.openStore()
+        try host.local.makeDirectory("/replica")
+        for name in ["db", "history"] {
+            let bytes: [UInt8] = try world.host.local.contents(of: "\(world.replicaDirectory)/\(name)")
+            try host.local.replace("/replica/\(name)", with: bytes)
+        }
+        if isDamaged {
+            let database = try BoltDatabase.open("/replica/db", disk: host.local)
+            let transaction = try database.begin()
+            var row = [UInt8](repeating: 0, count: 17)
+            for byte in 0..<8 { row[7 - byte] = UInt8(truncatingIfNeeded: (revision - 1) >> Int64(8 * byte)) }
+            row[8] = UInt8(ascii: "_")
+            try transaction.remove(row, in: Array("key".utf8))
+            try transaction.commit()
+            try database.close()
+        }
+        var request = RestoreRequest(from: [paths.backups.path], to: "/restored", target: .revision(revision))
+        request.input.replicaDirectory = "/replica"
+        let report = try Restore.run(request, disk: disk)
+        #expect(report.revision == revision && report.usesBuiltDatabase == !isDamaged)
+        #expect(isDamaged || report.parts.first?.file == "/restored.part/replica")
+        #expect(try host.local.list("/restored") == ["member"])
+    }
+
+    @Test("A replica that is handed over applies what it lacks, and needs no other replay", arguments: [nil, 1] as [Int64?])
+    func handover(writesBack: Int64?) async throws {
+        let world = try BackupFaultWorld(seed: 0)
+        world.addReplica()
+        world.stored.cluster.spec.backup?.retention = Retention(keepLast: 10)
+        world.startController()
+        defer { world.killController() }
+        try await world.run(for: .seconds(120))
+        let behind = world.host.local.afterCrash(.everything)
+        try await world.changeLeasesAndUsers(1...2)
+        try await world.run(for: .seconds(45))
+        let latest = try world.content(at: .latest, replica: nil).content.revision
+        let (host, paths, disk) = try world.openStore()
+        try host.local.makeDirectory("/replica")
+        for name in ["db", "history"] {
+            let bytes: [UInt8] = try behind.contents(of: "\(world.replicaDirectory)/\(name)")
+            try host.local.replace("/replica/\(name)", with: bytes)
+        }
+        let (files, now) = (ReplicaFiles("/replica", disk: disk), SystemClock().now())
+        let database = try ReplicaDatabase.open(files, releases: [], now: now)
+        try #require(database.revision < latest - 1)
+
+        try database.checkIfDue(at: now)
+        let check = try #require(files.lastCheck)
+        #expect(check.isRecent(at: now) && !check.isRecent(at: now + .seconds(901)))
+        let otherWriter = try host.local.open(files.database, .readWrite)
+        try otherWriter.write(try otherWriter.read(at: 0, count: 1), at: 0)
+        try otherWriter.close()
+        #expect(files.lastCheck == nil)
+        try database.apply { nil }
+        #expect(files.lastCheck == nil)
+        try database.checkIfDue(at: now)
+        #expect(files.lastCheck != nil)
+
+        let target = writesBack.map { RestoreTarget.revision(latest - $0) } ?? .latest
+        var request = RestoreRequest(from: [paths.backups.path], to: "/cold", target: target)
+        let cold = try Restore.materialize(request, disk: disk).report
+        request.dataDirectory = "/warm"
+        request.input.replicaDirectory = files.directory
+        request.input.mayTakeReplica = true
+        request.input.replicaHandover = ReplicaHandover()
+        request.input.replicaHandover?.offer(database)
+        let (file, warm) = try Restore.materialize(request, disk: disk)
+        #expect(warm.usesBuiltDatabase && warm.parts.count == 1 && !files.exists)
+        #expect(warm.revision == cold.revision && warm.index == cold.index)
+        let facts = try DatabaseSurvey.run(file, disk: disk)
+        try facts.findings.requireNoDamage()
+        #expect(facts.hashKV == cold.hashKV)
+    }
+
+    @Test("The replica finds the same compacted deletions as the backups, under a prefix and within a period")
+    func deletions() async throws {
+        let world = try BackupFaultWorld(seed: 2)
+        world.addReplica()
+        world.stored.cluster.spec.backup?.retention = Retention(keepLast: 10)
+        world.startController()
+        defer { world.killController() }
+        try await world.run(for: .seconds(75))
+        world.customWriter = { try $0.write([1], [1]) }
+        let keys = ["gone/a", "gone/b"].map { Array($0.utf8) }
+        for key in keys { try world.source.write(key, [1]) }
+        try await world.idle(for: .seconds(3600))
+        try await world.run(for: .seconds(75))
+        let (revision, start) = (world.source.revision, world.clock.now() - .seconds(60))
+        for key in keys { try world.source.write(key, nil) }
+        try await world.changeLeasesAndUsers(1...2)
+        try await world.run(for: .seconds(45))
+
+        let restored = try world.content(at: .beforeDelete("gone/"), replica: world.host.local)
+        #expect(restored.isWarm && restored.content.revision == revision)
+        #expect(try restored.content == world.content(at: .beforeDelete("gone/"), replica: nil).content)
+
+        let (host, paths, disk) = try world.openStore()
+        try host.local.makeDirectory("/replica")
+        for name in ["db", "history"] {
+            let bytes: [UInt8] = try world.host.local.contents(of: "\(world.replicaDirectory)/\(name)")
+            try host.local.replace("/replica/\(name)", with: bytes)
+        }
+        let source = try #require(try BackupSource(store: paths.backups.path, disk: disk))
+        let traced = try ReplicaFiles("/replica", disk: disk)
+            .trace(of: KeyRange(prefix: Array("gone/".utf8)), along: try ReplicaPlan(source, disk: disk).path)
+        #expect(traced?.0.last?.revision == revision + 2)
+
+        func search(replica: String?, scratch: String) throws -> Deletion? {
+            var input = HistoryInput(backups: source)
+            input.replicaDirectory = replica
+            input.ignoresKeyLists = true
+            return try HistoryReader(input, scratch: scratch, disk: disk).lastDeletion(of: keys[0], since: start)
+        }
+        let cold = try #require(try search(replica: nil, scratch: "/cold"))
+        let warm = try #require(try search(replica: "/replica", scratch: "/warm"))
+        #expect(warm.revision == revision + 1 && cold.revision == warm.revision)
+        #expect(warm.time != nil && warm.time == cold.time)
+        #expect(warm.database == nil, "no snapshot was replayed")
+    }
+
+    @Test("The log names a snapshot only if the action reads it")
+    func logLine() {
+        var options = RestoreOptions(token: "t", sha256: nil)
+        #expect(Action.restore(member: "m", uri: "/s.db", options: options).description == "Restore m from /s.db")
+        options.staged = "1.db"
+        #expect(!Action.restore(member: "m", uri: "/s.db", options: options).description.contains("/s.db"))
+    }
+
+    @Test("A preview leaves the replica, and a restore takes it unless it is in use", arguments: [false, true])
+    func previewAndRestore(isInUse: Bool) async throws {
+        let world = try BackupFaultWorld(seed: 0)
+        world.addReplica()
+        world.stored.cluster.spec.backup?.retention = Retention(keepLast: 10)
+        world.startController()
+        defer { world.killController() }
+        try await world.run(for: .seconds(120))
+        let revision = try #require(world.status.backup.replica).revision - 1
+        let (host, paths, disk) = try world.openStore()
+        try host.local.makeDirectory(paths.replicaDirectory)
+        for name in ["db", "history"] {
+            let bytes: [UInt8] = try world.host.local.contents(
+                of: "\(world.replicaDirectory)/\(name)")
+            try host.local.replace("\(paths.replicaDirectory)/\(name)", with: bytes)
+        }
+        let follower = try host.local.open("\(paths.replicaDirectory)/db", .readWrite)
+        defer { try? follower.close() }
+        if isInUse { try #require(try follower.tryFlock()) }
+
+        let snapshots = try #require(try BackupSource(store: paths.backups.path, disk: disk)).snapshots
+        for (isApproved, allowsDamage) in [(false, false), (true, true), (true, false)] {
+            var question = TargetQuery(asker: "r", target: .revision(revision), snapshots: snapshots, clusterID: "")
+            question.stagesData = isApproved
+            question.allowsDamagedLog = allowsDamage
+            let builder = RestoreBuilder(
+                places: paths, staged: StagedData(paths.cluster, disk: disk), disk: disk, progress: nil)
+            let resolved = try builder.build(question).resolved
+            #expect(resolved.revision == revision)
+            #expect(resolved.usesReplica == !allowsDamage && resolved.isSnapshotRead == allowsDamage)
+            let isTaken = try host.local.stat("\(paths.replicaDirectory)/db") == nil
+            #expect(isTaken == (isApproved && !allowsDamage && !isInUse))
+        }
+    }
+}
