@@ -34,7 +34,7 @@ let sources: KeyValuePairs<String, [Module]> = [
             "Member",
             "Bolt Certificates Digests Domain EtcdWire Gateway HTTPServer MemberCore Platform Store WriteAheadLog NIOCore",
             "NIOHTTP1 NIOPosix NIOSSL"),
-        Module("MemberConfig", "Platform YAML"),
+        Module("MemberConfig", "Domain Platform YAML"),
     ],
     "Backup": [
         Module("KubernetesStorage", "EtcdWire Platform YAML"),
@@ -97,7 +97,7 @@ let sources: KeyValuePairs<String, [Module]> = [
             "Certificates ClusterState ControllerRuntime Domain EtcdAPI EtcdWire ExternalBackups HTTPServer ObjectRecovery",
             "Operator Planning Platform Resources Runtimes YAML Logging NIOCore NIOHTTP1 NIOPosix ServiceLifecycle"),
         Module("MemberAccess", "Backups ClusterState EtcdAPI EtcdWire Platform Resources Runtimes StateStore"),
-        Module("StateStore", "ControllerRuntime EtcdAPI EtcdWire Platform Resources Logging"),
+        Module("StateStore", "ControllerRuntime EtcdAPI EtcdWire Platform Resources Runtimes Logging"),
         Module(
             "Agents",
             "Certificates ClusterState ControllerRuntime Domain EtcdAPI HTTPClients HTTPServer Platform Resources Runtimes",
@@ -232,9 +232,9 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("BackupClientsTests", "BackupClients Backups HTTPClients Platform S3 TestSupport"),
         Module(
             "WALArchiveTests",
-            "BackupPlanning Backups ClusterModel ClusterState Codecs Detectors Domain EtcdAPI EtcdFiles EtcdWire",
-            "ExecutorFixtures FakeBackupStore Operator Planning PlanningCore PlanningTestSupport Platform Recovery Resources",
-            "Runtimes TestSupport WALArchive WriteAheadLog"),
+            "BackupPlanning Backups ClusterModel ClusterState Codecs Domain EtcdAPI EtcdFiles EtcdWire ExecutorFixtures",
+            "FakeBackupStore Operator Planning PlanningCore PlanningTestSupport Platform Recovery Resources Runtimes",
+            "TestSupport WALArchive WriteAheadLog"),
     ],
     "Runtimes": [
         Module("RuntimesTests", "Domain Platform Runtimes TestSupport")

@@ -72,10 +72,10 @@ package struct Protection: Sendable {
         let running = try? await self.environment.clusters()
         // A refusal comes before the first write to the store, unless the lock's holder may be about to remove its cause.
         let first = try await self.prepare(running: running, isProvisional: true).service
-        try await Self.blocking { try first.createDirectories() }
+        try await blocking { try first.createDirectories() }
         // Taking the lock also shows that new credentials can write.
         let isLocked = first.changes.isEmpty ? false : try await self.acquireLock()
-        func release() async { if isLocked { try? await Self.blocking { self.lock.release() } } }
+        func release() async { if isLocked { try? await blocking { self.lock.release() } } }
         var begun: ProtectionService?
         do {
             let (plan, service) = try await self.prepare(running: running)
@@ -84,16 +84,16 @@ package struct Protection: Sendable {
             let keepsLock = isLocked ? try await !self.readStore(plan).hasHostFiles || plan.createsPolicy : false
             if !keepsLock { await release() }
             begun = service
-            try await Self.blocking { try service.install() }
+            try await blocking { try service.install() }
             if service.needsRestart, service.keepsState { try await self.environment.pause(for: .seconds(Self.settlingTime)) }
             let cluster = try await self.waitForBackups(plan, renewsLock: keepsLock)
             if keepsLock { await release() }
             let checks =
                 plan.canDecrypt
-                ? try await Self.blocking { try self.environment.testRestore(of: cluster, plan) }
+                ? try await blocking { try self.environment.testRestore(of: cluster, plan) }
                 : ["The backups were not restored, because this host has no identity. To try, add --identity FILE."]
             try Task.checkCancellation()
-            try await Self.blocking { try service.enable() }
+            try await blocking { try service.enable() }
             // The writer may have changed during the test.
             let latest = (try? await self.environment.cluster(named: self.name)) ?? cluster
             return Outcome(plan: plan, cluster: latest, checks: checks)
@@ -117,7 +117,7 @@ package struct Protection: Sendable {
     private func prepare(
         running: [EtcdCluster]?, isProvisional: Bool = false
     ) async throws -> (plan: ProtectionPlan, service: ProtectionService) {
-        try await Self.blocking {
+        try await blocking {
             let unit = try ProtectionService.unit(on: self.system)
             var plan = try self.plan(isProvisional: isProvisional)
             let clusters = [plan.cluster, plan.effective] + self.host.otherClusters + (running ?? []).map(\.effective)
@@ -165,7 +165,7 @@ package struct Protection: Sendable {
     }
 
     private func readStore(_ plan: ProtectionPlan) async throws -> ProtectionStore {
-        try await Self.blocking { try self.environment.readStore(for: plan.cluster, identities: [], key: nil) }
+        try await blocking { try self.environment.readStore(for: plan.cluster, identities: [], key: nil) }
     }
 
     // MARK: Waiting
@@ -177,11 +177,11 @@ package struct Protection: Sendable {
             let expired = unchanged >= Self.timeout ? last : nil
             var holder: ProtectionLock.Holder?
             do {
-                holder = try await Self.blocking { try self.lock.acquire(renewal: 0, replacing: expired) }
+                holder = try await blocking { try self.lock.acquire(renewal: 0, replacing: expired) }
                 if holder == nil, self.environment.files.limitation != nil {
                     // Without conditional writes, the last write wins.
                     try await self.environment.pause(for: .seconds(3))
-                    holder = try await Self.blocking { try self.lock.acquire(renewal: 1) }
+                    holder = try await blocking { try self.lock.acquire(renewal: 1) }
                 }
             } catch let error as BackupError {
                 if error.code == .disk { return false }
@@ -221,7 +221,7 @@ package struct Protection: Sendable {
             try await self.environment.pause(for: .seconds(1))
             elapsed += 1
             if renewsLock, elapsed.isMultiple(of: 10) {
-                _ = try? await Self.blocking { [elapsed] in try self.lock.acquire(renewal: elapsed) }
+                _ = try? await blocking { [elapsed] in try self.lock.acquire(renewal: elapsed) }
             }
         }
     }
@@ -241,7 +241,7 @@ package struct Protection: Sendable {
             }
             if waited == 30 { errors.append("the controller still has the cluster: sudo quorate delete ec \(self.name)") }
         }
-        errors += (try? await Self.blocking { service.rollBack() }) ?? []
+        errors += (try? await blocking { service.rollBack() }) ?? []
         let restored =
             service.wasRunning
             ? "The changes were rolled back, and quorate.service runs as before."
@@ -249,11 +249,5 @@ package struct Protection: Sendable {
         let keys = service.changes.filter { $0.isIrreplaceable && (try? self.system.exists($0.path)) == true }
         return (errors.isEmpty ? [restored] : errors.map { "The rollback is incomplete: \($0)" })
             + keys.map { "\($0.path) was kept, because backups may be encrypted for it. The next run uses it." }
-    }
-
-    private static func blocking<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws -> Value {
-        try await withCheckedThrowingContinuation { continuation in
-            startThread(named: "protect") { continuation.resume(with: Result { try work() }) }
-        }
     }
 }

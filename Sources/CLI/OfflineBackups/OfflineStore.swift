@@ -53,10 +53,3 @@ package struct OfflineStore: Sendable {
 package func inStore<Value>(_ body: () throws(BackupError) -> Value) throws(CommandError) -> Value {
     do throws(BackupError) { return try body() } catch { throw CommandError(.failed, error.message) }
 }
-
-/// Runs work that blocks on a thread of its own.
-package func offThread<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws -> Value {
-    try await withCheckedThrowingContinuation { continuation in
-        startThread(named: "restore") { continuation.resume(with: Result { try work() }) }
-    }
-}

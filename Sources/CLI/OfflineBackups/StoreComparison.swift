@@ -46,7 +46,7 @@ package struct StoreComparison {
             await withDiscardingTaskGroup { group in
                 for (place, store) in stores.enumerated() {
                     group.addTask {
-                        let reach = try? await offThread { Reach(of: cluster, in: store) }
+                        let reach = try? await blocking { Reach(of: cluster, in: store) }
                         results.reaches.withLock { $0[place] = reach }
                     }
                 }

@@ -22,10 +22,10 @@ public struct LiveObserver: ClusterObserver {
     var archives: any ArchiveReader
     let authorities: any CertificateReader
     /// What to show members, by client URL; anew at each look at a cluster.
-    let credentials: Credentials
+    private(set) var credentials = Credentials()
     let clock: any WallClock
     /// Nil for those who look once.
-    let clientScans: ClientScans?
+    private(set) var clientScans: ClientScans?
     /// Nil if there is no disk to read WAL archives from.
     var archiveListings: ArchiveListings?
     /// Nil for an observer that changes nothing.
@@ -55,9 +55,7 @@ public struct LiveObserver: ClusterObserver {
         self.listings = { $0.isInBucket ? buckets : RemoteListings(clock, timeout: .seconds(5)) }
         self.archives = ObservedArchives { await archives.observation(of: $0) }
         self.authorities = authorities
-        self.credentials = Credentials()
         self.clock = clock
-        self.clientScans = nil
         // A preview is the first contact, and has no next observation. Connecting and checking a password can take seconds.
         self.adoptionTimeout = .seconds(5)
     }

@@ -99,10 +99,10 @@ package struct LiveObjects: Sendable {
         }
     }
 
-    /// The matching keys of all resources.
-    func keys(where isIncluded: (StorageKey) -> Bool) async throws(EtcdError) -> [StorageKey] {
+    /// The matching keys below a prefix; by default, of all resources.
+    func keys(below prefix: [UInt8]? = nil, where isIncluded: (StorageKey) -> Bool) async throws(EtcdError) -> [StorageKey] {
         var keys: [StorageKey] = []
-        try await self.list(Array(self.layout.root.utf8), keysOnly: true) { stored in
+        try await self.list(prefix ?? Array(self.layout.root.utf8), keysOnly: true) { stored in
             if let key = self.layout.parse(stored.key), isIncluded(key) { keys.append(key) }
             return true
         }
@@ -110,12 +110,7 @@ package struct LiveObjects: Sendable {
     }
 
     private func keys(in listing: ObjectListing) async throws(EtcdError) -> [StorageKey] {
-        var keys: [StorageKey] = []
-        try await self.list(listing.prefix, keysOnly: true) { stored in
-            if let key = self.layout.parse(stored.key), key.name.hasSuffix(listing.nameSuffix) { keys.append(key) }
-            return true
-        }
-        return keys
+        try await self.keys(below: listing.prefix) { $0.name.hasSuffix(listing.nameSuffix) }
     }
 
     /// Reads objects only until each format has been seen.

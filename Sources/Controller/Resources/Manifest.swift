@@ -7,41 +7,19 @@ public indirect enum AnyResource: Sendable, Hashable {
     case restore(EtcdRestore)
     case drill(EtcdDrill)
 
-    public var metadata: ObjectMeta {
+    package var value: any Resource {
         switch self {
-        case .cluster(let cluster): cluster.metadata
-        case .snapshot(let snapshot): snapshot.metadata
-        case .restore(let restore): restore.metadata
-        case .drill(let drill): drill.metadata
+        case .cluster(let cluster): cluster
+        case .snapshot(let snapshot): snapshot
+        case .restore(let restore): restore
+        case .drill(let drill): drill
         }
     }
 
-    public var kind: String {
-        switch self {
-        case .cluster: EtcdCluster.kind
-        case .snapshot: EtcdSnapshot.kind
-        case .restore: EtcdRestore.kind
-        case .drill: EtcdDrill.kind
-        }
-    }
-
-    public var plural: String {
-        switch self {
-        case .cluster: EtcdCluster.plural
-        case .snapshot: EtcdSnapshot.plural
-        case .restore: EtcdRestore.plural
-        case .drill: EtcdDrill.plural
-        }
-    }
-
-    public var document: Node {
-        switch self {
-        case .cluster(let cluster): cluster.document
-        case .snapshot(let snapshot): snapshot.document
-        case .restore(let restore): restore.document
-        case .drill(let drill): drill.document
-        }
-    }
+    public var metadata: ObjectMeta { self.value.metadata }
+    public var kind: String { type(of: self.value).kind }
+    public var plural: String { type(of: self.value).plural }
+    public var document: Node { self.value.document }
 }
 
 /// A resource and the place of its document.

@@ -1,6 +1,7 @@
 public import ControllerRuntime
 internal import FoundationEssentials
 internal import Resources
+internal import Runtimes
 
 /// A cluster's certificate authorities as they lie in the controller's store, under `/quorate.dev/authorities/NAMESPACE/NAME`.
 /// The API does not serve them.
@@ -75,12 +76,5 @@ public struct AuthorityRecord: StoredObject {
             identity: self.isKeyLost ? self.identity : nil, earlierTerm: self.earlierTerm)
     }
 
-    public func storedBytes() -> [UInt8] {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        guard let data = try? encoder.encode(self.contents) else {
-            preconditionFailure("texts and numbers have a JSON form")
-        }
-        return [UInt8](data)
-    }
+    public func storedBytes() -> [UInt8] { sortedJSON(self.contents) }
 }

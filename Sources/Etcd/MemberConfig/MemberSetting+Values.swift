@@ -1,3 +1,5 @@
+internal import Domain
+
 /// What Go takes for a bool.
 func boolean(_ text: String) -> Bool? {
     switch text {
@@ -87,21 +89,6 @@ func initialMembers(_ text: String) throws(MemberSetting.Expected) -> [MemberCon
 package func nearestName(_ word: String, in names: [String]) -> String? {
     guard word.utf8.count <= 64 else { return nil }
     let most = max(1, min(3, word.utf8.count / 3))
-    let near = names.map { (name: $0, slips: slips(Array(word.utf8), Array($0.utf8))) }.min { $0.slips < $1.slips }
+    let near = names.map { (name: $0, slips: editDistance(word, $0)) }.min { $0.slips < $1.slips }
     return near.flatMap { $0.slips <= most ? $0.name : nil }
-}
-
-/// How many letters must be added, left out, changed, or swapped with their neighbour (optimal string alignment).
-private func slips(_ left: [UInt8], _ right: [UInt8]) -> Int {
-    var rows = [Array(0...right.count)]
-    for i in left.indices {
-        var row = [i + 1]
-        for j in right.indices {
-            var best = min(rows[i][j + 1] + 1, row[j] + 1, rows[i][j] + (left[i] == right[j] ? 0 : 1))
-            if i > 0, j > 0, left[i] == right[j - 1], left[i - 1] == right[j] { best = min(best, rows[i - 1][j - 1] + 1) }
-            row.append(best)
-        }
-        rows.append(row)
-    }
-    return rows[left.count][right.count]
 }

@@ -34,12 +34,14 @@ public struct LongTxn: Sendable {
     private static func pieces(
         of response: TxnResponse, _ readers: inout ArraySlice<LongRangeReader?>
     ) -> [any ByteSource] {
-        var pieces: [any ByteSource] = [Bytes(TxnResponse(header: response.header, succeeded: response.succeeded).encoded())]
+        var pieces: [any ByteSource] = [
+            InMemoryBytes(TxnResponse(header: response.header, succeeded: response.succeeded).encoded())
+        ]
         for operation in response.responses {
             var content: [any ByteSource]?
             if case .range = operation, let reader = readers.removeFirst() { content = Self.field(Self.rangeField, [reader]) }
             if case .txn(let nested) = operation { content = Self.field(Self.txnField, Self.pieces(of: nested, &readers)) }
-            pieces += Self.field(Self.responsesField, content ?? [Bytes(operation.encoded())])
+            pieces += Self.field(Self.responsesField, content ?? [InMemoryBytes(operation.encoded())])
         }
         return pieces
     }
@@ -49,7 +51,7 @@ public struct LongTxn: Sendable {
         var prefix = ProtoWriter()
         prefix.uint64(Int(number), UInt64(content.reduce(0) { $0 + $1.left }), always: true)
         // A length is encoded like a number. Only the wire type in the tag differs.
-        return [Bytes([number << 3 | 2] + prefix.bytes.dropFirst())] + content
+        return [InMemoryBytes([number << 3 | 2] + prefix.bytes.dropFirst())] + content
     }
 }
 
@@ -80,18 +82,19 @@ public struct LongTxnReader: ByteSource {
     }
 }
 
-private struct Bytes: ByteSource {
+/// A response, or a part of one, that is already encoded.
+package struct InMemoryBytes: ByteSource {
     private let bytes: [UInt8]
-    private(set) var left: Int
+    package private(set) var left: Int
 
-    init(_ bytes: [UInt8]) {
+    package init(_ bytes: [UInt8]) {
         self.bytes = bytes
         self.left = bytes.count
     }
 
-    var heldBytes: Int { self.bytes.count }
+    package var heldBytes: Int { self.bytes.count }
 
-    mutating func fill(_ part: inout OutputRawSpan) {
+    package mutating func fill(_ part: inout OutputRawSpan) {
         var skip = self.bytes.count - self.left
         self.left -= part.freeCapacity
         unsafe part.append(self.bytes.span.bytes, skipping: &skip)

@@ -38,12 +38,7 @@ public struct ClusterRecord: Sendable, Hashable, Codable {
         }
     }
 
-    public var fileBytes: [UInt8] {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
-        guard let data = try? encoder.encode(self) else { preconditionFailure("texts and numbers have a JSON form") }
-        return [UInt8](data) + [UInt8(ascii: "\n")]
-    }
+    public var fileBytes: [UInt8] { sortedJSON(self, isIndented: true) + [UInt8(ascii: "\n")] }
 }
 
 /// What a new controller needs to call the agents of machines that had joined a lost one.
@@ -77,4 +72,12 @@ public struct KeptRecord: Sendable, Hashable, Codable {
         self.path = path
         self.members = members
     }
+}
+
+/// Encodes a value that has no floating-point numbers. Keys are sorted, so equal values have equal bytes.
+package func sortedJSON(_ value: some Encodable, isIndented: Bool = false) -> [UInt8] {
+    let encoder = JSONEncoder()
+    encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes, isIndented ? .prettyPrinted : []]
+    guard let data = try? encoder.encode(value) else { preconditionFailure("strings and integers have a JSON form") }
+    return Array(data)
 }

@@ -78,14 +78,7 @@ struct MemberDirectory: Hashable, Sendable {
     }
 
     func write(_ record: MemberRecord, on disk: any Disk) throws(RuntimeError) {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
-        let bytes: [UInt8]
-        do {
-            bytes = try [UInt8](encoder.encode(record)) + [UInt8(ascii: "\n")]
-        } catch {
-            throw RuntimeError(.other, "\(self.placeFile): \(error)")
-        }
+        let bytes = sortedJSON(record, isIndented: true) + [UInt8(ascii: "\n")]
         try RuntimeError.onDisk { () throws(DiskError) in try disk.replace(self.placeFile, with: bytes) }
     }
 

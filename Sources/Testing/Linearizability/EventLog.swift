@@ -77,7 +77,7 @@ public struct EventLogError: Error, Hashable, CustomStringConvertible {
 
 extension Array {
     /// The first index from which on all elements are of the second part; the count where there is none.
-    fileprivate func partitioningIndex(_ isSecond: (Element) -> Bool) -> Int {
+    func partitioningIndex(_ isSecond: (Element) -> Bool) -> Int {
         var (low, high) = (0, self.count)
         while low < high {
             let middle = (low + high) / 2

@@ -100,14 +100,7 @@ struct KeyTable: Sendable {
     }
 
     /// Where the first key stands that is not before this one.
-    private func index(of key: [UInt8]) -> Int {
-        var (low, high) = (0, self.rows.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if self.rows[middle].key.lexicographicallyPrecedes(key) { low = middle + 1 } else { high = middle }
-        }
-        return low
-    }
+    private func index(of key: [UInt8]) -> Int { self.rows.partitioningIndex { !$0.key.lexicographicallyPrecedes(key) } }
 }
 
 extension RangeRequest {

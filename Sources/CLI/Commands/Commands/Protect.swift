@@ -1,5 +1,6 @@
 internal import APIClient
 internal import ArgumentParser
+internal import Backups
 internal import Codecs
 internal import ControlPlane
 internal import Domain
@@ -86,7 +87,7 @@ struct Protect: AsyncParsableCommand {
         signal(SIGHUP, SIG_IGN)
         try await RequestCancellation.onSignal {
             let outcome = try await protection.run()
-            let rebuildsHost = try await offThread { NewControlPlane.missingFiles(in: live.localFiles()).isEmpty }
+            let rebuildsHost = try await blocking { NewControlPlane.missingFiles(in: live.localFiles()).isEmpty }
             Output.standard().print([""] + outcome.checks + outcome.plan.advice(outcome.cluster, rebuildsHost: rebuildsHost))
         }
     }

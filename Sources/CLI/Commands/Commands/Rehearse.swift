@@ -1,5 +1,6 @@
 internal import APIClient
 internal import ArgumentParser
+internal import Backups
 internal import Domain
 internal import DrillRuns
 internal import ExternalBackups
@@ -90,7 +91,7 @@ struct Rehearse: AsyncParsableCommand {
             let engine = EngineChoice(
                 type: command.etcdVersion == nil ? .native : .etcd, version: command.etcdVersion ?? "3.5", binaryDirectory: nil)
             let (access, store, cluster) = try await command.keyring.open(command.store, server: command.server)
-            let name = try await offThread { try command.sourceCluster ?? cluster ?? access.ownCluster(in: [store]) }
+            let name = try await blocking { try command.sourceCluster ?? cluster ?? access.ownCluster(in: [store]) }
             let rehearsal = Rehearsal(
                 store: store, cluster: name, timeline: command.moment.timeline,
                 target: command.moment.target,

@@ -107,7 +107,7 @@ struct RestoreHost: AsyncParsableCommand {
         let lock = try system.disk.open("/run/quorate-restore-host.lock", .create)
         guard try lock.tryLock() else { throw CommandError(.unsafe, "another quorate restore-host is running on this host") }
         defer { try? lock.close() }
-        try await offThread {
+        try await blocking {
             let protected = SpecFiles.clusters(in: [ProtectionService.directory], disk: system.disk)
                 .filter { $0.spec.external != nil && $0.spec.backup != nil }
                 .map { ClusterPaths($0, base: ProtectionService.workingDirectory) }

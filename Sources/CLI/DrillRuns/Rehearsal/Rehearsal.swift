@@ -1,3 +1,4 @@
+internal import Backups
 package import Domain
 internal import EtcdAPI
 internal import EtcdClient
@@ -79,7 +80,7 @@ package struct Rehearsal: Sendable {
         let place = try await runtime.provision(Self.member, of: cluster)
         let restored = try await self.restore(into: place)
         var report = RehearsalReport(store: self.store, restored: restored, restoreTime: clock.uptime() - start)
-        let plane = try await offThread { try self.checkControlPlane(of: restored, scratch: directory.path) }
+        let plane = try await blocking { try self.checkControlPlane(of: restored, scratch: directory.path) }
         let tls = plane.objects == nil ? nil : try ScratchTLS(in: directory.path, on: disk, now: clock.now())
         let clientURL = tls == nil ? place.clientURL : place.clientURL.replacing("http://", with: "https://")
         let checkedAt = clock.uptime()
@@ -128,7 +129,7 @@ package struct Rehearsal: Sendable {
         request.allowsDamagedLog = self.allowsDamagedLog
         request.release = EtcdLevel(validating: self.engine.version)
         request.cancellation = self.cancellation
-        return try await offThread { [request] in
+        return try await blocking { [request] in
             try Output.standard().run { progress throws(RecoveryError) in
                 try Recovery.Restore.run(request, disk: self.access.disk, progress: progress)
             }

@@ -210,14 +210,3 @@ extension AdmittedResource {
         return cluster as? Self ?? self
     }
 }
-
-extension AnyResource {
-    fileprivate var value: any Resource {
-        switch self {
-        case .cluster(let cluster): cluster
-        case .snapshot(let snapshot): snapshot
-        case .restore(let restore): restore
-        case .drill(let drill): drill
-        }
-    }
-}

@@ -42,11 +42,8 @@ package final class AgentCaller: Sendable {
     fileprivate func onDisk<Value: Sendable>(
         _ call: @escaping @Sendable (any Disk) throws(DiskError) -> Value
     ) async throws(RuntimeError) -> Value {
-        let disk = self.disk
-        do throws(DiskError) {
-            return try await Self.thread.run { () throws(DiskError) in try call(disk) }
-        } catch {
-            throw RuntimeError(.disk, error.description)
+        try await Self.thread.run { [disk] () throws(RuntimeError) in
+            try RuntimeError.onDisk { () throws(DiskError) in try call(disk) }
         }
     }
 }

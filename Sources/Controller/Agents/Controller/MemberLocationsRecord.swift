@@ -34,13 +34,7 @@ package struct MemberLocationsRecord: StoredObject {
         self.modRevision = modRevision
     }
 
-    func storedBytes() -> [UInt8] {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        let contents = Contents(host: self.host, cluster: self.cluster, members: self.members)
-        guard let data = try? encoder.encode(contents) else { preconditionFailure("texts and numbers have a JSON form") }
-        return [UInt8](data)
-    }
+    func storedBytes() -> [UInt8] { sortedJSON(Contents(host: self.host, cluster: self.cluster, members: self.members)) }
 
     /// The same places on a machine that has another name by now.
     func moved(to host: String) -> MemberLocationsRecord {

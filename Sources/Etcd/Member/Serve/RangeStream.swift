@@ -62,25 +62,6 @@ extension ReplyBatch {
         var writer = ProtoWriter()
         response.encode(into: &writer)
         let bytes = LongRange.prefix(ofChunk: writer.bytes.count) + writer.bytes
-        self.finish(call, messages: 1, from: EncodedMessages(bytes))
-    }
-}
-
-/// gRPC messages that are in memory, with their prefixes.
-private struct EncodedMessages: ByteSource {
-    private let bytes: [UInt8]
-    private(set) var left: Int
-
-    init(_ bytes: [UInt8]) {
-        self.bytes = bytes
-        self.left = bytes.count
-    }
-
-    var heldBytes: Int { self.bytes.count }
-
-    mutating func fill(_ part: inout OutputRawSpan) {
-        var skip = self.bytes.count - self.left
-        self.left -= part.freeCapacity
-        unsafe part.append(self.bytes.span.bytes, skipping: &skip)
+        self.finish(call, messages: 1, from: InMemoryBytes(bytes))
     }
 }
