@@ -8,14 +8,13 @@ internal import Synchronization
 internal import WALArchive
 
 extension StoreAccess {
-    package func removeSnapshots(_ manifests: [SnapshotManifest], of cluster: EtcdCluster, _ places: ClusterPaths) async throws
-    {
+    package func removeSnapshots(_ old: [SnapshotManifest], of cluster: EtcdCluster, _ places: ClusterPaths) async throws {
         try await self.requireMatchingIdentity(places)
-        try await self.removeRequestedArchives(of: manifests, cluster)
+        try await self.removeRequestedArchives(of: old, cluster)
         defer { self.listings.change(places.backups) }
         let store = try await self.store(places.backups).claimed(by: places.snapshotOwner)
         try self.requireNoReader(of: places.backups)
-        try await store.remove(manifests)
+        try await store.remove(old)
     }
 
     /// A restore may have begun since a removal was decided.

@@ -62,7 +62,7 @@ extension SnapshotJobs {
         }
     }
 
-    /// The cluster's HashKV at the end of the archive that follows a snapshot: recorded with the next snapshot, or requested now.
+    /// The cluster's HashKV at the end of the archive after a snapshot: recorded with the next snapshot, or requested now.
     private func hash(
         after snapshot: SnapshotManifest, among all: [SnapshotManifest], of cluster: EtcdCluster
     ) async -> MemberHash? {

@@ -3,6 +3,7 @@ import Domain
 import Platform
 import Testing
 
+@testable internal import EtcdFiles
 @testable import Recovery
 
 /// What a restore decides, by table.

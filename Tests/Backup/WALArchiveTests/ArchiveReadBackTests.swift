@@ -11,13 +11,6 @@ import WriteAheadLog
 @testable internal import ExecutorFixtures
 @testable import WALArchive
 
-extension BackupFiles {
-    /// Claims the store for `default/orders` with the uid `u1`, as the controller does before it archives.
-    func recordOwner() throws {
-        try self.put(".owners.json", Array(#"{"owners":[{"cluster":"default/orders","uid":"u1","term":0}]}"#.utf8), if: .always)
-    }
-}
-
 /// A member's WAL, and the workers that archive it in a directory or a bucket, run by hand.
 private final class ArchivingHost {
     static let folder = "archive/abc-0000000000000000/"

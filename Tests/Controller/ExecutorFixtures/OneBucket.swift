@@ -30,3 +30,10 @@ struct OneBucket: BackupStores {
         }
     }
 }
+
+extension BackupFiles {
+    /// Claims the store for `default/orders` with the uid `u1`, as the controller does before it archives.
+    func recordOwner() throws {
+        try self.put(".owners.json", Array(#"{"owners":[{"cluster":"default/orders","uid":"u1","term":0}]}"#.utf8), if: .always)
+    }
+}

@@ -4,6 +4,7 @@ import Platform
 import Store
 import Testing
 
+@testable internal import MemberConfig
 @testable import MemberCore
 
 @Suite("Members of several releases")

@@ -19,6 +19,7 @@ public struct SnapFacts: Sendable, Hashable {
 
 }
 
+/// Reads and checks a member's Raft snapshots.
 package enum SnapWalk {
     /// Reads all `.snap` files of a directory.
     package static func run(

@@ -7,6 +7,7 @@ internal import Codecs
 internal import ControlPlane
 internal import Domain
 internal import ExternalBackups
+internal import ExternalClusters
 internal import OfflineBackups
 internal import Operator
 internal import Platform

@@ -6,6 +6,7 @@ internal import ClusterState
 internal import ControllerService
 internal import Domain
 internal import EtcdClient
+internal import ExternalClusters
 internal import KubernetesStorage
 package import ObjectRecovery
 internal import Operator

@@ -6,6 +6,7 @@ internal import EtcdAPI
 internal import EtcdClient
 internal import EtcdWire
 package import ExternalBackups
+internal import ExternalClusters
 internal import Glibc
 internal import NIOCore
 internal import NIOPosix

@@ -4,6 +4,7 @@ import TestSupport
 import Testing
 
 @testable import Member
+@testable internal import MemberConfig
 @testable import MemberCore
 
 /// What clients and scrapers see of a member of etcd 3.6, by the source of 3.6.14.
