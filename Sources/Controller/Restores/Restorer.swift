@@ -142,8 +142,7 @@ package struct Restorer: Sendable {
     }
 
     package func discardStagedData(_ places: ClusterPaths) async throws {
-        let disk = self.stores.disk
-        try await blocking { try StagedData(places.cluster, disk: disk).removeAll() }
+        try await blocking { try StagedData(places.cluster, disk: self.stores.disk).removeAll() }
     }
 
     /// Gives the staged database its final content, and records the revision at which the new cluster starts.

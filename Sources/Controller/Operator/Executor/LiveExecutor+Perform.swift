@@ -97,8 +97,7 @@ extension LiveExecutor {
             try await self.stores.flushArchive(of: cluster, before: action)
             try await self.authorities.removeAll(of: cluster)
             try await self.restorer.discardStagedData(places)
-            let disk = self.stores.disk
-            try await blocking { try places.removeSpools(on: disk) }
+            try await blocking { try places.removeSpools(on: self.stores.disk) }
             try await self.runtime.deleteData(of: places.cluster)
         case .forget:
             try await self.stores.flushArchive(of: cluster, before: action)
