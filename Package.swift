@@ -164,14 +164,27 @@ let sources: KeyValuePairs<String, [Module]> = [
             "OfflineBackups",
             "BackupHealth Backups ClusterState Codecs ControlPlane Domain ExternalBackups Operator Platform Recovery",
             "Rendering Resources WALArchive YAML"),
-        Module("SupportBundle", "CZlib Domain Operator Platform Rendering Resources Runtimes YAML"),
+        Module(
+            "SupportBundle",
+            "APIClient CZlib Domain Operator Platform Rendering Resources Runtimes YAML AsyncHTTPClient NIOCore NIOHTTP1"),
+        Module(
+            "DashboardServer",
+            "APIClient Domain DrillRuns HTTPServer Pages Platform Resources YAML NIOCore NIOHTTP1 NIOPosix ServiceLifecycle"),
+        Module(
+            "DirectAccess",
+            "APIClient Adoption Certificates ClusterState ControlPlane ControllerService Domain EtcdAPI EtcdClient EtcdWire",
+            "ExternalBackups ExternalClusters KubernetesStorage ObjectRecovery OfflineBackups Operator PKI Planning Platform",
+            "Rendering Resources Runtimes WALArchive YAML ArgumentParser NIOCore NIOPosix"),
+        Module(
+            "MemberService",
+            "ControllerService Domain EtcdWire HTTPServer Member MemberCore Platform Rendering Logging UnixSignals"),
         Module(
             "Commands",
             "APIClient APIServer Adoption Agents BackupClients Backups Certificates ClusterState Codecs ControlPlane",
-            "ControllerService Domain DrillRuns Drills EtcdAPI EtcdClient EtcdWire ExternalBackups ExternalClusters",
-            "HTTPServer KubernetesClient KubernetesOperator KubernetesStorage Member MemberCore ObjectRecovery OfflineBackups",
-            "Operator PKI Pages Planning Platform Recovery Rendering Resources Runtimes Simulation SupportBundle WALArchive",
-            "YAML ArgumentParser AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix ServiceLifecycle UnixSignals"),
+            "ControllerService DashboardServer DirectAccess Domain DrillRuns Drills EtcdAPI ExternalBackups ExternalClusters",
+            "HTTPServer KubernetesClient KubernetesOperator KubernetesStorage MemberCore MemberService ObjectRecovery",
+            "OfflineBackups Operator Planning Platform Recovery Rendering Resources Runtimes Simulation SupportBundle YAML",
+            "ArgumentParser"),
         Module("quorate", "Commands"),
     ],
     "Deprecated": [
@@ -348,13 +361,20 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("OfflineBackupsTests", "Domain OfflineBackups Platform Recovery Rendering TestSupport"),
         Module("RenderingTests", "CLITestSupport Domain Platform Rendering Resources"),
         Module("SupportBundleTests", "CLITestSupport Domain Platform Resources SupportBundle TestSupport YAML"),
+        Module("APIClientTests", "APIClient CLITestSupport Domain Platform Resources"),
+        Module(
+            "ControllerServiceTests",
+            "CLITestSupport ControllerRuntime ControllerService Domain Operator Platform Resources TestSupport YAML Logging"),
+        Module("DashboardServerTests", "APIClient CLITestSupport DashboardServer Domain Resources YAML"),
+        Module("DrillRunsTests", "CLITestSupport Domain DrillRuns Drills Platform Resources"),
+        Module("DirectAccessTests", "DirectAccess Domain Platform Resources ArgumentParser"),
         Module(
             "CommandsTests",
-            "APIClient APIServer Adoption Backups CLITestSupport Certificates ClusterState Commands ControllerRuntime",
-            "ControllerService DisasterRecovery Domain DrillRuns Drills EmbeddedStore EtcdAPI EtcdClient EtcdWire",
-            "FakeKubernetes HTTPServer KubernetesClient KubernetesOperator ManifestGenerator OfflineBackups Operator PKI",
-            "Platform Recovery Rendering Resources Runtimes SupportBundle TestSupport YAML ArgumentParser Logging NIOCore",
-            "NIOHTTP1 NIOPosix"),
+            "APIClient APIServer Adoption Backups CLITestSupport Certificates ClusterState Commands",
+            "ControllerRuntime ControllerService DashboardServer DisasterRecovery Domain EmbeddedStore EtcdAPI EtcdClient",
+            "EtcdWire FakeKubernetes HTTPServer KubernetesClient KubernetesOperator",
+            "ManifestGenerator OfflineBackups Operator PKI Platform Recovery Rendering Resources Runtimes SupportBundle",
+            "TestSupport YAML ArgumentParser Logging NIOCore NIOHTTP1 NIOPosix"),
         Module(
             "ControlPlaneTests", "Backups Codecs ControlPlane Domain ExternalBackups FakeBackupStore Platform Resources YAML"),
         Module("DrillsTests", "Domain Drills EtcdAPI EtcdWire Linearizability Platform Resources TestSupport YAML"),

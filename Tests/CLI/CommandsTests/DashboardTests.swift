@@ -8,6 +8,7 @@ internal import Testing
 internal import YAML
 
 @testable internal import Commands
+@testable import DashboardServer
 @testable import Domain
 @testable internal import HTTPServer
 @testable import Rendering

@@ -1,6 +1,7 @@
 internal import APIClient
 internal import Adoption
 internal import ArgumentParser
+internal import DirectAccess
 internal import Domain
 internal import EtcdAPI
 internal import Platform

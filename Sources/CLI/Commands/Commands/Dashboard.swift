@@ -1,5 +1,6 @@
 internal import APIClient
 internal import ArgumentParser
+internal import DashboardServer
 
 struct Dashboard: ControllerCommand {
     static let configuration = CommandConfiguration(

@@ -1,4 +1,5 @@
 internal import ArgumentParser
+internal import DirectAccess
 internal import Domain
 internal import Operator
 internal import Planning

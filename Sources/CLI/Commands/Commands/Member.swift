@@ -3,6 +3,7 @@ internal import Backups
 internal import Domain
 internal import Glibc
 internal import MemberCore
+internal import MemberService
 internal import Platform
 internal import Rendering
 

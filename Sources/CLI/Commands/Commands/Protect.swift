@@ -3,6 +3,7 @@ internal import ArgumentParser
 internal import Backups
 internal import Codecs
 internal import ControlPlane
+internal import DirectAccess
 internal import Domain
 internal import Glibc
 internal import OfflineBackups

@@ -5,6 +5,7 @@ internal import BackupClients
 internal import Backups
 internal import ClusterState
 internal import ControlPlane
+internal import DirectAccess
 internal import Domain
 internal import Glibc
 internal import OfflineBackups

@@ -5,6 +5,7 @@ internal import Backups
 internal import ClusterState
 internal import Codecs
 internal import ControlPlane
+internal import DirectAccess
 internal import Domain
 internal import ExternalBackups
 internal import ExternalClusters

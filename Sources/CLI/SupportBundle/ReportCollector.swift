@@ -6,7 +6,6 @@ internal import NIOHTTP1
 package import Platform
 internal import Rendering
 internal import Resources
-package import SupportBundle
 internal import YAML
 
 /// Asks a controller, and members where they let, for all that a report has. What does not come in time is left out.

@@ -1,6 +1,6 @@
-internal import DrillRuns
 package import APIClient
 internal import Domain
+internal import DrillRuns
 internal import Glibc
 internal import HTTPServer
 internal import NIOCore

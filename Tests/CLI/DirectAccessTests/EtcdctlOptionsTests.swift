@@ -4,7 +4,7 @@ internal import Platform
 internal import Resources
 internal import Testing
 
-@testable internal import Commands
+@testable internal import DirectAccess
 
 @Suite("etcdctl's connection flags")
 struct EtcdctlOptionsTests {

@@ -3,7 +3,7 @@ internal import CLITestSupport
 internal import Resources
 internal import Testing
 internal import YAML
-@testable internal import Commands
+@testable internal import DashboardServer
 @testable import Domain
 
 @Suite("The problems that the dashboard shows")
