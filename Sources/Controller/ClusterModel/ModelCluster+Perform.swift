@@ -23,7 +23,7 @@ extension ModelCluster {
         case .start(let members):
             for member in members { try self.start(member) }
         case .stop(let members, _):
-            for member in members { self.change(member) { ($0.pid, $0.isHung) = (nil, false) } }
+            for member in members { self.change(member) { ($0.pid, $0.isHung, $0.ending) = (nil, false, nil) } }
         case .restart(let member, _, _):
             self.change(member.name) { ($0.pid, $0.isHung) = (nil, false) }
             self.converge()

@@ -19,6 +19,8 @@ public struct ModelCluster: Sendable, Hashable {
         public var clusterID: UInt64 = 0
         public var memberID: UInt64 = 0
         public var applied: UInt64 = 0
+        /// Set if it exited by itself, and has not been stopped since.
+        var ending: MemberEnding?
         /// It runs and answers nobody.
         public var isHung = false
         /// It runs, and accepts nobody's certificate, nor anybody its own.
@@ -294,6 +296,7 @@ public struct ModelCluster: Sendable, Hashable {
                 engine: node.pid == nil ? nil : node.engine, security: node.security, certificates: node.certificates)
             process.isUnreachable = self.isCut(node)
             process.isTakenOver = node.pid == nil ? nil : node.isTakenOver
+            process.ending = node.pid == nil ? node.ending : nil
             process.lastTuning = node.tuning
             process.lastEngine = node.lastEngine
             if node.pid != nil {

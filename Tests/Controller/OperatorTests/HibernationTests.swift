@@ -297,11 +297,66 @@ struct ModelSites {
         #expect(play.step().restores.map(\.status.reason) == ["Outdated"])
     }
 
-    @Test func aPromotionSkipsTheRevisionsOfATimelineWithoutASnapshot() throws {
-        var play = try self.planned { $0.newTimelineID = "c" }
-        play.requests.restores[0].spec.approved = true
+    @Test func aPlanNamesWhatTheStoreCannotShow() throws {
+        let play = try self.planned { $0.newTimelineID = "c" }
+        let summary = try #require(play.requests.restores[0].status.report).summary
+        #expect(summary.contains("cluster c has no snapshot") && summary.contains("or a later restore"))
+    }
+
+    @Test func aMemberThatMissedItsStopIsNotLeftToItsAgent() {
+        var play = self.hibernated()
+        let hibernation = play.status.hibernation
+        play.model.nodes[0].ending = MemberEnding(how: nil, ranFor: nil)
+        play.expect { $0.model.nodes[0].ending == nil }
+        #expect(play.actionNames == ["Stop"] && play.status.hibernation == hibernation)
+    }
+
+    @Test(arguments: [1, 2]) func hibernationNeedsTheRecordedStopOfAMajority(podsWithoutContainer: Int) {
+        var play = self.play()
+        play.cluster.spec.hibernated = true
+        play.expect { $0.model.nodes.allSatisfy { $0.pid == nil } }
+        var input = play.input
+        for index in 0..<podsWithoutContainer { input.observed.processes[index].lastOutput = "ImagePullBackOff" }
+        #expect(decide(input).status.hibernation?.step == (podsWithoutContainer == 1 ? .archiving : .stopping))
+    }
+
+    /// A site that was switched over, and still has its members' data.
+    private func superseded() throws -> Play {
+        var play = self.hibernated()
+        try play.runOtherSite(from: play.status.clusterID ?? "")
+        play.cluster.spec.hibernated = false
+        play.expect { $0.status.standby != nil && $0.status.hibernation == nil }
+        return play
+    }
+
+    @Test func aStandbyStopsMembersThatReturn() throws {
+        var play = try self.superseded()
+        play.model.nodes[0].pid = 4242
+        play.model.nodes[1].ending = MemberEnding(how: nil, ranFor: nil)
+        play.expect { $0.model.nodes.allSatisfy { $0.pid == nil && $0.ending == nil } }
+        #expect(play.actionNames == ["Stop"])
+    }
+
+    @Test(arguments: [false, true], [false, true])
+    func anUndoFindsWhatAFailedFailbackMovedAside(wasRestored: Bool, isRetried: Bool) throws {
+        var play = try self.superseded()
+        if wasRestored { play.cluster.status.lastRestore = LastRestore(name: "earlier", startRevision: 1) }
+        play.hibernateSource(at: 7)
+        play.promote()
         play.expect { $0.status.operation?.type == .restore }
-        #expect(play.status.operation?.details["highestRevision"] == "1000000630")
+        play.sites?.source.record = nil
+        play.expect { $0.status.operation == nil }
+        let aside = play.model.removed.filter { $0.label == "promote" }.map(\.path)
+        play.memory = ClusterMemory()
+        play.hibernateSource(at: 9)
+        if isRetried {
+            play.promote(named: "again")
+            play.expect { $0.isSettled && $0.requests.restores.isEmpty }
+        }
+        play.promote(named: "undo", isApproved: false)
+        play.requests.restores[0].spec.source = .undo
+        play.expect { $0.requests.restores.first?.status.phase == .awaitingApproval }
+        #expect(aside.count == 3 && play.requests.restores.first?.status.report?.sources.sorted() == aside.sorted())
     }
 
     @Test func aPlanCountsTheSourcesRevisionsAndLacksNoIdentity() throws {

@@ -11,7 +11,7 @@ struct RestoreFiles: AsyncParsableCommand {
             and replays the WAL that reaches furthest. The sources are not changed. A report is printed, and written next to \
             the directory. It says whether authentication is enabled in the restored data.
 
-            The revision is bumped past any that clients can have seen, and the gap is marked as compacted, so that no watch \
+            The revision is bumped well past any that the sources show, and the gap is marked as compacted, so that no watch \
             resumes from a revision that now means something else. Leases keep their remaining TTL.
 
             Members that are restored separately need the same sources and options. The cluster ID depends on the restored \

@@ -69,6 +69,13 @@ extension MembershipRules {
         self.input.observed.site.flatMap { $0.hibernation == hibernation ? $0 : nil }
     }
 
+    /// Stops the members that run, and those that exited by themselves, as in a reboot. Without a controller, an agent restarts
+    /// every member whose stop is not recorded on its disk.
+    mutating func keepStopped(why: String) -> RuleResult? {
+        let names = self.view.members.filter { ($0.isRunning || $0.process?.ending != nil) && !$0.isUnreachable }.map(\.name)
+        return names.isEmpty ? nil : self.act(.stop(members: names, grace: .seconds(5)), why: why, yielding: true)
+    }
+
     private mutating func stop(_ hibernation: inout HibernationStatus) -> RuleResult {
         // An agent restarts a crashed member while the controller is away, unless that member was stopped too.
         let isFirst = self.status.hibernation == nil && hibernation.step == .stopping
@@ -84,10 +91,11 @@ extension MembershipRules {
             let why = "spec.hibernated is true."
             return self.act(.stop(members: running, grace: .seconds(5)), why: why) ?? self.wait(why)
         }
-        let unreachable = self.view.voters.filter(\.isUnreachable).map(\.name)
-        if hibernation.step == .stopping, unreachable.count >= ClusterView.quorum(of: self.view.voters.count) {
-            let why = "\(unreachable.joined(separator: ", ")) cannot be stopped, and may still accept writes"
-            self.block("Hibernate", why, until: "their \(self.whereabouts) respond")
+        if let result = self.keepStopped(why: "spec.hibernated is true.") { return result }
+        let unstopped = self.view.voters.filter(\.mayRunAgain).map(\.name)
+        if hibernation.step == .stopping, unstopped.count >= ClusterView.quorum(of: self.view.voters.count) {
+            let why = "\(unstopped.joined(separator: ", ")) cannot be stopped, and may still accept writes"
+            self.block("Hibernate", why, until: "their \(self.whereabouts) respond, and can record the stop on disk")
             return self.wait("\(why).", for: .seconds(1))
         }
         let archives = self.spec.backup?.archive != nil && self.status.clusterID != nil && self.status.standby == nil
@@ -182,5 +190,14 @@ extension MembershipRules {
         }
         if self.status.standby == nil, self.status.clusterID != nil { self.event("Waking", "The members are started again.") }
         return nil
+    }
+}
+
+extension MemberView {
+    /// Whether its stop is not known to be recorded. A stopped member has no last output, unless its pod has no container,
+    /// and then its agent cannot be asked.
+    fileprivate var mayRunAgain: Bool {
+        guard let process = self.process, process.data == .present else { return self.isUnreachable }
+        return self.isUnreachable || process.ending != nil || process.lastOutput != nil
     }
 }

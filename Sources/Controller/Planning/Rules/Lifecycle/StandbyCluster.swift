@@ -41,6 +41,8 @@ extension MembershipRules {
     /// Keeps a standby from creating or starting members.
     mutating func awaitPromotion() -> RuleResult? {
         guard self.status.standby != nil else { return nil }
+        // A host that was down when this site was superseded may return with its member.
+        if self.status.clusterID != nil, let result = self.keepStopped(why: "A standby runs no members.") { return result }
         let isChecking = self.blocked.contains { $0.action == StandbyStatus.sourceCheck }
         return self.wait(
             "\(self.name) is a standby, and runs no members. To plan its promotion: \(self.cluster.howTo(.planRestore))",
@@ -132,6 +134,8 @@ extension RestoreRules {
             return self.act(.retire(member: restoration.member, label: "broken-restore"), why: why) ?? self.wait(why)
         }
         self.forgetReplacedCluster(newToken: restoration.token)
+        // Without a last restore, an undo takes the data that was moved aside last.
+        self.state.lastRestore?.movedAsideAs = restoration.label
         self.state.running = nil
         return self.wait("\(self.name) follows its source again.", for: .milliseconds(10))
     }
@@ -170,11 +174,6 @@ extension RuleContext {
         guard self.status.standby != nil, !restoration.isLossless else { return }
         let inSnapshots = self.sourceHead?.snapshots.map(\.contents.revision).max() ?? 0
         restoration.lastSeen = max(restoration.lastSeen, inSnapshots, self.input.observed.replica?.revision ?? 0)
-        // A WAL has no revisions, so this assumes that the source's restore used the larger of the two margins. An undo needs
-        // that margin too: a majority of this site's old members says nothing of the source's unarchived writes.
-        guard self.sourceHead?.newTimelineID != nil || !restoration.undone.isEmpty else { return }
-        let bump: Int64 = 1_000_000_000
-        restoration.highestRevision = min(max(restoration.highestRevision, restoration.lastSeen), .max - bump) + bump
         guard let id = self.sourceHead?.newTimelineID else { return }
         restoration.omitted.append("the source's later cluster \(id) has no snapshot yet, so its writes are not restored")
     }

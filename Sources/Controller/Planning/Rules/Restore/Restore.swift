@@ -411,14 +411,14 @@ extension RuleContext {
         restoration.replacedClusterID = self.replacedClusterID
         restoration.undone = question.aside
         self.addSourceRevisions(to: &restoration)
-        if question.aside.isEmpty || self.restoration == nil { restoration.since = self.startRevision }
+        restoration.inheritedLabel = self.restoration?.label ?? self.failedPromotionLabel
+        if question.aside.isEmpty || restoration.inheritedLabel == nil { restoration.since = self.startRevision }
         // The members' logs do not continue the backups of an earlier cluster. Without an id, all that is left is restored.
         if question.includesLaterWrites, question.clusterID.isEmpty || ["", question.clusterID].contains(resolved.clusterID) {
             restoration.lostCluster = question.clusterID
         }
         if let replaced = self.restoration {
             restoration.movedAside = replaced.movedAside
-            restoration.inheritedLabel = replaced.label
             restoration.discardsMembers = !self.holdsOldMembers
         }
         return restoration

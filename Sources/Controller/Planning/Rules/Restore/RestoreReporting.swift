@@ -48,6 +48,9 @@ extension RestoreRules {
         if self.isOpenEndedPromotion(restore), restore.spec.source.from == nil {
             report.summary += " Writes that reach the source's store before the approval are restored too."
         }
+        if self.status.standby != nil, !self.isLossless(choice, for: restore) {
+            report.summary += " The source may have later writes, or a later restore, that its backups here do not show."
+        }
         report.summary += self.promotionNote
         let unreachable = self.view.members.filter(\.isUnreachable).map(\.name)
         if !unreachable.isEmpty {

@@ -40,6 +40,12 @@ extension RuleContext {
         return newest.values.sorted { $0.member.naturallyPrecedes($1.member) }
     }
 
+    /// The label under which a failed promotion moved a standby's data aside. The next promotion inherits it.
+    var failedPromotionLabel: String? {
+        guard self.status.standby != nil, self.status.clusterID == nil, self.status.token != nil else { return nil }
+        return self.lastLabel(in: self.input.observed.removed?.data ?? [])
+    }
+
     /// What the last restore's data is labelled with; nil where there was none, or it is not known.
     private func lastLabel(in data: [RemovedData]) -> String? {
         if let last = self.status.lastRestore { return last.label }
