@@ -89,7 +89,8 @@ package struct DrillRunner: Sendable {
     ) async throws -> DrillReport {
         let namespace = cluster.metadata.namespace
         if let earlier = try await self.awaitRemoval(in: namespace, objects) {
-            throw DrillError(.failed, "\(earlier), the copy of an earlier drill, is still being deleted: see quorate describe")
+            let place = cluster.isOperatedWithKubectl ? "its status.blocked" : "quorate describe"
+            throw DrillError(.failed, "\(earlier), the copy of an earlier drill, is still being deleted: see \(place)")
         }
         let (source, kind) = (try DrillCopy.source(of: cluster), cluster.spec.runtime.kind)
         if source.uri == nil { try spec.checkWithoutSnapshot(of: cluster) }

@@ -151,7 +151,8 @@ public struct Drill: Sendable {
                 try await self.stage.change { $0.replicas = replicas }
             }
         } catch {
-            notes.append("The cluster may still be scaled up (\(error)): run quorate scale \(name) --replicas \(replicas)")
+            let scale = original.isOperatedWithKubectl ? "set spec.replicas:" : "run quorate scale \(name) --replicas"
+            notes.append("The cluster may still be scaled up (\(error)): \(scale) \(replicas)")
         }
         return notes + (await self.clean(prefix, endpoints))
     }

@@ -22,7 +22,8 @@ extension EtcdDrillSpec {
             throw DrillError(
                 .failed,
                 "\(cluster.metadata.name) cannot be restored to a point in time, because it has no WAL archive: set "
-                    + "spec.backup.archive. To test a restore from snapshots alone, run quorate rehearse")
+                    + "spec.backup.archive"
+                    + (cluster.isOperatedWithKubectl ? "" : ". To test a restore from snapshots alone, run quorate rehearse"))
         }
         if self.steps.contains(.promotion), self.needsController(for: cluster, isLive: false) {
             throw DrillError(.refused, "promotion runs only on a local copy: add --runtime local (in a spec: runtime: Local)")

@@ -130,10 +130,12 @@ package struct BackupWriterState {
         guard self.observed.external?.election?.lease?.exclusion == nil else { return nil }
         guard let writer = self.status.backup.writer else { return nil }
         if writer.isStandby {
+            let name = self.cluster.metadata.name
+            let check = self.cluster.isOperatedWithKubectl ? "see status.backup" : "run quorate check \(name)"
             return BackupFinding(
                 .info, "Standby",
                 "This controller is a standby, and does not check copies, verification, identities or retention. "
-                    + "\(self.status.backup.writerName) does: run quorate check \(self.cluster.metadata.name) there.")
+                    + "\(self.status.backup.writerName) does: \(check) there.")
         }
         guard let failure = self.observed.external?.electionFailure else { return nil }
         return BackupFinding(

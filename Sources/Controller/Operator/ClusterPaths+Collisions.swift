@@ -33,6 +33,24 @@ extension ClusterPaths {
         return collisions
     }
 
+    /// The paths that ``collisions(with:)`` compares, resolved once, to rule out most clusters without system calls.
+    package struct Footprint: Sendable {
+        fileprivate var paths: Set<Substring>
+        fileprivate var pathsAndParents: Set<Substring>
+
+        package func overlaps(_ other: Footprint) -> Bool {
+            self.paths.contains(where: other.pathsAndParents.contains)
+                || other.paths.contains(where: self.pathsAndParents.contains)
+        }
+    }
+
+    package var footprint: Footprint {
+        let all: [String] = self.directories.map { Self.canonical($0.path) } + self.stores.map(\.store.path)
+        let paths = Set(all.map { $0[...] })
+        let parents = all.flatMap { path in path.indices.filter { path[$0] == "/" }.map { path[..<$0] } }
+        return Footprint(paths: paths, pathsAndParents: paths.union(parents))
+    }
+
     /// The first store and the copies, each with the field that names it.
     var stores: [(field: String, store: BackupLocation)] {
         let first = "spec.backup.store.\(self.backups.bucketKind.map { "\($0.rawValue).prefix" } ?? "directory.path")"

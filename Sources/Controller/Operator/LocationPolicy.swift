@@ -162,7 +162,8 @@ public struct LocationPolicy: Sendable {
     }
 
     private static func isWithin(_ path: String, _ other: String) -> Bool {
-        other == "/" || "\(path)/".hasPrefix("\(other)/")
+        if other == "/" || path == other { return true }
+        return path.utf8.dropFirst(other.utf8.count).first == UInt8(ascii: "/") && path.utf8.starts(with: other.utf8)
     }
 
     private static func canonical(_ path: String) -> String {

@@ -80,6 +80,10 @@ public enum Installation {
     /// - Parameter namespaces: A YAML list.
     static func watchedRights(_ own: String, name: String, namespaces: String) -> [String] {
         let namespaceRule = """
+            # To release a cluster's finalizer in a terminating namespace, whose RoleBinding is deleted first.
+            - apiGroups: [quorate.dev]
+              resources: [etcdclusters]
+              verbs: [get, list, watch, patch]
             # To tell a deleted namespace from a missing RoleBinding.
             - apiGroups: [""]
               resources: [namespaces]

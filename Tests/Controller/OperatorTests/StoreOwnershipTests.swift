@@ -91,6 +91,11 @@ struct StoreOwnershipTests {
         #expect(ready.status == .false && ready.reason == "StoreMissing" && ready.message.contains("--accept-empty-store"))
         #expect(decision.action == nil && decision.events.map(\.reason) == ["StoreMissing"])
 
+        var inPods = input
+        inPods.cluster.spec.runtime.kubernetes = KubernetesRuntimeSpec()
+        let message = try #require(Self.condition("BackupReady", decide(inPods))).message
+        #expect(message.contains(EmptyStoreAcceptance.annotation) && !message.contains("quorate backups"))
+
         var unpinning = input
         unpinning.cluster.metadata.annotations[PinRequest.unpinAnnotation] = "a"
         #expect(decide(unpinning).status.backup.completedUnpins == [])

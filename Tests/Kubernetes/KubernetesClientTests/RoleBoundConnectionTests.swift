@@ -15,7 +15,9 @@ struct RoleBoundConnectionTests {
         var namespaceStatus: Int
 
         func send(_ request: KubernetesRequest) -> KubernetesResponse {
-            KubernetesResponse(status: request.path == "/api/v1/namespaces/shop" ? self.namespaceStatus : 403, body: [])
+            guard request.path == "/api/v1/namespaces/shop" else { return KubernetesResponse(status: 403, body: []) }
+            let body = #"{"metadata": {"deletionTimestamp": "2027-01-01T00:00:00Z"}}"#
+            return KubernetesResponse(status: self.namespaceStatus, body: self.namespaceStatus == 200 ? Array(body.utf8) : [])
         }
 
         func stream(_ request: KubernetesRequest, onLine: @escaping @Sendable ([UInt8]) async -> Void) {}
@@ -33,5 +35,15 @@ struct RoleBoundConnectionTests {
         let client = self.client(namespaceStatus: status)
         await #expect(throws: KubernetesError.self) { try await client.get(.pod, "shop", "a") }
         await #expect(throws: KubernetesError.self) { try await client.list(.pod, "shop") }
+    }
+
+    @Test(arguments: [200, 403, 503])
+    func aCreationLearnsThatTheNamespaceIsTerminating(status: Int) async {
+        let secret: Node = .mapping(["metadata": .mapping(["namespace": "shop", "name": "a"])])
+        let error = await #expect(throws: KubernetesError.self) {
+            try await self.client(namespaceStatus: status).dryRunCreate(.secret, secret)
+        }
+        #expect((error?.reason == "NamespaceTerminating") == (status == 200))
+        #expect(error?.code == (status == 503 ? .unavailable : .forbidden))
     }
 }

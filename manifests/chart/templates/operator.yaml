@@ -86,6 +86,10 @@ rules:
 - apiGroups: [""]
   resources: [persistentvolumes]
   verbs: [get, patch]
+# To release a cluster's finalizer in a terminating namespace, whose RoleBinding is deleted first.
+- apiGroups: [quorate.dev]
+  resources: [etcdclusters]
+  verbs: [get, list, watch, patch]
 # To tell a deleted namespace from a missing RoleBinding.
 - apiGroups: [""]
   resources: [namespaces]

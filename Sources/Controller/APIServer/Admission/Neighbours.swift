@@ -2,7 +2,7 @@ internal import ClusterState
 internal import ControllerRuntime
 internal import ExternalBackups
 internal import Operator
-internal import Resources
+package import Resources
 
 extension ObjectStore {
     func checkPlaces<Object: AdmittedResource>(of new: Object, was old: Object?) async throws {
@@ -14,7 +14,10 @@ extension ObjectReader {
     /// Refuses a new cluster whose data or snapshots would be in another cluster's directories, or that adopts another one's
     /// members. Clusters that already share a directory go on: all of their files are marked as their own.
     /// Also refuses what `IdentityCheck` does.
-    package func checkPlaces<Object: AdmittedResource>(of new: Object, was old: Object?) async throws {
+    /// - Parameter candidates: The clusters that it may collide with; nil to read all.
+    package func checkPlaces<Object: AdmittedResource>(
+        of new: Object, was old: Object?, among candidates: [EtcdCluster]? = nil
+    ) async throws {
         guard let new = new as? EtcdCluster else { return }
         // What relative paths of a cluster start at that no controller has seen yet.
         let here = ClusterPaths.canonical(".")
@@ -34,7 +37,8 @@ extension ObjectReader {
         let (isWhere, adoptsSame) = before.map { (places.isWhere($0), places.adoptsSame(as: $0)) } ?? (false, false)
         if isWhere, adoptsSame { return }
         var errors: [SpecError] = []
-        for other in try await self.list(EtcdCluster.self).items where other.storeKey != new.storeKey {
+        let others = if let candidates { candidates } else { try await self.list(EtcdCluster.self).items }
+        for other in others where other.storeKey != new.storeKey {
             var collisions = isWhere ? [] : places.collisions(with: ClusterPaths(other, base: here))
             if !adoptsSame, let collision = places.adoptionCollision(with: other) { collisions.append(collision) }
             errors += collisions.map { SpecError($0.field, $0.message) }

@@ -165,7 +165,8 @@ extension Conditions {
         let asFound = self.view.listed.filter { self.builder.differsFromSpecEngine($0) }
         return condition(self.view.listed.filter(\.isAdopted), Self.notUpdated, "still a member of the adopted cluster.")
             ?? condition(
-                asFound, "RestartRequired", "runs its original engine until you run: quorate restart \(self.builder.name)")
+                asFound, "RestartRequired",
+                "runs its original engine until you \(self.builder.cluster.howTo(.restart, "run: "))")
             ?? condition(
                 self.builder.membersIgnoringFlags, "AgentOutdated",
                 "its agent ignores some options of the spec: upgrade the agent.")

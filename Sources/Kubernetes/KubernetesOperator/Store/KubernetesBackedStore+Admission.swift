@@ -94,9 +94,12 @@ extension KubernetesBackedStore {
     private func collisions<Object: AdmittedResource>(
         of object: Object, was existing: Object?, in document: Node
     ) async throws(EtcdError) -> [SpecError] {
-        guard object.spec != existing?.spec, AcceptedSpec(of: document)?.spec != object.document["spec"] else { return [] }
+        guard let cluster = object as? EtcdCluster, object.spec != existing?.spec,
+            AcceptedSpec(of: document)?.spec != object.document["spec"]
+        else { return [] }
         do {
-            try await ObjectReader(self.store).checkPlaces(of: object, was: existing)
+            let candidates = try await self.collisionCandidates(for: cluster)
+            try await ObjectReader(self.store).checkPlaces(of: object, was: existing, among: candidates)
             return []
         } catch AdmissionError.invalid(let errors) {
             return errors.errors

@@ -50,6 +50,11 @@ extension KubernetesBackedStore {
         await withTaskGroup(of: Void.self) { group in
             if self.selected.isEmpty { group.addTask { await self.follow(in: nil) } }
             for namespace in self.selected { group.addTask { await self.follow(in: namespace) } }
+            group.addTask {
+                while !self.selected.isEmpty, (try? await self.clock.sleep(for: .seconds(5))) != nil {
+                    await self.releaseClustersOfTerminatingNamespaces()
+                }
+            }
             while (try? await self.clock.sleep(for: Self.pause)) != nil {
                 await self.mend()
                 await self.refreshConditions()
@@ -116,6 +121,10 @@ extension KubernetesBackedStore {
     }
 
     private func loadObjects(in namespace: String?) async throws {
+        if let namespace, let refusal = try await self.accessRefusal(in: namespace) {
+            if await self.isTerminating(namespace) { try await self.load(EtcdCluster.self, in: namespace) }
+            throw refusal
+        }
         for type in KubernetesObjects.types { try await self.load(type, in: namespace) }
     }
 

@@ -80,10 +80,9 @@ extension KubernetesBackedStore {
     private func usage() async throws(EtcdError) -> LocationPolicy.Usage {
         var owners: [String: String] = [:]
         for row in try await self.rows(Self.ownersPrefix) {
-            let parts = String(decoding: row.value, as: UTF8.self).split(separator: " ", maxSplits: 1)
-            if parts.count == 2 { owners[String(parts[1])] = String(parts[0]) }
+            let parts = row.value.split(separator: UInt8(ascii: " "), maxSplits: 1).map { String(decoding: $0, as: UTF8.self) }
+            if parts.count == 2 { owners[parts[1]] = parts[0] }
         }
-        let clusters = try await self.rows(ObjectKey.prefix(plural: EtcdCluster.plural))
-        return LocationPolicy.Usage(owners: owners, clusters: clusters.compactMap { try? EtcdCluster(json: $0.value) })
+        return LocationPolicy.Usage(owners: owners, clusters: try await self.cachedClusters().map(\.cluster))
     }
 }

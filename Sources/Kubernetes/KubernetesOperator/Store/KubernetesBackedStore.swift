@@ -45,6 +45,8 @@ package final class KubernetesBackedStore: Sendable {
         var missingClusters: [String: String] = [:]
         /// The selected namespaces that could not be listed at the start of this term.
         var forbidden: Set<String> = []
+        /// By store key. See ``cachedClusters()``.
+        var clusters: [[UInt8]: CachedCluster] = [:]
     }
 
     /// What became of a write in Kubernetes.
@@ -304,7 +306,7 @@ package final class KubernetesBackedStore: Sendable {
     }
 
     /// Lets an object go with which the controller is done.
-    private func remove(
+    func remove(
         _ type: any AdmittedResource.Type, _ path: ObjectPath, _ key: String
     ) async throws(KubernetesError) {
         var document = self.state.withLock { $0.known[key] }?.document

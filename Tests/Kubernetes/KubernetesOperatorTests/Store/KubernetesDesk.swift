@@ -44,19 +44,21 @@ final class KubernetesDesk {
     }
 
     private static func push(
-        _ store: FaultyStore, to server: FakeKubernetes, _ policy: LocationPolicy?, _ clock: TestClock, _ log: LogLines
+        _ store: FaultyStore, to server: FakeKubernetes, _ policy: LocationPolicy?, _ clock: TestClock, _ log: LogLines,
+        selected: Set<String> = []
     ) -> KubernetesBackedStore {
         KubernetesBackedStore(
-            store, to: KubernetesClient(server, clock: clock), namespace: "quorate-system", policy: policy, clock: clock,
+            store, to: KubernetesClient(server, clock: clock), namespace: "quorate-system", selected: selected, policy: policy,
+            clock: clock,
             log: log.logger)
     }
 
     /// The pod is lost with its store, and another one begins.
-    func restart() async throws {
-        self.server.reconnect()
+    func restart(selected: Set<String> = [], reconnects: Bool = true) async throws {
+        if reconnects { self.server.reconnect() }
         self.store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 2))
         self.client = FaultyStore(self.store)
-        self.pushed = Self.push(self.client, to: self.server, self.policy, self.clock, self.log)
+        self.pushed = Self.push(self.client, to: self.server, self.policy, self.clock, self.log, selected: selected)
         try await self.pushed.load()
     }
 

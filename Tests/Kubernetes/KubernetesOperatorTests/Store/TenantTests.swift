@@ -33,6 +33,40 @@ import YAML
             ?? ""
     }
 
+    @Test func admissionDecodesAndComparesOnlyWhatItMust() async throws {
+        let desk = try await Self.desk()
+        let first = try await desk.pushed.cachedClusters().first
+        for number in 1...3 { try await desk.apply(Self.bucket, name: "orders\(number)") }
+        #expect(try await desk.pushed.cachedClusters().first === first)
+        let orders = try #require(try await desk.cluster())
+        #expect(try await desk.pushed.collisionCandidates(for: orders).map(\.metadata.name) == ["orders"])
+        for (name, prefix) in [("same", "default/orders"), ("inside", "default/orders/a"), ("around", "default")] {
+            try await desk.apply("backup: {store: {s3: {bucket: etcd, prefix: \(prefix)}}}", name: name)
+            #expect(try await desk.cluster(name) == nil)
+        }
+        try await desk.change { $0.spec.replicas = 5 }
+        #expect(try await desk.pushed.cachedClusters().first?.cluster.spec.replicas == 5)
+    }
+
+    @Test(arguments: [false, true], [false, true])
+    func finalizerIsReleasedOnlyInAForbiddenTerminatingNamespace(isForbidden: Bool, isTerminating: Bool) async throws {
+        let desk = try await Self.desk()
+        try await desk.apply("deletionPolicy: Delete", namespace: "shop")
+        if isTerminating { desk.server.delete(FakeKubernetes.namespace, nil, "shop") }
+        desk.server.delete(KubernetesDesk.cluster, "shop", "orders")
+        await desk.hear("orders", "shop")
+        desk.server.disturb { _, request in
+            let isClusterWide = request.path.contains("/etcdclusters") && !request.path.hasSuffix("/status")
+            guard isForbidden, request.path.contains("/shop/"), !isClusterWide else { return nil }
+            return .refused(status: 403, reason: "Forbidden", message: "no RoleBinding")
+        }
+        if isTerminating { try await desk.restart(selected: ["shop"], reconnects: false) }
+        await desk.pushed.releaseClustersOfTerminatingNamespaces()
+        #expect((desk.server.object(KubernetesDesk.cluster, "shop", "orders") == nil) == (isForbidden && isTerminating))
+        // The controller still has the cluster, to finish its deletion.
+        #expect(try await desk.cluster("orders", "shop")?.metadata.deletionTimestamp != nil)
+    }
+
     private static func restoring(_ from: String) -> String { "bootstrap: {restore: {from: '\(from)'}}" }
 
     @Test(arguments: [

@@ -31,7 +31,7 @@ extension EndToEnd {
             let process = try ChildProcess("/usr/bin/env", command + flags, output: "\(path)/operator.log")
             defer { process.killAndWait() }
             do {
-                for script in [Self.clusters, Self.conditions, Self.upgrade, Self.uninstall] {
+                for script in [Self.clusters, Self.conditions, Self.upgrade, Self.deleteNamespace, Self.uninstall] {
                     try await controlPlane.run(Self.functions + script)
                 }
             } catch {
@@ -68,7 +68,8 @@ extension EndToEnd {
         private static let permissions = #"""
             cannot $operator get secrets -n other
             cannot $operator create pods -n other
-            cannot $operator patch etcdclusters -n other
+            cannot $operator delete etcdclusters -n other
+            cannot $operator patch etcdclusters --subresource status -n other
             cannot $operator create pods -n quorate-system
             cannot $operator list secrets -n shop
             can system:serviceaccount:second:quorate create pods -n other
@@ -122,6 +123,15 @@ extension EndToEnd {
             await -n late ec/orders --for=jsonpath='{.status.observedGeneration}'=1
             [ -z "$(kubectl -n other get pods,pvc -o name)" ] || fail "the operator manages another release's namespace"
             if grep 'forbidden: User' operator.log | grep -vwE 'late|absent' >&2; then fail "a permission is missing"; fi
+            """#
+
+        /// Deletes in the order of the namespace controller: the RoleBinding before the cluster.
+        private static let deleteNamespace = #"""
+            kubectl -n late patch ec orders --type merge -p '{"spec":{"deletionPolicy":"Delete"}}'
+            await -n late ec/orders --for=jsonpath='{.metadata.finalizers[0]}'=quorate.dev/members
+            kubectl -n late delete rolebindings --all
+            kubectl delete namespace late --wait=false
+            kubectl -n late delete ec orders --ignore-not-found --timeout=60s
             """#
 
         /// The other release's tenants still need the CRDs and the roles.

@@ -39,7 +39,10 @@ extension BackupRules {
             return (.deleted, "\(self.name) was deleted before the snapshot was taken.")
         }
         if let message = self.exclusionMessage { return (.standby, message) }
-        if let refusal = self.standbyRefusal { return (.standby, "\(refusal). Run quorate snapshot \(self.name) there.") }
+        if let refusal = self.standbyRefusal {
+            let request = self.cluster.isOperatedWithKubectl ? "Request the snapshot" : "Run quorate snapshot \(self.name)"
+            return (.standby, "\(refusal). \(request) there.")
+        }
         guard snapshot.status.phase == .pending else { return nil }
         let again = "to request another, \(self.cluster.howTo(.snapshot, "run "))"
         if let end = snapshot.end, end <= self.now {

@@ -157,10 +157,11 @@ extension RuleContext {
         case .unknown: return ("StoreOwnerUnknown", stopped)
         case .missing:
             let cause = self.storePath.hasPrefix("/") ? "Mount its volume again" : "Check the endpoint, or put the files back"
+            let command = self.cluster.isOperatedWithKubectl ? "" : "quorate backups \(self.name) --accept-empty-store, or "
             return (
                 EmptyStoreAcceptance.reason,
-                "\(stopped) \(cause), and backups resume. To go on in the store that is there now: quorate backups \(self.name) "
-                    + "--accept-empty-store, or set the annotation \(EmptyStoreAcceptance.annotation) to "
+                "\(stopped) \(cause), and backups resume. To go on in the store that is there now: \(command)"
+                    + "set the annotation \(EmptyStoreAcceptance.annotation) to "
                     + "\"\(EmptyStoreAcceptance.value(for: self.status.backup.lastSnapshot))\"\(self.copyRemedy)."
             )
         }

@@ -32,7 +32,7 @@ extension MembershipRules {
             self.event(
                 "TimelineEnded",
                 "The backups have a gap, because \(end.reason). A new timeline begins with the next snapshot. To see which "
-                    + "earlier points can be restored: quorate backups \(self.name)", .warning)
+                    + "earlier points can be restored: \(self.cluster.howTo(.readBackups))", .warning)
             isRollback = end.isRollback
         } else {
             return nil

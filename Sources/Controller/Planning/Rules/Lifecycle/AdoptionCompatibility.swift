@@ -46,7 +46,8 @@ extension MembershipRules {
             return (
                 "\(member.entry.name) serves v2 keys, which would become unreachable",
                 "the v2 keys are deleted, or the old members run without --enable-v2; or, to keep them, spec.engine is etcd "
-                    + "3.5 or earlier with --enable-v2=true in spec.options.extraArgs (quorate adopt --engine etcd)"
+                    + "3.5 or earlier with --enable-v2=true in spec.options.extraArgs"
+                    + (self.cluster.isOperatedWithKubectl ? "" : " (quorate adopt --engine etcd)")
             )
         }
         return members.first { $0.v2Store == .unknown }.map {

@@ -84,7 +84,7 @@ extension MembershipRules {
         else { return }
         self.block(
             "Restart \(member.name)", "it still runs with its original command line, and a restart would interrupt its clients",
-            until: "it exits, or you request a restart: quorate restart \(self.name)")
+            until: "it exits, or you request a restart: \(self.cluster.howTo(.restart))")
     }
 }
 

@@ -23,7 +23,8 @@ extension MembershipRules {
     }
 
     mutating func reportPendingContainers() {
-        for container in self.pendingContainers where container.state != .justStarted {
+        for container in self.pendingContainers {
+            if container.state == .justStarted, self.view[container.member]?.isHealthy != false { continue }
             let action = "Start the containers of \(container.member)"
             let before = self.cluster.status.blocked.first { $0.action == action }
             let since = before?.since ?? self.now

@@ -63,7 +63,8 @@ extension MembershipRules {
     }
 
     var hostRemedy: String {
-        "another host joins (quorate host token), comes back, or is uncordoned (quorate uncordon)"
+        if self.cluster.isOperatedWithKubectl { return "another node that the pods may run on is ready and schedulable" }
+        return "another host joins (quorate host token), comes back, or is uncordoned (quorate uncordon)"
             + (self.spec.runtime.hosts?.names.isEmpty == false ? ", and is in spec.runtime.hosts.names" : "")
     }
 

@@ -110,7 +110,10 @@ extension MembershipRules {
         }
         guard sick.isEmpty else {
             let names = sick.map(\.name).joined(separator: ", ")
-            self.block(what, "\(names) not healthy", until: "every member is healthy", isTransient: true)
+            let suspectsTemplate =
+                self.spec.runtime.kubernetes?.podTemplate != nil && due.contains { $0.process?.isPodOutdated == true }
+            let hint = suspectsTemplate ? "; if spec.runtime.kubernetes.podTemplate is the cause, correct it" : ""
+            self.block(what, "\(names) not healthy", until: "every member is healthy\(hint)", isTransient: true)
             return nil
         }
         let behind = self.view.listed.filter { !self.isCaughtUp($0) }.map(\.name)
