@@ -95,7 +95,7 @@ package final class OperatorDeployment: Sendable {
     package func store(over local: any StoreClient) -> KubernetesState {
         let pushed = KubernetesBackedStore(
             local, to: self.client, namespace: self.namespace, watched: self.place.namespace, selected: self.place.selected,
-            policy: self.policy, clock: self.clock, log: self.log)
+            policy: self.policy, mounts: self.pod?.mounts, clock: self.clock, log: self.log)
         return KubernetesState(local: local, pushed: pushed, held: LeaseGatedStore(pushed)) { self.isStandby }
     }
 

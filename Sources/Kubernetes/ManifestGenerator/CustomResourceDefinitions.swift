@@ -47,10 +47,15 @@ public enum CustomResourceDefinitions {
     private static func columns<Object>(_ rows: [Row<Object>]) -> Node {
         let printed = rows.compactMap { row in row.printed.map { (name: row.name, column: $0) } }
         let ordered = printed.filter { !$0.column.isLast } + printed.filter { $0.column.isLast }
-        return .sequence(
-            ordered.map { name, column in
-                .mapping(["name": .string(name), "type": .string(column.type), "jsonPath": .string(column.path)])
-            })
+        var columns = ordered.map { name, column -> Node in
+            .mapping(["name": .string(name), "type": .string(column.type), "jsonPath": .string(column.path)])
+        }
+        if Object.self == EtcdCluster.self {
+            // A cluster whose spec is refused, or whose rollout is stalled, looks healthy in every other column.
+            let path = #".status.conditions[?(@.type=="Ready")].reason"#
+            columns.append(.mapping(["name": "Reason", "type": "string", "jsonPath": .string(path)]))
+        }
+        return .sequence(columns)
     }
 
     private static func file<Object: ShownResource, Spec, Status>(

@@ -40,6 +40,9 @@ struct Conditions {
                 return self.make(
                     "Available", .false, "AuthenticationPending", "spec.auth is set, but authentication is not enabled yet.")
             }
+            if let unready = self.unreadyPods, unready.isAll {
+                return self.make("Available", .false, "PodsNotReady", unready.message)
+            }
             return self.make("Available", .true, "QuorumAvailable", "The cluster serves reads and writes.")
         }
         if let notice = self.builder.emptyStartNotice { return self.make("Available", .false, notice.reason, notice.message) }
@@ -85,6 +88,7 @@ struct Conditions {
                 "Degraded", .true, "TooFewMembers",
                 "\(self.status.readyReplicas) of \(self.builder.desiredReplicas) members are ready.")
         }
+        if let unready = self.unreadyPods { return self.make("Degraded", .true, "UnhealthyMembers", unready.message) }
         return self.make("Degraded", .false, "Healthy", "Every member is healthy.")
     }
 

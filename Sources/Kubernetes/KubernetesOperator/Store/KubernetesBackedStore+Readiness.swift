@@ -1,10 +1,13 @@
 internal import APIServer
+internal import Backups
+internal import Domain
 internal import EtcdAPI
 internal import EtcdWire
 internal import KubernetesClient
 internal import Logging
 internal import Platform
 internal import Resources
+internal import Runtimes
 internal import Synchronization
 internal import YAML
 
@@ -25,7 +28,7 @@ extension KubernetesBackedStore {
     func reportedStatus(of object: some AdmittedResource, _ key: String) -> Node? {
         guard let request = object as? any ReadinessReporting else { return nil }
         let namespace = object.metadata.namespace
-        var obstacle: Readiness?
+        var obstacle = (object as? EtcdSnapshot).flatMap { self.ephemeralStore(of: $0, key) }
         if let name = request.awaitedCluster {
             let cluster = ObjectKey.key(plural: EtcdCluster.plural, namespace: namespace, name: name)
             let isMissing = self.state.withLock { state in
@@ -42,6 +45,22 @@ extension KubernetesBackedStore {
             }
         }
         return request.statusDocument(obstacle: obstacle).withoutEmptyTexts
+    }
+
+    /// Why a snapshot that was taken is not a durable backup; nil if it is.
+    private func ephemeralStore(of snapshot: EtcdSnapshot, _ key: String) -> Readiness? {
+        guard let mounts, snapshot.status.phase == .succeeded, let uri = snapshot.status.artifact?.uri,
+            !SnapshotLocation.isInBucket(uri), let path = try? SnapshotLocation.parse(uri).path
+        else { return nil }
+        let reason = "EphemeralStore"
+        // A volume that is mounted there later does not have the file.
+        let conditions = self.state.withLock { $0.known[key]?.document["status"]?["conditions"]?.sequence } ?? []
+        guard !mounts.isDurable(path) || conditions.contains(where: { $0["reason"]?.string == reason }) else { return nil }
+        return Readiness(
+            .stalled, reason,
+            "\(path) is not on a persistent volume of the operator, and is lost with its pod. Set spec.backup.store.s3 in the "
+                + "cluster, or have an administrator give the operator a backup volume. Then request another snapshot.",
+            since: snapshot.status.completedAt)
     }
 
     /// The patch that brings an object's conditions up to date; nil if they are.

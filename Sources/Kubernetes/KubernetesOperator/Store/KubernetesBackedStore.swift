@@ -7,6 +7,7 @@ package import Logging
 package import Operator
 package import Platform
 internal import Resources
+package import Runtimes
 internal import Synchronization
 internal import YAML
 
@@ -68,6 +69,8 @@ package final class KubernetesBackedStore: Sendable {
     let selected: Set<String>
     /// Nil where every namespace may name any location.
     let policy: LocationPolicy?
+    /// The volumes of the operator's pod; nil if it runs in none.
+    let mounts: Mounts?
     let client: KubernetesClient
     let records: SecretRecords
     let events: KubernetesEvents
@@ -81,10 +84,11 @@ package final class KubernetesBackedStore: Sendable {
     ///   - watched: The one namespace whose objects count; nil for all that may be read.
     package init(
         _ store: any StoreClient, to client: KubernetesClient, namespace: String, watched: String? = nil,
-        selected: Set<String> = [], policy: LocationPolicy? = nil, clock: any WallClock, log: Logger
+        selected: Set<String> = [], policy: LocationPolicy? = nil, mounts: Mounts? = nil, clock: any WallClock, log: Logger
     ) {
         self.selected = selected
         self.policy = policy
+        self.mounts = mounts
         self.store = store
         self.client = client
         self.clock = clock

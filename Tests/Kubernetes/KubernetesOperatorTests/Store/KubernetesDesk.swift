@@ -7,6 +7,7 @@ import KubernetesClient
 import Operator
 import Platform
 import Resources
+import Runtimes
 import Synchronization
 import TestSupport
 import Testing
@@ -45,20 +46,20 @@ final class KubernetesDesk {
 
     private static func push(
         _ store: FaultyStore, to server: FakeKubernetes, _ policy: LocationPolicy?, _ clock: TestClock, _ log: LogLines,
-        selected: Set<String> = []
+        selected: Set<String> = [], mounts: Mounts? = nil
     ) -> KubernetesBackedStore {
         KubernetesBackedStore(
             store, to: KubernetesClient(server, clock: clock), namespace: "quorate-system", selected: selected, policy: policy,
-            clock: clock,
-            log: log.logger)
+            mounts: mounts, clock: clock, log: log.logger)
     }
 
     /// The pod is lost with its store, and another one begins.
-    func restart(selected: Set<String> = [], reconnects: Bool = true) async throws {
+    func restart(selected: Set<String> = [], reconnects: Bool = true, mounts: Mounts? = nil) async throws {
         if reconnects { self.server.reconnect() }
         self.store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 2))
         self.client = FaultyStore(self.store)
-        self.pushed = Self.push(self.client, to: self.server, self.policy, self.clock, self.log, selected: selected)
+        self.pushed = Self.push(
+            self.client, to: self.server, self.policy, self.clock, self.log, selected: selected, mounts: mounts)
         try await self.pushed.load()
     }
 

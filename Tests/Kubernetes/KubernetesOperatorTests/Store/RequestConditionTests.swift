@@ -1,8 +1,11 @@
 import ControllerRuntime
+import Domain
 import FakeKubernetes
 import KubernetesClient
 import Operator
 import Resources
+import Runtimes
+import TestSupport
 import Testing
 import YAML
 
@@ -54,5 +57,30 @@ import YAML
         desk.server.forgetRequests()
         try await self.observe(desk)
         #expect(desk.writes == 0)
+    }
+
+    @Test(arguments: [
+        ("file:///data/a.snapshot", "Stalled EphemeralStore"), ("file:///backups/a.snapshot", "Ready Succeeded"),
+        ("s3://etcd/a.snapshot", "Ready Succeeded"),
+    ])
+    func aSnapshotIsReadyOnlyInADurableStore(uri: String, result: String) async throws {
+        let desk = try await KubernetesDesk()
+        try await desk.restart(mounts: Mounts(["/data": false, "/backups": true]))
+        try await desk.apply("replicas: 1")
+        let text = "metadata: {name: gate, namespace: default}\nspec: {clusterRef: orders}"
+        desk.server.create(KubernetesDesk.snapshot, try #require(Node.read(yaml: Array(text.utf8)).first?.root))
+        try await self.observe(desk)
+        var snapshot = try #require(try await desk.objects.list(EtcdSnapshot.self).items.first)
+        snapshot.status.phase = .succeeded
+        snapshot.status.artifact = SnapshotArtifact(
+            uri: uri, sizeBytes: 1, sha256: String(repeating: "a", count: 64), revision: 1, raftIndex: 1, raftTerm: 1,
+            clusterID: "a1", takenAt: desk.clock.now(), member: "orders-1")
+        _ = try await desk.objects.update(snapshot)
+        #expect(self.verdict(desk) == result)
+
+        try await desk.restart(mounts: Mounts(["/data": true, "/backups": true]))
+        try await self.observe(desk)
+        #expect(self.verdict(desk) == result)
+        #expect(try await desk.objects.list(EtcdSnapshot.self).items.first?.status.phase == .succeeded)
     }
 }

@@ -68,8 +68,10 @@ extension BackupRules {
             let isWithoutQuorum = !self.view.isQuorate && self.status.clusterID != nil
             let isUnreachable = !self.mode.runsMembers && isWithoutQuorum && self.view.voters.allSatisfy { $0.response == nil }
             let unreachable = "no member responds. An etcd that was restarted without a quorum serves nothing until it has one"
+            let isStarting = !self.view.isQuorate && self.mode.runsMembers
+            let starting = isStarting ? "waiting for the cluster to start: its condition Ready has the cause" : nil
             if let cause = isUnreachable
-                ? unreachable : obstacle ?? standby ?? (isWithoutQuorum ? "waiting for the cluster to have a quorum" : nil)
+                ? unreachable : obstacle ?? standby ?? (isWithoutQuorum ? "waiting for the cluster to have a quorum" : starting)
             {
                 self.explainWait(of: request, cause)
             }
