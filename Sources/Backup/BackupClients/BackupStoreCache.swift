@@ -11,8 +11,8 @@ package final class BackupStoreCache: BackupStores {
 
     private struct State {
         var files: [BackupLocation: any BackupFiles] = [:]
-        /// The buckets of specs, by what URIs in them begin with. One for each namespace that has credentials there, the latest last.
-        var buckets: [String: [S3Location]] = [:]
+        /// The buckets of specs, by what URIs in them begin with.
+        var buckets: [String: S3Location] = [:]
         /// How a bucket is reached that no spec names.
         var access = S3Location(bucket: "")
     }
@@ -27,12 +27,7 @@ package final class BackupStoreCache: BackupStores {
     }
 
     package func files(of place: BackupLocation) throws(BackupError) -> any BackupFiles {
-        if case .s3(let bucket) = place {
-            self.state.withLock { state in
-                state.buckets[bucket.uri]?.removeAll { $0.credentialsSecret?.namespace == bucket.credentialsSecret?.namespace }
-                state.buckets[bucket.uri, default: []].append(bucket)
-            }
-        }
+        if case .s3(let bucket) = place { self.state.withLock { $0.buckets[bucket.uri] = bucket } }
         return try self.client(of: place)
     }
 
@@ -48,12 +43,12 @@ package final class BackupStoreCache: BackupStores {
     }
 
     package func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String) {
-        try self.files(at: uri, preferring: [], in: nil)
+        try self.files(at: uri, preferring: [])
     }
 
     /// - Parameter preferred: Each is used for its prefix, and the first of a bucket for the rest of that bucket.
     fileprivate func files(
-        at uri: String, preferring preferred: [S3Location], in namespace: String?
+        at uri: String, preferring preferred: [S3Location]
     ) throws(BackupError) -> (files: any BackupFiles, name: String) {
         let (plain, time) = SnapshotLocation.splitTime(from: uri)
         let buckets = preferred.map { place in
@@ -62,25 +57,22 @@ package final class BackupStoreCache: BackupStores {
             return whole
         }
         let chosen = (preferred + buckets).first { "\(plain)/".hasPrefix("\($0.uri)/") }
-        var place = if let chosen { chosen } else { try self.place(of: plain, in: namespace) }
+        var place = if let chosen { chosen } else { try self.place(of: plain) }
         let name = String(plain.dropFirst(place.uri.count + 1))
         place.asOf = time
         return (try self.client(of: .s3(place)), name)
     }
 
-    private func place(of uri: String, in namespace: String?) throws(BackupError) -> S3Location {
+    private func place(of uri: String) throws(BackupError) -> S3Location {
         let (buckets, access) = self.state.withLock { ($0.buckets, $0.access) }
-        func usable(_ places: [S3Location]) -> S3Location? {
-            places.last { namespace == nil || $0.credentialsSecret == nil || $0.credentialsSecret?.namespace == namespace }
-        }
-        let known = buckets.filter { uri == $0.key || uri.hasPrefix("\($0.key)/") }.values.compactMap(usable)
-        if let place = known.max(by: { $0.uri.utf8.count < $1.uri.utf8.count }) { return place }
+        let known = buckets.keys.filter { uri == $0 || uri.hasPrefix("\($0)/") }.max { $0.utf8.count < $1.utf8.count }
+        if let known, let place = buckets[known] { return place }
         let parts = uri.split(separator: "/", maxSplits: 3, omittingEmptySubsequences: false)
         guard parts.count >= 3, parts[0] == "s3:", parts[1].isEmpty, !parts[2].isEmpty else {
             throw BackupError(.refused, "\(uri): expected s3://BUCKET/NAME")
         }
         // Another part of a bucket that a spec names is reached in the same way, but not with one namespace's keys.
-        let same = buckets.sorted { $0.key < $1.key }.compactMap(\.value.last).first {
+        let same = buckets.sorted { $0.key < $1.key }.map(\.value).first {
             $0.bucket == parts[2] && $0.credentialsSecret == nil
         }
         var place = same ?? access
@@ -93,10 +85,6 @@ package final class BackupStoreCache: BackupStores {
     package func reachBuckets(as access: S3Location) { self.state.withLock { $0.access = access } }
 
     package func reading(bucketOf place: S3Location) -> any BackupStores { PreferredBuckets(stores: self, places: [place]) }
-
-    package func reading(inNamespace namespace: String) -> any BackupStores {
-        PreferredBuckets(stores: self, places: [], namespace: namespace)
-    }
 
     package func secret(_ name: SecretName) throws(BackupError) -> [String: String] {
         guard let read = Self.readSecret.withLock(\.self) else { throw .noKubernetes(name) }
@@ -147,20 +135,14 @@ package final class BackupStoreCache: BackupStores {
 private struct PreferredBuckets: BackupStores {
     let stores: BackupStoreCache
     let places: [S3Location]
-    /// The only namespace whose Secrets may be used; nil for any.
-    var namespace: String?
 
     func files(of place: BackupLocation) throws(BackupError) -> any BackupFiles { try self.stores.files(of: place) }
 
     func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String) {
-        try self.stores.files(at: uri, preferring: self.places, in: self.namespace)
+        try self.stores.files(at: uri, preferring: self.places)
     }
 
     func reading(bucketOf place: S3Location) -> any BackupStores {
-        PreferredBuckets(stores: self.stores, places: self.places + [place], namespace: self.namespace)
-    }
-
-    func reading(inNamespace namespace: String) -> any BackupStores {
-        PreferredBuckets(stores: self.stores, places: self.places, namespace: namespace)
+        PreferredBuckets(stores: self.stores, places: self.places + [place])
     }
 }

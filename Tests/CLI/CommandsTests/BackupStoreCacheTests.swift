@@ -44,21 +44,6 @@ struct BackupStoreCacheTests {
             #expect(throws: BackupError.self, "\(uri)") { try stores.files(at: uri) }
         }
     }
-
-    @Test("A URI is never read with a Secret of another namespace", arguments: ["shop", "standby", "other"])
-    func namespaces(reader: String) throws {
-        let stores = BackupStoreCache { place throws(BackupError) in
-            guard case .s3(let bucket) = place else { return NamedFiles(uri: place.path) }
-            return NamedFiles(uri: bucket.credentialsSecret?.namespace ?? "operator")
-        }
-        for namespace in ["shop", "standby"] {
-            var place = S3Location(bucket: "etcd", prefix: "shop/orders")
-            place.credentialsSecret = SecretName(namespace: namespace, name: "s3")
-            _ = try stores.files(of: .s3(place))
-        }
-        let scoped = stores.reading(inNamespace: reader).reading(bucketOf: S3Location(bucket: "own"))
-        #expect(try scoped.files(at: "s3://etcd/shop/orders/a.snapshot").files.uri == (reader == "other" ? "operator" : reader))
-    }
 }
 
 private final class Opened: Sendable {

@@ -75,13 +75,6 @@ public struct BackupDisk: Disk {
         return disk
     }
 
-    /// See ``BackupStores/reading(inNamespace:)``.
-    package func reading(inNamespace namespace: String) -> BackupDisk {
-        var disk = self
-        disk.stores = self.stores.reading(inNamespace: namespace)
-        return disk
-    }
-
     public func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
         guard SnapshotLocation.isInBucket(path) else { return try self.disk.open(path, mode) }
         guard case .read = mode else { throw DiskError("open", path, EROFS) }

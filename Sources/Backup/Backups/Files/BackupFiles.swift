@@ -258,16 +258,12 @@ public protocol BackupStores: Sendable {
     func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String)
     /// The same stores, but the whole bucket of `place` is read with its endpoint and its keys.
     func reading(bucketOf place: S3Location) -> any BackupStores
-    /// The same stores, but no URI is read with a Secret of another namespace.
-    func reading(inNamespace namespace: String) -> any BackupStores
     /// The keys and values of a Secret in Kubernetes. Blocks.
     func secret(_ name: SecretName) throws(BackupError) -> [String: String]
 }
 
 extension BackupStores {
     public func reading(bucketOf place: S3Location) -> any BackupStores { self }
-
-    public func reading(inNamespace namespace: String) -> any BackupStores { self }
 
     public func secret(_ name: SecretName) throws(BackupError) -> [String: String] { throw .noKubernetes(name) }
 }

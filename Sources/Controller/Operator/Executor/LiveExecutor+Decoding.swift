@@ -19,7 +19,6 @@ extension LiveExecutor {
         if !sharesDownloads, places.backups.isInBucket, let buckets {
             disk = BackupDisk(disk, stores: buckets, scratch: places.cluster.dataDirectory)
         }
-        disk = (disk as? BackupDisk)?.reading(inNamespace: places.cluster.namespace) ?? disk
         let stores = [places.standbySource].compactMap(\.self) + [places.backups] + places.copies.map(\.store)
         let named = stores.compactMap { store -> S3Location? in
             if case .s3(let place) = store { place } else { nil }
