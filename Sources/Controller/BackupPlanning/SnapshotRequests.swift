@@ -40,7 +40,10 @@ extension BackupRules {
             return (.deleted, "\(self.name) was deleted before the snapshot was taken.")
         }
         if let message = self.exclusionMessage { return (.standby, message) }
-        if let refusal = self.standbyRefusal { return (.standby, "\(refusal). Run quorate snapshot \(self.name) there.") }
+        if let refusal = self.standbyRefusal {
+            let request = self.cluster.isOperatedWithKubectl ? "Request the snapshot" : "Run quorate snapshot \(self.name)"
+            return (.standby, "\(refusal). \(request) there.")
+        }
         guard snapshot.status.phase == .pending else { return nil }
         let again = "to request another, \(self.cluster.howTo(.snapshot, "run "))"
         if let end = snapshot.end, end <= self.now {
@@ -66,8 +69,10 @@ extension BackupRules {
             let isWithoutQuorum = !self.view.isQuorate && self.status.clusterID != nil
             let isUnreachable = !self.mode.runsMembers && isWithoutQuorum && self.view.voters.allSatisfy { $0.response == nil }
             let unreachable = "no member responds. An etcd that was restarted without a quorum serves nothing until it has one"
+            let isStarting = !self.view.isQuorate && self.mode.runsMembers
+            let starting = isStarting ? "waiting for the cluster to start: its condition Ready has the cause" : nil
             if let cause = isUnreachable
-                ? unreachable : obstacle ?? standby ?? (isWithoutQuorum ? "waiting for the cluster to have a quorum" : nil)
+                ? unreachable : obstacle ?? standby ?? (isWithoutQuorum ? "waiting for the cluster to have a quorum" : starting)
             {
                 self.explainWait(of: request, cause)
             }

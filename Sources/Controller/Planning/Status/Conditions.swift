@@ -41,6 +41,9 @@ package struct Conditions {
                 return self.make(
                     .available, .false, "AuthenticationPending", "spec.auth is set, but authentication is not enabled yet.")
             }
+            if let unready = self.unreadyPods, unready.isAll {
+                return self.make(.available, .false, "PodsNotReady", unready.message)
+            }
             return self.make(.available, .true, "QuorumAvailable", "The cluster serves reads and writes.")
         }
         if let notice = self.builder.emptyStartNotice { return self.make(.available, .false, notice.reason, notice.message) }
@@ -86,6 +89,7 @@ package struct Conditions {
                 .degraded, .true, "TooFewMembers",
                 "\(self.status.readyReplicas) of \(self.builder.desiredReplicas) members are ready.")
         }
+        if let unready = self.unreadyPods { return self.make(.degraded, .true, "UnhealthyMembers", unready.message) }
         return self.make(.degraded, .false, "Healthy", "Every member is healthy.")
     }
 

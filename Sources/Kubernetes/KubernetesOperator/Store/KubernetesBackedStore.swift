@@ -7,6 +7,7 @@ package import Logging
 package import Operator
 package import Platform
 internal import Resources
+package import Runtimes
 internal import Synchronization
 internal import YAML
 
@@ -45,6 +46,8 @@ package final class KubernetesBackedStore: Sendable {
         var missingClusters: [String: String] = [:]
         /// The selected namespaces that could not be listed at the start of this term.
         var forbidden: Set<String> = []
+        /// By store key. See ``cachedClusters()``.
+        var clusters: [[UInt8]: CachedCluster] = [:]
     }
 
     /// What became of a write in Kubernetes.
@@ -66,6 +69,8 @@ package final class KubernetesBackedStore: Sendable {
     let selected: Set<String>
     /// Nil where every namespace may name any location.
     let policy: LocationPolicy?
+    /// The volumes of the operator's pod; nil if it runs in none.
+    let mounts: Mounts?
     let client: KubernetesClient
     let records: SecretRecords
     let events: KubernetesEvents
@@ -79,10 +84,11 @@ package final class KubernetesBackedStore: Sendable {
     ///   - watched: The one namespace whose objects count; nil for all that may be read.
     package init(
         _ store: any StoreClient, to client: KubernetesClient, namespace: String, watched: String? = nil,
-        selected: Set<String> = [], policy: LocationPolicy? = nil, clock: any WallClock, log: Logger
+        selected: Set<String> = [], policy: LocationPolicy? = nil, mounts: Mounts? = nil, clock: any WallClock, log: Logger
     ) {
         self.selected = selected
         self.policy = policy
+        self.mounts = mounts
         self.store = store
         self.client = client
         self.clock = clock
@@ -304,7 +310,7 @@ package final class KubernetesBackedStore: Sendable {
     }
 
     /// Lets an object go with which the controller is done.
-    private func remove(
+    func remove(
         _ type: any AdmittedResource.Type, _ path: ObjectPath, _ key: String
     ) async throws(KubernetesError) {
         var document = self.state.withLock { $0.known[key] }?.document
