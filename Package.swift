@@ -340,12 +340,14 @@ let tests: KeyValuePairs<String, [Module]> = [
     ],
     "Kubernetes": [
         Module("FakeKubernetes", "KubernetesClient Platform YAML"),
-        Module("KubernetesClientTests", "FakeKubernetes KubernetesClient Platform TestSupport YAML"),
+        Module(
+            "KubernetesClientTests",
+            "Certificates FakeKubernetes KubernetesClient Platform TestSupport YAML NIOCore NIOHTTP1 NIOPosix"),
         Module(
             "KubernetesOperatorTests",
-            "APIServer Agents Certificates ClusterState ControllerRuntime ControllerTestSupport Domain EmbeddedStore EtcdAPI",
-            "EtcdWire FakeKubernetes KubernetesClient KubernetesOperator ManifestGenerator Operator PKI Planning Platform",
-            "Resources Runtimes TestSupport YAML Logging", exclude: ["Stored"]),
+            "APIServer Agents Backups Certificates ClusterState ControllerRuntime ControllerTestSupport Domain EmbeddedStore",
+            "EtcdAPI EtcdWire FakeKubernetes KubernetesClient KubernetesOperator ManifestGenerator Operator PKI Planning",
+            "Platform Resources Runtimes TestSupport YAML Logging", exclude: ["Stored"]),
     ],
     "Testing": [
         Module(
@@ -373,7 +375,7 @@ let tests: KeyValuePairs<String, [Module]> = [
             "APIClient APIServer Adoption Backups CLITestSupport Certificates ClusterState Commands",
             "ControllerRuntime ControllerService DashboardServer DisasterRecovery Domain EmbeddedStore EtcdAPI EtcdClient",
             "EtcdWire FakeKubernetes HTTPServer KubernetesClient KubernetesOperator",
-            "ManifestGenerator OfflineBackups Operator PKI Platform Recovery Rendering Resources Runtimes SupportBundle",
+            "OfflineBackups Operator PKI Platform Recovery Rendering Resources Runtimes SupportBundle",
             "TestSupport YAML ArgumentParser Logging NIOCore NIOHTTP1 NIOPosix"),
         Module(
             "ControlPlaneTests", "Backups Codecs ControlPlane Domain ExternalBackups FakeBackupStore Platform Resources YAML"),

@@ -12,11 +12,9 @@ import TestSupport
 import Testing
 import YAML
 
-@testable import Commands
 @testable import Domain
 @testable import KubernetesOperator
 @testable import PKI
-@testable import Rendering
 
 /// What an operator keeps outside its own pod and namespace.
 @Suite struct OperatorStateTests {

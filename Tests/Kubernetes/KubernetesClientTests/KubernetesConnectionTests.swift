@@ -7,8 +7,6 @@ internal import Platform
 internal import Synchronization
 internal import Testing
 
-@testable internal import Commands
-
 /// What travels between `HTTPKubernetesConnection` and an API server.
 @Suite("An API server over HTTPS", .timeLimit(.minutes(5)))
 struct KubernetesConnectionTests {
