@@ -297,6 +297,13 @@ struct ModelSites {
         #expect(play.step().restores.map(\.status.reason) == ["Outdated"])
     }
 
+    @Test(arguments: [nil, "c"]) func aPromotionSkipsTheRevisionsOfRestoresThatItHasNotSeen(timeline: String?) throws {
+        var play = try self.planned { $0.newTimelineID = timeline }
+        play.requests.restores[0].spec.approved = true
+        play.expect { $0.status.operation?.type == .restore }
+        #expect(play.status.operation?.details["highestRevision"] == "1000000000630")
+    }
+
     @Test func aPlanNamesWhatTheStoreCannotShow() throws {
         let play = try self.planned { $0.newTimelineID = "c" }
         let summary = try #require(play.requests.restores[0].status.report).summary

@@ -42,28 +42,11 @@ struct StagedRestoreTests {
         try RealDisk().removeTree("\(site.data)/.restore/\(approved.staged ?? "").json")
         try RealDisk().removeTree(site.survivor)
         site.disk.faults.withLock { $0 = (crossesFileSystems, true) }
-        let before = SystemClock().now().nanoseconds / 1000
         await #expect(throws: ActionError.self) { try await site.restore(approved) }
-        let after = SystemClock().now().nanoseconds / 1000
         site.disk.faults.withLock { $0.failsHandOver = false }
         try await site.restore(approved)
         let contents = try SnapshotInspector.inspect(site.database, RealDisk())
-        #expect(contents.keys == 1 && contents.reached >= before && contents.reached <= after)
-    }
-
-    @Test("A restore from a stale copy starts above every restore that the copy missed")
-    func staleCopy() throws {
-        var now = Timestamp(nanoseconds: 1_800_000_000_000_000_000)
-        var reached: [Int64] = [50]
-        for _ in 0..<5 {
-            let highest = reached.max() ?? 0
-            let start = try #require(reached.map { ClockRevision.at(now, above: $0) ?? 0 }.min())
-            #expect(start > highest && start < 1 << 53)
-            reached.append(start + 100_000)
-            now = now + .seconds(1)
-        }
-        #expect(ClockRevision.at(now, above: 1 << 52) == nil)
-        #expect(ClockRevision.at(Timestamp(nanoseconds: 60_000_000_000), above: 50) == nil)
+        #expect(contents.keys == 1 && contents.reached == 2 + RevisionBump.marginWithoutMajority)
     }
 
     @Test("The WAL of a deposed leader does not replace the staged database")

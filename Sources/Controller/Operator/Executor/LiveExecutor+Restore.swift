@@ -101,7 +101,7 @@ extension LiveExecutor {
             let database = InPlaceRestore(staged.location(of: name), disk: disk)
             let data: RestoredData
             do {
-                data = try self.complete(database, named: name, uri, options, builder)
+                data = try Self.complete(database, named: name, uri, options, builder)
                 let only = NewCluster.Member(name: member, peerURLs: [wish.place.peerURL])
                 try database.become(
                     NewCluster(name: member, members: [only], token: options.token),
@@ -133,7 +133,7 @@ extension LiveExecutor {
     ///
     /// Members of a lost cluster ran until after the database was staged, so what their WALs have gained is applied. If that
     /// fails, the staged database is restored alone: it has everything that the plan promised.
-    private func complete(
+    private static func complete(
         _ database: InPlaceRestore, named name: String, _ uri: String?, _ options: RestoreOptions, _ builder: RestoreBuilder
     ) throws -> RestoredData {
         let (staged, record) = (builder.staged, try builder.staged.record(of: name))
@@ -171,11 +171,7 @@ extension LiveExecutor {
             try staged.keep(built.database, as: name, survivors: built.survivors)
             logs = built.survivors
         }
-        let hasMajority = lost != nil && logs?.hasMajority == true
-        var result = try database.revisions(lastSeen: options.lastSeen, hasMajority: hasMajority)
-        if !hasMajority, let start = ClockRevision.at(self.clock.now(), above: max(result.revision, options.lastSeen)) {
-            result.startRevision = start
-        }
+        var result = try database.revisions(lastSeen: options.lastSeen, hasMajority: lost != nil && logs?.hasMajority == true)
         if options.keepsRevision { result.startRevision = result.revision }
         if result.revision > options.revision {
             notes.append("revisions after \(options.revision) were found in the members' data after they were stopped")

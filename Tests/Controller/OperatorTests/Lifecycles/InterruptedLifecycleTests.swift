@@ -111,7 +111,7 @@ struct InterruptedLifecycleTests {
     }
 
     @Test(
-        "A restore names a later cluster that was lost before its first snapshot",
+        "A restore names a later cluster that was lost before its first snapshot, and skips its revisions",
         arguments: [true, false], [true, false])
     func secondLoss(isInBucket: Bool, isLater: Bool) async throws {
         let controller = try RestartedController(isInBucket: isInBucket)
@@ -137,7 +137,7 @@ struct InterruptedLifecycleTests {
         try await controller.finishDeletion()
         let second = try #require(try await resolve())
         #expect(second.revision == first.revision)
-        #expect(second.highestRevision == first.highestRevision)
+        #expect(second.highestRevision - first.highestRevision == (isLater ? 1_000_000_000 : 0))
         #expect(second.omitted.contains { $0.hasPrefix("the later cluster abc ") } == isLater)
     }
 }

@@ -174,6 +174,9 @@ extension RuleContext {
         guard self.status.standby != nil, !restoration.isLossless else { return }
         let inSnapshots = self.sourceHead?.snapshots.map(\.contents.revision).max() ?? 0
         restoration.lastSeen = max(restoration.lastSeen, inSnapshots, self.input.observed.replica?.revision ?? 0)
+        // A copy may have missed restores at the source, each of which added a billion. This covers a thousand of them.
+        let margin: Int64 = 1_000_000_000_000
+        restoration.highestRevision = min(max(restoration.highestRevision, restoration.lastSeen), .max - margin) + margin
         guard let id = self.sourceHead?.newTimelineID else { return }
         restoration.omitted.append("the source's later cluster \(id) has no snapshot yet, so its writes are not restored")
     }
