@@ -127,7 +127,9 @@ class RecoveryTime:
         title = f"--prefix {'with partial' if has_key_lists else 'without'} key lists"
         arguments = ("restore", CLUSTER, "--prefix", DELETED_KEY, "--before-delete", DELETED_KEY)
         preview = environment.measure_request(f"{title}, preview", *arguments, expected=3)
-        approval = environment.measure_request(f"{title}, approval", *arguments, "--approve")
+        # The command that the preview prints. Without its plan, the search is repeated: the key may have been deleted again.
+        plan = (environment.root / "command.log").read_text().rpartition("--plan ")[2].split()[0]
+        approval = environment.measure_request(f"{title}, approval", *arguments, "--approve", "--plan", plan)
         if not environment.call("kv/range", key=self.deleted).get("kvs"):
             raise BenchmarkError(f"{DELETED_KEY} was not restored")
         self.rows[f"{title} / cold restore, CPU (at most 2)"] = (
