@@ -48,7 +48,8 @@ extension KubernetesBackedStore {
             self.log.warning(
                 """
                 the finalizer of \(path.namespace)/\(path.name) was released, because its namespace is being deleted and the \
-                operator has lost access to it: a final snapshot may be missing, and an adopted cluster may still list its members
+                operator has lost access to it: a final snapshot may be missing, and an adopted cluster may still list \
+                its members
                 """)
             self.state.withLock { _ = $0.behind.insert(key) }
             try await self.catchUp(key)
