@@ -69,32 +69,35 @@ package struct Fields {
         return schema
     }
 
-    /// A field that always has a value.
+    /// A field that always has a value. Its format is built only when needed, since most fields of a document are absent.
     /// - Parameter isOmitted: Whether it is left out when written, for values that say nothing.
     package mutating func field<Value>(
-        _ name: String, _ value: inout Value, _ format: Format<Value>, _ note: String, _ need: Need = .optional,
+        _ name: String, _ value: inout Value, _ format: @autoclosure () -> Format<Value>, _ note: String,
+        _ need: Need = .optional,
         isOmitted: Bool = false
     ) {
         switch self.work {
         case .reading:
-            if let new = self.readField(name, format, need) { value = new }
+            if let new = self.readField(name, format(), need) { value = new }
         case .writing:
-            if !isOmitted { self.output[name] = format.write(value) }
+            if !isOmitted { self.output[name] = format().write(value) }
         case .describing(let withDefaults):
-            let fallback = withDefaults && need == .optional && format.isScalar ? format.write(value) : nil
-            self.describe(name, format.schema(withDefaults), note, need, default: fallback)
+            let fallback = withDefaults && need == .optional && format().isScalar ? format().write(value) : nil
+            self.describe(name, format().schema(withDefaults), note, need, default: fallback)
         }
     }
 
     /// A field that may be left out.
-    package mutating func field<Value>(_ name: String, _ value: inout Value?, _ format: Format<Value>, _ note: String) {
+    package mutating func field<Value>(
+        _ name: String, _ value: inout Value?, _ format: @autoclosure () -> Format<Value>, _ note: String
+    ) {
         switch self.work {
         case .reading:
-            if let new = self.readField(name, format, .optional) { value = new }
+            if let new = self.readField(name, format(), .optional) { value = new }
         case .writing:
-            if let value { self.output[name] = format.write(value) }
+            if let value { self.output[name] = format().write(value) }
         case .describing(let withDefaults):
-            self.describe(name, format.schema(withDefaults), note, .optional, default: nil)
+            self.describe(name, format().schema(withDefaults), note, .optional, default: nil)
         }
     }
 
@@ -120,18 +123,21 @@ package struct Fields {
 
     /// A field that the controller sets: in a user's file it is passed over with a warning.
     package mutating func observed<Value>(
-        _ name: String, _ value: inout Value, _ format: Format<Value>, _ note: String, isOmitted: Bool = false
+        _ name: String, _ value: inout Value, _ format: @autoclosure () -> Format<Value>, _ note: String,
+        isOmitted: Bool = false
     ) {
         if self.passOver(name) { return }
         let wasLenient = self.reading.isLenient
         self.reading.isLenient = true
-        self.field(name, &value, format, note, isOmitted: isOmitted)
+        self.field(name, &value, format(), note, isOmitted: isOmitted)
         self.reading.isLenient = wasLenient
     }
 
-    package mutating func observed<Value>(_ name: String, _ value: inout Value?, _ format: Format<Value>, _ note: String) {
+    package mutating func observed<Value>(
+        _ name: String, _ value: inout Value?, _ format: @autoclosure () -> Format<Value>, _ note: String
+    ) {
         if self.passOver(name) { return }
-        self.field(name, &value, format, note)
+        self.field(name, &value, format(), note)
     }
 
     /// Fields that Kubernetes has and Quorate does not use. In a user's file they are ignored with a warning.
@@ -204,21 +210,21 @@ package struct Fields {
         self.reading.descend(given ?? names[0]) { tell(&$0, node?.mark ?? mark, value + message) }
     }
 
-    private mutating func readField<Value>(_ name: String, _ format: Format<Value>, _ need: Need) -> Value? {
+    private mutating func readField<Value>(_ name: String, _ format: @autoclosure () -> Format<Value>, _ need: Need) -> Value? {
         guard case .reading(_, let mark) = self.work else { return nil }
         self.known.append(name)
-        self.reading.path.append(name)
-        defer { self.reading.path.removeLast() }
         guard let node = self.node(name) else {
             if need == .required {
-                self.reading.fail(mark, "required")
+                self.reading.descend(name) { $0.fail(mark, "required") }
                 self.failed.insert(name)
             }
             return nil
         }
+        self.reading.path.append(name)
+        defer { self.reading.path.removeLast() }
         if node.isNull {
             // Templates leave empty lists and maps. Elsewhere an empty field is probably a mistake: `tls:` would mean no TLS.
-            let schema = format.schema(false)
+            let schema = format().schema(false)
             let isCollection = schema["type"] == "array" || schema["type"] == "object" && schema["properties"] == nil
             if need == .optional, self.reading.origin == .stored || isCollection { return nil }
             let value = schema["properties"] != nil && schema["required"] == nil ? "write {} for the defaults" : "give a value"
@@ -227,7 +233,7 @@ package struct Fields {
             return nil
         }
         let before = self.reading.errors.count
-        let value = format.read(node, &self.reading)
+        let value = format().read(node, &self.reading)
         if self.reading.errors.count > before { self.failed.insert(name) }
         return value
     }
@@ -257,8 +263,7 @@ package struct Fields {
 
     private mutating func refuseUnknown(_ mapping: Mapping) {
         guard !self.reading.isLenient else { return }
-        let known = Set(self.known)
-        for entry in mapping.entries where !known.contains(entry.key) {
+        for entry in mapping.entries where !self.known.contains(entry.key) {
             let near = nearest(entry.key, in: self.known).map { "did you mean \($0)?" }
             let hint = near ?? "the known fields are \(self.known.sorted().joined(separator: ", "))"
             self.reading.descend(entry.key) { $0.fail(entry.keyMark, "unknown field; \(hint)") }

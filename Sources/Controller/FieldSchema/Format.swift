@@ -12,9 +12,10 @@ package struct Format<Value> {
     let isScalar: Bool
 
     package init(
-        schema: Mapping, read: @escaping (Node, inout DocumentReader) -> Value?, write: @escaping (Value) -> Node
+        schema: @autoclosure @escaping () -> Mapping, read: @escaping (Node, inout DocumentReader) -> Value?,
+        write: @escaping (Value) -> Node
     ) {
-        self.schema = { _ in schema }
+        self.schema = { _ in schema() }
         self.read = read
         self.write = write
         self.isScalar = true
@@ -101,8 +102,10 @@ extension Format where Value == String {
     package static var text: Format { .text { _ in nil } }
 
     /// - Parameter complaint: What is wrong with a text; nil when nothing is.
-    package static func text(schema: Mapping = [:], _ complaint: @escaping (String) -> String?) -> Format {
-        Format(schema: Mapping([("type", "string")] + schema.entries.map { ($0.key, $0.value) })) { node, reading in
+    package static func text(
+        schema: @autoclosure @escaping () -> Mapping = [:], _ complaint: @escaping (String) -> String?
+    ) -> Format {
+        Format(schema: Mapping([("type", "string")] + schema().entries.map { ($0.key, $0.value) })) { node, reading in
             guard let text = node.string else {
                 let hint = node.source.map { "; write \(quoted($0))" } ?? ""
                 return reading.refuse(node, "must be a string" + hint)
@@ -130,18 +133,20 @@ extension Format where Value: FixedWidthInteger {
     package static var integer: Format { .integer(Value.min...Value.max) }
 
     package static func integer(_ range: ClosedRange<Value>) -> Format {
-        var schema: Mapping = ["type": "integer", "format": Value.bitWidth > 32 ? "int64" : "int32"]
-        if range.lowerBound != .min || !Value.isSigned { schema["minimum"] = .int(range.lowerBound) }
-        if range.upperBound != .max { schema["maximum"] = .int(range.upperBound) }
-        let limits =
-            range.upperBound != .max
-            ? "\(range.lowerBound) to \(range.upperBound)"
-            : range.lowerBound > 0 || !Value.isSigned || range.lowerBound == 0
-                ? "\(range.lowerBound) or more" : "a 64-bit number"
-        return Format(schema: schema) { node, reading in
-            guard let wide = node.wholeNumber else { return reading.refuse(node, "must be a whole number, \(limits)") }
+        func schema() -> Mapping {
+            var result: Mapping = ["type": "integer", "format": Value.bitWidth > 32 ? "int64" : "int32"]
+            if range.lowerBound != .min || !Value.isSigned { result["minimum"] = .int(range.lowerBound) }
+            if range.upperBound != .max { result["maximum"] = .int(range.upperBound) }
+            return result
+        }
+        func limits() -> String {
+            if range.upperBound != .max { return "\(range.lowerBound) to \(range.upperBound)" }
+            return range.lowerBound >= 0 ? "\(range.lowerBound) or more" : "a 64-bit number"
+        }
+        return Format(schema: schema()) { node, reading in
+            guard let wide = node.wholeNumber else { return reading.refuse(node, "must be a whole number, \(limits())") }
             guard let value = Value(exactly: wide), range.contains(value) else {
-                return reading.refuse(node, "must be \(limits)")
+                return reading.refuse(node, "must be \(limits())")
             }
             return value
         } write: {
@@ -158,16 +163,19 @@ extension Format where Value: RawRepresentable & CaseIterable, Value.RawValue ==
     ///   - unknown: What a word means that a newer program wrote to the store; an error when nil.
     ///   - refused: Words of the type that cannot be chosen, with the reason.
     package static func choice(unknown: Value? = nil, refused: [(Value, String)] = []) -> Format {
-        let taken = Value.allCases.map(\.rawValue).filter { word in !refused.contains { $0.0.rawValue == word } }
-        let schema: Mapping =
-            unknown == nil ? ["type": "string", "enum": .sequence(taken.map { .string($0) })] : ["type": "string"]
-        return Format(schema: schema) { node, reading in
-            guard let word = node.string else { return reading.refuse(node, "must be \(alternatives(taken))") }
+        func taken() -> [String] {
+            Value.allCases.map(\.rawValue).filter { word in !refused.contains { $0.0.rawValue == word } }
+        }
+        func schema() -> Mapping {
+            unknown == nil ? ["type": "string", "enum": .sequence(taken().map { .string($0) })] : ["type": "string"]
+        }
+        return Format(schema: schema()) { node, reading in
+            guard let word = node.string else { return reading.refuse(node, "must be \(alternatives(taken()))") }
             if let refusal = refused.first(where: { $0.0.rawValue == word }) { return reading.refuse(node, refusal.1) }
             if let value = Value(rawValue: word) { return value }
             if let unknown, reading.isLenient { return unknown }
-            let hint = nearest(word, in: taken).map { "; did you mean \($0)?" } ?? ""
-            return reading.refuse(node, "must be \(alternatives(taken))\(hint)")
+            let hint = nearest(word, in: taken()).map { "; did you mean \($0)?" } ?? ""
+            return reading.refuse(node, "must be \(alternatives(taken()))\(hint)")
         } write: {
             .string($0.rawValue)
         }
