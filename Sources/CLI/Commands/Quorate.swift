@@ -6,7 +6,7 @@ internal import Glibc
 internal import Platform
 internal import Rendering
 
-/// The command.
+/// The root command. Every subcommand sets `commandName`: deriving the names by reflection would slow down every start.
 struct Quorate: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "quorate",
@@ -105,7 +105,7 @@ package enum Entry {
             return (.failed, "")
         default:
             // Help and the version are errors to the parser too, and end well; what else it finds is a wrong command line.
-            let code = Quorate.exitCode(for: error)
+            let code = error is CleanExit ? ExitCode.success : Quorate.exitCode(for: error)
             let text = code == .validationFailure ? UsageError.text(of: error, in: arguments) : Quorate.fullMessage(for: error)
             if code.isSuccess, ShortHelp.replaces(text), !ShortHelp.isBypassed(by: arguments) { return (.done, ShortHelp.text) }
             let status: CommandStatus = code.isSuccess ? .done : code == .validationFailure ? .usage : .failed

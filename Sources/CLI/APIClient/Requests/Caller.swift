@@ -19,9 +19,9 @@ package struct Caller: Sendable, Hashable {
     private let commands: Set<String>
 
     /// - Parameter words: The program, and options that each command takes.
-    package init(words: [String], commands: Set<String>) {
+    package init(words: [String], commands: @autoclosure () -> Set<String>) {
         self.start = shellCommand(words)
-        self.commands = words == ["quorate"] ? [] : commands
+        self.commands = words == ["quorate"] ? [] : commands()
     }
 
     package static func isPlugin(_ program: String) -> Bool { program.split(separator: "/").last == "kubectl-quorate" }

@@ -152,6 +152,14 @@ struct ConnectionOptions: ParsableArguments {
 }
 
 extension ArgumentHelp {
+    static var kubeconfig: Self {
+        Self(
+            "The kubeconfig file. The default is KUBECONFIG or ~/.kube/config, or in a pod its service account.",
+            valueName: "file")
+    }
+
+    static var context: Self { Self("The kubeconfig context. The default is the current context.", valueName: "name") }
+
     fileprivate static var server: Self {
         Self(
             "The controller's address, as given to `run --listen`, or a URL.",

@@ -11,7 +11,7 @@ internal import YAML
 
 struct Adopt: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Adopt a running etcd cluster, without downtime.",
+        commandName: "adopt", abstract: "Adopt a running etcd cluster, without downtime.",
         discussion: """
             Without --approve, the command changes nothing and exits with code 3. It prints the state of the cluster, what \
             else may manage or use it, a matching spec, and the controller's steps with their fault tolerance.

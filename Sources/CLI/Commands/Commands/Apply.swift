@@ -7,7 +7,7 @@ internal import YAML
 
 struct Apply: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Create or update objects from spec files.",
+        commandName: "apply", abstract: "Create or update objects from spec files.",
         discussion: """
             All files are validated first. A file with an error is skipped entirely, and the others are applied.
 

@@ -8,7 +8,7 @@ internal import Resources
 
 struct Check: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Check that backups are recent and verified, for cron or a monitoring agent.",
+        commandName: "check", abstract: "Check that backups are recent and verified, for cron or a monitoring agent.",
         discussion: """
             Prints one line for each finding. Exits with 1 if the newest restorable point or the last verification is too old, \
             if backups are failing, if a restore of the latest point would be refused, or if the backups, a copy or the \

@@ -4,7 +4,7 @@ internal import DashboardServer
 
 struct Dashboard: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Show a live dashboard of the clusters in a browser.",
+        commandName: "dashboard", abstract: "Show a live dashboard of the clusters in a browser.",
         discussion: """
             Serves a read-only page on this host until Ctrl-C, and prints its URL. Anyone with the URL can see everything on \
             it.

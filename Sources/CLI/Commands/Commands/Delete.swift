@@ -9,7 +9,7 @@ internal import Resources
 
 struct Delete: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Delete clusters or other objects, by name or from a file.",
+        commandName: "delete", abstract: "Delete clusters or other objects, by name or from a file.",
         discussion: """
             Deleting a cluster stops its members. spec.deletionPolicy determines what happens to their data: Retain keeps it, \
             SnapshotThenDelete takes a final snapshot and then removes it, and Delete removes it. The command asks for \

@@ -5,6 +5,7 @@ internal import Resources
 
 struct Describe: ControllerCommand {
     static let configuration = CommandConfiguration(
+        commandName: "describe",
         abstract: "Show an object in detail: for a cluster, its members, conditions, operations, backups and events.",
         discussion: """
             Examples:

@@ -9,7 +9,7 @@ internal import Resources
 
 struct Diagnose: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Check the health of any running etcd cluster.",
+        commandName: "diagnose", abstract: "Check the health of any running etcd cluster.",
         discussion: """
             Needs no controller, and changes nothing. Reports quorum, alarms, disk and peer latency, quota, fragmentation, \
             whether the members' data agrees, certificate expiry and risky versions, each with its remedy. Comparing the data \

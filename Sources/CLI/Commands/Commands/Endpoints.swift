@@ -6,7 +6,7 @@ internal import Resources
 
 struct Endpoints: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Print the URLs that a cluster's clients connect to.",
+        commandName: "endpoints", abstract: "Print the URLs that a cluster's clients connect to.",
         discussion: """
             For a cluster in pods, prints the URL of its client Service, which survives replacements and restores. Otherwise, \
             and with --members, prints the client URLs of the ready members, comma-separated and with the leader first, as \

@@ -7,7 +7,7 @@ internal import Resources
 
 struct Get: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "List clusters, snapshots, restores, drills, hosts or events.",
+        commandName: "get", abstract: "List clusters, snapshots, restores, drills, hosts or events.",
         discussion: """
             Kinds: ec (etcdclusters), es (etcdsnapshots), er (etcdrestores), ed (etcddrills), eh (etcdhosts) and events. \
             Without a kind, all objects are listed. Events are kept for an hour, and listed with the latest last.

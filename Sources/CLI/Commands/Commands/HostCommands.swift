@@ -31,7 +31,7 @@ struct HostToken: ControllerCommand {
 
 struct Cordon: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Stop placing new members on a host.",
+        commandName: "cordon", abstract: "Stop placing new members on a host.",
         discussion: """
             Examples:
               quorate cordon b
@@ -50,7 +50,7 @@ struct Cordon: ControllerCommand {
 
 struct Uncordon: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Allow new members on a host again.",
+        commandName: "uncordon", abstract: "Allow new members on a host again.",
         discussion: """
             Examples:
               quorate uncordon b
@@ -69,7 +69,7 @@ struct Uncordon: ControllerCommand {
 
 struct Drain: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Cordon a host, and move its members to other hosts.",
+        commandName: "drain", abstract: "Cordon a host, and move its members to other hosts.",
         discussion: """
             Each member is replaced by one that first joins on another host, in the same zone if that keeps the members \
             spread. The command waits until the host is empty, and warns if one zone then holds a quorum.

@@ -5,6 +5,7 @@ internal import Platform
 /// `quorate install-agent`: the init container of a member whose image has only etcd.
 struct InstallAgent: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "install-agent",
         abstract: "In a pod: copy quorate and its libraries to a volume, for a container that has neither.",
         discussion: "Examples:\n  quorate install-agent \(AgentInstaller.podDirectory)", shouldDisplay: false)
 

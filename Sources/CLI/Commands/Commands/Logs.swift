@@ -7,7 +7,7 @@ internal import YAML
 
 struct Logs: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Print the logs of a member, or of all members of a cluster.",
+        commandName: "logs", abstract: "Print the logs of a member, or of all members of a cluster.",
         discussion: """
             Prints the member's log since its last start; --previous prints the run before that. The controller reads the log, \
             so the member can be on another host. For a cluster, the lines of all members are merged by time, and prefixed \

@@ -7,7 +7,7 @@ internal import Resources
 
 struct Compact: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Discard a cluster's old revisions now.",
+        commandName: "compact", abstract: "Discard a cluster's old revisions now.",
         discussion: """
             Current keys and backups are not affected. Older revisions can no longer be read, and a watcher that has not \
             received them must list again. The database files keep their size until `quorate defragment`.
@@ -55,7 +55,7 @@ struct Compact: ControllerCommand {
 
 struct Defragment: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Shrink the database files of a cluster's members now.",
+        commandName: "defragment", abstract: "Shrink the database files of a cluster's members now.",
         discussion: """
             Returns the space that compaction has freed to the file system. One member is defragmented at a time, and only \
             while all are healthy. The leader is last, after it has transferred leadership. A member serves no requests while \
@@ -89,7 +89,7 @@ struct Defragment: ControllerCommand {
 
 struct Replace: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Replace one member of a cluster with a new one.",
+        commandName: "replace", abstract: "Replace one member of a cluster with a new one.",
         discussion: """
             The new member copies its data from the leader. A healthy member stays until the new one is a voter, unless no \
             other host is free. An unhealthy one is removed first. The old data is moved aside, not deleted.

@@ -5,7 +5,7 @@ internal import Resources
 
 struct Pause: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Pause all changes to a cluster. It keeps running, and is still monitored.",
+        commandName: "pause", abstract: "Pause all changes to a cluster. It keeps running, and is still monitored.",
         discussion: """
             While the cluster is paused, snapshots and restores are refused, including pending ones. A step that has already \
             started is completed; the command waits up to 30 seconds for it.
@@ -44,7 +44,7 @@ struct Pause: ControllerCommand {
 
 struct Resume: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Resume changes to a paused cluster.",
+        commandName: "resume", abstract: "Resume changes to a paused cluster.",
         discussion: """
             Examples:
               quorate resume orders

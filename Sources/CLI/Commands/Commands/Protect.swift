@@ -13,7 +13,7 @@ internal import Resources
 struct Protect: AsyncParsableCommand {
     static let defaultName = "control-plane"
     static let configuration = CommandConfiguration(
-        abstract: "Back up this host's Kubernetes control plane continuously, with its keys.",
+        commandName: "protect", abstract: "Back up this host's Kubernetes control plane continuously, with its keys.",
         discussion: """
             Without --approve, it shows what it would do, and changes nothing.
 

@@ -12,6 +12,7 @@ internal import Runtimes
 
 struct Rehearse: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "rehearse",
         abstract: "Rehearse a recovery: restore a backup store into a scratch cluster, check it, and remove it.",
         discussion: """
             Only reads the store, so read-only credentials are enough. It changes no cluster, and a store needs no controller. The \

@@ -9,7 +9,7 @@ internal import Runtimes
 
 struct Release: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Stop managing a cluster, and leave it running as an ordinary etcd cluster.",
+        commandName: "release", abstract: "Stop managing a cluster, and leave it running as an ordinary etcd cluster.",
         discussion: """
             Without --approve, the command lists the members and what they will lose, changes nothing, and exits with code 3.
 

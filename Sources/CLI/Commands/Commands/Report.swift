@@ -8,6 +8,7 @@ internal import SupportBundle
 
 struct Report: ControllerCommand {
     static let configuration = CommandConfiguration(
+        commandName: "report",
         abstract: "Write a support bundle with a cluster's state, logs and metrics, and no keys, values or secrets.",
         discussion: """
             The bundle is a .tar.gz file. It contains the cluster's problems, spec, status, conditions and events, its \

@@ -8,6 +8,7 @@ internal import Resources
 
 struct Restart: ControllerCommand {
     static let configuration = CommandConfiguration(
+        commandName: "restart",
         abstract: "Perform a rolling restart of a cluster's members, for example after replacing their binary.",
         discussion: """
             Shows the order of the restarts and how many other members can fail meanwhile, and asks for confirmation unless \

@@ -8,7 +8,7 @@ internal import Resources
 
 struct Restore: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Restore a managed cluster from its backups, optionally to a point in time.",
+        commandName: "restore", abstract: "Restore a managed cluster from its backups, optionally to a point in time.",
         discussion: """
             Without a target, a cluster that has quorum is restored from its newest snapshot alone; --to-end adds the WAL \
             archive. After a quorum loss, everything that remains is restored.

@@ -3,7 +3,7 @@ internal import Rendering
 
 struct RestoreFiles: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Build a data directory or a snapshot file from backups and WALs.",
+        commandName: "restore-files", abstract: "Build a data directory or a snapshot file from backups and WALs.",
         discussion: """
             Needs neither a controller nor a running etcd. etcd and `quorate member` start from the directory as a new cluster.
 

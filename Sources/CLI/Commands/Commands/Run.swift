@@ -15,7 +15,7 @@ internal import Resources
 /// `quorate run`: the controller itself.
 struct Run: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Run the controller, which reconciles clusters with their specs.",
+        commandName: "run", abstract: "Run the controller, which reconciles clusters with their specs.",
         discussion: """
             The controller watches its spec files, and applies each change. An invalid spec changes nothing, and is reported \
             with its file, line and column. Members keep running when the controller exits, and the next controller finds them \

@@ -7,7 +7,7 @@ internal import Resources
 
 struct Scale: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Change the number of members of a cluster.",
+        commandName: "scale", abstract: "Change the number of members of a cluster.",
         discussion: """
             Sets spec.replicas. The controller adds or removes one member at a time, and --wait waits for that. The \
             cluster's spec file is not edited: its value applies again when it changes in the file.

@@ -8,7 +8,7 @@ internal import Simulation
 /// Runs simulated clusters, each from a seed.
 struct Simulate: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Run deterministic simulations of clusters with injected faults.",
+        commandName: "simulate", abstract: "Run deterministic simulations of clusters with injected faults.",
         discussion: """
             Each seed runs two simulations in virtual time. In the first, members run alone (Raft, WAL, database, store, \
             watches) while hosts crash, and disks and the network fail. In the second, the controller manages a cluster that \

@@ -7,7 +7,7 @@ internal import Resources
 
 struct Snapshot: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Take a snapshot of a cluster now.",
+        commandName: "snapshot", abstract: "Take a snapshot of a cluster now.",
         discussion: """
             With --wait, Ctrl-C withdraws the request unless the snapshot has started.
 

@@ -7,7 +7,7 @@ internal import Rendering
 
 struct Validate: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Validate spec files, without a controller.",
+        commandName: "validate", abstract: "Validate spec files, without a controller.",
         discussion: """
             Prints every error and warning with its file, line and column, and exits with code 2 if there is an error. An \
             object that is defined in two files is an error. Time zones are checked if this host has a time zone database.

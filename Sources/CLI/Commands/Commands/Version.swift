@@ -18,7 +18,7 @@ struct VersionCommand: ParsableCommand {
 
 struct Completions: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Print a shell completion script.",
+        commandName: "completions", abstract: "Print a shell completion script.",
         discussion: """
             Examples:
               quorate completions bash > /etc/bash_completion.d/quorate

@@ -6,7 +6,7 @@ internal import Resources
 
 struct Wait: ControllerCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Wait until an object has a condition, or is deleted.",
+        commandName: "wait", abstract: "Wait until an object has a condition, or is deleted.",
         discussion: """
             A condition counts only after the controller has observed the latest spec. On a timeout, the command prints the \
             current state and exits with code 1. `quorate describe NAME` lists a cluster's conditions.

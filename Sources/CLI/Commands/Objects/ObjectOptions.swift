@@ -26,8 +26,6 @@ struct ObjectOptions: ParsableArguments {
     @Option(name: .shortAndLong, help: ArgumentHelp("The output format. Only undo and revert have patch.", valueName: "format"))
     var output: Format?
 
-    @OptionGroup(title: "Controller") var connection: ConnectionOptions
-
     var clusterName: String? { self.clusterParts.last }
     var clusterNamespace: String? { self.clusterParts.dropLast().last }
     private var clusterParts: [String] {
@@ -67,8 +65,6 @@ struct ObjectFileOptions: ParsableArguments {
 
     @Option(name: .long, help: ArgumentHelp("With --from: read only this timeline of the backup store.", valueName: "id"))
     var timeline: String?
-
-    @OptionGroup var keyring: IdentityOptions
 
     func validate() throws {
         if self.timeline != nil, self.from.isEmpty { throw ValidationError("--timeline requires --from with a backup store.") }

@@ -13,20 +13,21 @@ internal import YAML
 /// A subcommand of `objects`. It describes a request, which runs in a controller or on files.
 protocol ObjectSubcommand: ControllerCommand {
     var options: ObjectOptions { get }
+    var connection: ConnectionOptions { get }
     /// Nil for a subcommand that needs a controller.
-    var files: ObjectFileOptions? { get }
+    var files: (ObjectFileOptions, IdentityOptions)? { get }
     var request: ObjectRequest { get }
 }
 
 extension ObjectSubcommand {
-    var files: ObjectFileOptions? { nil }
-    var server: ServerOptions { self.options.connection.serverOptions(namespace: self.options.clusterNamespace) }
+    var files: (ObjectFileOptions, IdentityOptions)? { nil }
+    var server: ServerOptions { self.connection.serverOptions(namespace: self.options.clusterNamespace) }
 
     mutating func run() async throws {
         // Not in `validate`, which runs before unknown options are reported, and sees their values as arguments.
         if let problem = self.request.problem { throw CommandError(.usage, problem) }
-        guard let files = self.files, !files.from.isEmpty else { return try await self.runWithController() }
-        let access = try files.keyring.open()
+        guard let (files, keyring) = self.files, !files.from.isEmpty else { return try await self.runWithController() }
+        let access = try keyring.open()
         let (disk, output) = (access.disk, Output.standard())
         let scratch = try ScratchDirectory.make(prefix: "quorate-objects-", for: "a copy of the database")
         defer { try? RealDisk().removeTree(scratch) }
@@ -178,7 +179,7 @@ extension ObjectSubcommand {
     }
 
     private func command(_ words: [String]) -> String {
-        "\(self.options.connection.serverOptions(namespace: nil).caller().start) \(shellCommand(words))"
+        "\(self.connection.serverOptions(namespace: nil).caller().start) \(shellCommand(words))"
     }
 
     /// The command that carries out a plan.

@@ -6,7 +6,7 @@ internal import Platform
 extension ObjectsCommand {
     struct List: ObjectSubcommand {
         static let configuration = CommandConfiguration(
-            abstract: "List the objects that existed at a time or revision.",
+            commandName: "list", abstract: "List the objects that existed at a time or revision.",
             discussion: """
                 The default is now, in all namespaces. Events and Leases are left out unless you name them.
 
@@ -20,9 +20,11 @@ extension ObjectsCommand {
         @OptionGroup var point: ObjectPointOptions
         @Option(name: .long, help: ArgumentHelp("How many rows to show.", valueName: "n")) var limit = 500
         @OptionGroup var source: ObjectFileOptions
+        @OptionGroup var keyring: IdentityOptions
         @OptionGroup var options: ObjectOptions
+        @OptionGroup(title: "Controller") var connection: ConnectionOptions
 
-        var files: ObjectFileOptions? { self.source }
+        var files: (ObjectFileOptions, IdentityOptions)? { (self.source, self.keyring) }
 
         var request: ObjectRequest {
             var request = self.options.request(.list)
@@ -35,7 +37,7 @@ extension ObjectsCommand {
 
     struct Export: ObjectSubcommand {
         static let configuration = CommandConfiguration(
-            abstract: "Print many objects as they were at a time or revision.",
+            commandName: "export", abstract: "Print many objects as they were at a time or revision.",
             discussion: """
                 Selects objects as `list` does. With --for-apply, finished Jobs and the objects that controllers create are \
                 left out, and the rest is ordered for kubectl. It exits with 1 if an object is encrypted at rest, after \
@@ -50,9 +52,11 @@ extension ObjectsCommand {
         @OptionGroup var point: ObjectPointOptions
         @OptionGroup var format: ObjectPrintOptions
         @OptionGroup var source: ObjectFileOptions
+        @OptionGroup var keyring: IdentityOptions
         @OptionGroup var options: ObjectOptions
+        @OptionGroup(title: "Controller") var connection: ConnectionOptions
 
-        var files: ObjectFileOptions? { self.source }
+        var files: (ObjectFileOptions, IdentityOptions)? { (self.source, self.keyring) }
 
         var request: ObjectRequest {
             var request = self.options.request(.export)
@@ -65,7 +69,7 @@ extension ObjectsCommand {
 
     struct Undo: ObjectSubcommand {
         static let configuration = CommandConfiguration(
-            abstract: "Put back what was deleted or changed in a period, in all namespaces.",
+            commandName: "undo", abstract: "Put back what was deleted or changed in a period, in all namespaces.",
             discussion: """
                 Restores deleted objects, and changes back the fields that the period edited. The status, what controllers \
                 maintain and later changes stay. A field that was changed again is a conflict, and holds its object back. \
@@ -106,6 +110,7 @@ extension ObjectsCommand {
         @OptionGroup var write: ObjectWriteOptions
         @OptionGroup var checks: ObjectCheckOptions
         @OptionGroup var options: ObjectOptions
+        @OptionGroup(title: "Controller") var connection: ConnectionOptions
 
         var request: ObjectRequest {
             var request = self.options.request(.undo)
@@ -127,7 +132,7 @@ extension ObjectsCommand {
 
     struct Records: ObjectSubcommand {
         static let configuration = CommandConfiguration(
-            abstract: "List earlier undos, reverts and undeletes, or the objects of one.",
+            commandName: "records", abstract: "List earlier undos, reverts and undeletes, or the objects of one.",
             discussion: """
                 The controller keeps the last 100 records of each cluster. `objects undo --record` undoes one.
 
@@ -138,6 +143,7 @@ extension ObjectsCommand {
 
         @Argument(help: "The record whose objects to list.") var id: String?
         @OptionGroup var options: ObjectOptions
+        @OptionGroup(title: "Controller") var connection: ConnectionOptions
 
         var request: ObjectRequest {
             var request = self.options.request(.records)
@@ -148,7 +154,7 @@ extension ObjectsCommand {
 
     struct Reindex: ObjectSubcommand {
         static let configuration = CommandConfiguration(
-            abstract: "Rebuild the missing key lists of the WAL archive.",
+            commandName: "reindex", abstract: "Rebuild the missing key lists of the WAL archive.",
             discussion: """
                 Key lists spare the other subcommands a replay of the WAL. Segments have none if an earlier version archived \
                 them, and some have none after a restart of the controller. This replays those, and writes only their lists.
@@ -163,6 +169,7 @@ extension ObjectsCommand {
             transform: ObjectsCommand.time)
         var since: Timestamp?
         @OptionGroup var options: ObjectOptions
+        @OptionGroup(title: "Controller") var connection: ConnectionOptions
 
         var request: ObjectRequest {
             var request = self.options.request(.reindex)

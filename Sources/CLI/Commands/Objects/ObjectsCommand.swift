@@ -37,7 +37,7 @@ struct ObjectsCommand: ParsableCommand {
 
     struct Changes: ObjectSubcommand {
         static let configuration = CommandConfiguration(
-            abstract: "List what was created, changed and deleted in a period.",
+            commandName: "changes", abstract: "List what was created, changed and deleted in a period.",
             discussion: """
                 The default is the last hour, in all namespaces. Events and Leases are left out unless you name them. Each \
                 burst of deletions is shown with the command that undoes it.
@@ -51,9 +51,11 @@ struct ObjectsCommand: ParsableCommand {
         @Flag(name: .long, help: "Only objects that were deleted, or are being deleted.") var deleted = false
         @OptionGroup var period: ObjectPeriodOptions
         @OptionGroup var source: ObjectFileOptions
+        @OptionGroup var keyring: IdentityOptions
         @OptionGroup var options: ObjectOptions
+        @OptionGroup(title: "Controller") var connection: ConnectionOptions
 
-        var files: ObjectFileOptions? { self.source }
+        var files: (ObjectFileOptions, IdentityOptions)? { (self.source, self.keyring) }
         var request: ObjectRequest {
             var request = self.options.request(.changes)
             self.period.apply(to: &request, length: .seconds(3600))
@@ -65,7 +67,7 @@ struct ObjectsCommand: ParsableCommand {
 
     struct History: ObjectSubcommand {
         static let configuration = CommandConfiguration(
-            abstract: "List the versions of an object, with what each changed and its field manager.",
+            commandName: "history", abstract: "List the versions of an object, with what each changed and its field manager.",
             discussion: """
                 The default is the last day.
 
@@ -78,9 +80,11 @@ struct ObjectsCommand: ParsableCommand {
         @Flag(name: .long, help: "Show the data of a Secret.") var showSecrets = false
         @OptionGroup var period: ObjectPeriodOptions
         @OptionGroup var source: ObjectFileOptions
+        @OptionGroup var keyring: IdentityOptions
         @OptionGroup var options: ObjectOptions
+        @OptionGroup(title: "Controller") var connection: ConnectionOptions
 
-        var files: ObjectFileOptions? { self.source }
+        var files: (ObjectFileOptions, IdentityOptions)? { (self.source, self.keyring) }
         var request: ObjectRequest {
             var request = self.options.request(.history, object: self.object)
             self.period.apply(to: &request, length: ObjectsCommand.day)
@@ -91,7 +95,7 @@ struct ObjectsCommand: ParsableCommand {
 
     struct Get: ObjectSubcommand {
         static let configuration = CommandConfiguration(
-            abstract: "Print an object as it was at a time or revision.",
+            commandName: "get", abstract: "Print an object as it was at a time or revision.",
             discussion: """
                 Examples:
                   quorate objects get deployment/web -n shop --at-time 2h
@@ -103,9 +107,11 @@ struct ObjectsCommand: ParsableCommand {
         @OptionGroup var point: ObjectPointOptions
         @OptionGroup var format: ObjectPrintOptions
         @OptionGroup var source: ObjectFileOptions
+        @OptionGroup var keyring: IdentityOptions
         @OptionGroup var options: ObjectOptions
+        @OptionGroup(title: "Controller") var connection: ConnectionOptions
 
-        var files: ObjectFileOptions? { self.source }
+        var files: (ObjectFileOptions, IdentityOptions)? { (self.source, self.keyring) }
         var request: ObjectRequest {
             var request = self.options.request(.get, object: self.object)
             self.point.apply(to: &request)
@@ -116,7 +122,7 @@ struct ObjectsCommand: ParsableCommand {
 
     struct Usage: ObjectSubcommand {
         static let configuration = CommandConfiguration(
-            abstract: "Show what fills the database, which objects are written most, and by whom.",
+            commandName: "usage", abstract: "Show what fills the database, which objects are written most, and by whom.",
             discussion: """
                 Examples:
                   quorate objects usage --since 6h
@@ -131,9 +137,11 @@ struct ObjectsCommand: ParsableCommand {
         @Option(name: .long, help: ArgumentHelp("How many of the largest and of the most written to show.", valueName: "n"))
         var limit = 10
         @OptionGroup var source: ObjectFileOptions
+        @OptionGroup var keyring: IdentityOptions
         @OptionGroup var options: ObjectOptions
+        @OptionGroup(title: "Controller") var connection: ConnectionOptions
 
-        var files: ObjectFileOptions? { self.source }
+        var files: (ObjectFileOptions, IdentityOptions)? { (self.source, self.keyring) }
         var request: ObjectRequest {
             var request = self.options.request(.usage)
             request.since = self.since
@@ -144,6 +152,7 @@ struct ObjectsCommand: ParsableCommand {
 
     struct Undelete: ObjectSubcommand {
         static let configuration = CommandConfiguration(
+            commandName: "undelete",
             abstract: "Bring back an object with its dependents, a namespace with its contents, or a CRD with its resources.",
             discussion: """
                 Writes the objects into the running cluster as they were just before the deletion began. UIDs, status and \
@@ -169,6 +178,7 @@ struct ObjectsCommand: ParsableCommand {
         @OptionGroup var write: ObjectWriteOptions
         @OptionGroup var checks: ObjectCheckOptions
         @OptionGroup var options: ObjectOptions
+        @OptionGroup(title: "Controller") var connection: ConnectionOptions
 
         var request: ObjectRequest {
             var request = self.options.request(.undelete, object: self.object)
@@ -183,7 +193,7 @@ struct ObjectsCommand: ParsableCommand {
 
     struct Revert: ObjectSubcommand {
         static let configuration = CommandConfiguration(
-            abstract: "Change an object's fields back to those of an earlier version.",
+            commandName: "revert", abstract: "Change an object's fields back to those of an earlier version.",
             discussion: """
                 The status stays, and the generation rises. The write goes straight to etcd, so it bypasses validation, \
                 admission and audit. To keep those, run the kubectl command that -o patch prints.
@@ -200,6 +210,7 @@ struct ObjectsCommand: ParsableCommand {
         @OptionGroup var write: ObjectWriteOptions
         @OptionGroup var checks: ObjectCheckOptions
         @OptionGroup var options: ObjectOptions
+        @OptionGroup(title: "Controller") var connection: ConnectionOptions
 
         var request: ObjectRequest {
             var request = self.options.request(.revert, object: self.object)

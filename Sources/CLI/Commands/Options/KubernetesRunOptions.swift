@@ -1,6 +1,7 @@
 internal import APIServer
 internal import ArgumentParser
 internal import Certificates
+internal import KubernetesClient
 internal import KubernetesOperator
 internal import Operator
 internal import Platform
@@ -17,7 +18,8 @@ struct KubernetesRunOptions: ParsableArguments {
                 """))
     var kubernetes = false
 
-    @OptionGroup var kubeconfig: KubeconfigOptions
+    @Option(help: .kubeconfig, completion: .file()) var kubeconfig: String?
+    @Option(help: .context) var context: String?
 
     @Option(
         name: .long,
@@ -83,7 +85,7 @@ struct KubernetesRunOptions: ParsableArguments {
             throw ValidationError("--allow-heartbeat \(wrong): expected https://HOST or https://HOST:PORT, with --kubernetes.")
         }
         guard self.kubernetes else {
-            guard !self.kubeconfig.isGiven, self.namespace == nil else {
+            guard self.kubeconfig == nil, self.context == nil, self.namespace == nil else {
                 throw ValidationError("--kubeconfig, --context and --namespace require --kubernetes.")
             }
             return
@@ -104,7 +106,9 @@ struct KubernetesRunOptions: ParsableArguments {
     /// In a pod the console is behind a service; nil elsewhere, for the address that every controller has.
     /// - Parameter apiServer: `KUBERNETES_SERVICE_HOST`: pods have addresses of the same kind.
     func listenAddress(apiServer: String? = ProcessEnvironment.variable("KUBERNETES_SERVICE_HOST")) -> String? {
-        guard self.kubernetes, !self.kubeconfig.isGiven, let apiServer, !apiServer.isEmpty else { return nil }
+        guard self.kubernetes, self.kubeconfig == nil, self.context == nil, let apiServer, !apiServer.isEmpty else {
+            return nil
+        }
         return apiServer.contains(":") ? "[::]:7300" : "0.0.0.0:7300"
     }
 
@@ -114,7 +118,8 @@ struct KubernetesRunOptions: ParsableArguments {
         // By itself an address is taken only where it is this machine's alone.
         let isReachable = files == nil && (try? ListenAddress("\(listen)")) == nil
         var settings = OperatorSettings(
-            kubeconfig: self.kubeconfig.choice, namespace: self.namespace, isReachable: isReachable,
+            kubeconfig: KubeconfigChoice(file: self.kubeconfig, context: self.context), namespace: self.namespace,
+            isReachable: isReachable,
             keepsKeyFile: keepsKeyFile, grants: self.allowLocation.compactMap { LocationPolicy.Grant($0) },
             selected: Set(self.watchNamespace), image: self.image)
         settings.allowedHeartbeats = self.allowHeartbeat
