@@ -171,6 +171,7 @@ public struct ModelCluster: Sendable, Hashable {
             node.pid != nil && !node.isHung && !node.isRefusing && !self.isCut(node) && node.clusterID == agreement.id
                 && agreement.entries.contains { $0.id == node.memberID }
         }
+        if running.allSatisfy({ $0.security == nil && Self.isWhereListed($0, agreement) }) { return running }
         let quorum = agreement.entries.count { !$0.isLearner } / 2 + 1
         return running.filter { node in
             let understood = running.count { other in

@@ -22,29 +22,50 @@ package enum MemberRefusal: Hashable {
 }
 
 /// All that is known about one member: its place, its entry in etcd's list, its answer.
-package struct MemberView: Hashable {
-    package var name: String
+/// A class, because rules filter and copy members all the time. It does not change once its ``ClusterView`` is built.
+package final class MemberView: Hashable {
+    package let name: String
     /// Nil when it has no place on the machine.
-    @Indirect package var process: MemberProcess?
+    package let process: MemberProcess?
     /// Nil when etcd's list does not hold it, or is not known.
-    package var entry: Member?
+    package let entry: Member?
     /// Nil when it did not answer.
-    package var response: StatusResponse?
-    package var refusal: MemberRefusal?
+    package private(set) var response: StatusResponse?
+    package let refusal: MemberRefusal?
     /// Whether it refuses the controller, and was seen to reach a quorum.
-    package var reachesQuorum = false
+    package let reachesQuorum: Bool
     /// Its part of the last status.
-    @Indirect package var previous: MemberStatus?
+    package let previous: MemberStatus?
     /// Whether it is a member of an adopted cluster that is to leave: it has no process of ours.
-    package var isAdopted = false
+    package private(set) var isAdopted = false
     /// What such a member answered; nil where it was not asked.
-    @Indirect package var adopted: AdoptedMember?
+    package private(set) var adopted: AdoptedMember?
     /// For a member of an external cluster: the client URL that was called, or an empty string if it has none.
-    package var externalEndpoint: String?
+    package let externalEndpoint: String?
 
-    package var isRunning: Bool { self.process?.pid != nil }
+    package let isRunning: Bool
     /// Its machine does not answer: nothing can be done there, and nothing follows from what is not seen.
-    package var isUnreachable: Bool { self.process?.isUnreachable ?? false }
+    package let isUnreachable: Bool
+
+    fileprivate init(
+        name: String, process: MemberProcess? = nil, entry: Member?, response: StatusResponse?, refusal: MemberRefusal? = nil,
+        reachesQuorum: Bool = false, previous: MemberStatus?, externalEndpoint: String? = nil
+    ) {
+        self.name = name
+        self.process = process
+        self.entry = entry
+        self.response = response
+        self.refusal = refusal
+        self.reachesQuorum = reachesQuorum
+        self.previous = previous
+        self.externalEndpoint = externalEndpoint
+        self.isRunning = process?.pid != nil
+        self.isUnreachable = process?.isUnreachable ?? false
+    }
+
+    package static func == (left: MemberView, right: MemberView) -> Bool { left === right }
+    package func hash(into hasher: inout Hasher) { hasher.combine(self.name) }
+
     /// Whether something else runs it.
     package var isUnmanaged: Bool { self.isAdopted || self.externalEndpoint != nil }
     package var endpoint: String? {
@@ -76,21 +97,21 @@ package struct MemberView: Hashable {
     }
 }
 
-/// A cluster put together from an observation and the last status.
-package struct ClusterView {
+/// A cluster put together from an observation and the last status. It never changes, so derived values are cached.
+package final class ClusterView {
     /// Every member of etcd's list (when known; of the last status when not), and every place; sorted by name.
-    package var members: [MemberView]
+    package let members: [MemberView]
     /// Whether the leader's member list is known.
-    package var membershipKnown: Bool
-    package var clusterID: UInt64?
+    package let membershipKnown: Bool
+    package let clusterID: UInt64?
     /// The name of the member that leads, when it answers.
-    package var leader: String?
+    package private(set) var leader: String?
     /// Places on machines that do not answer, of members that are none any more. They are cleared once the machine is back.
     package private(set) var abandoned: [String] = []
     /// For an external cluster, whether a linearizable read succeeded. The controller may reach only one of its members.
     private var hasProvenQuorum: Bool?
 
-    package init(_ input: DecisionInput) {
+    package convenience init(_ input: DecisionInput) {
         if input.cluster.mode.runsMembers { self.init(managed: input.withAdopted) } else { self.init(external: input) }
     }
 
@@ -130,7 +151,7 @@ package struct ClusterView {
             members.append(
                 MemberView(
                     name: place.name, process: process, entry: entry, response: response,
-                    refusal: isStranger ? .stranger(Self.foreignClusterMessage(probe, place)) : probe?.refusal,
+                    refusal: isStranger ? .stranger(ClusterView.foreignClusterMessage(probe, place)) : probe?.refusal,
                     reachesQuorum: probe?.reachesQuorum ?? false, previous: known))
         }
         if let membership = observed.membership {
@@ -141,14 +162,14 @@ package struct ClusterView {
                 var name = known?.name ?? (entry.name.isEmpty ? "member-\(id)" : entry.name)
                 // Members of an adopted cluster may share a name.
                 if input.adoption != nil, members.contains(where: { $0.name == name }) { name = "member-\(id)" }
-                var member = MemberView(name: name, process: nil, entry: entry, response: nil, previous: known)
+                let member = MemberView(name: name, process: nil, entry: entry, response: nil, previous: known)
                 member.follow(input.adoption, observed.adopted?.members.first { $0.entry.id == entry.id })
                 members.append(member)
             }
         } else {
             let placed = Set(members.map(\.name))
             for member in previous where !placed.contains(member.name) && !member.id.isEmpty {
-                var view = MemberView(name: member.name, process: nil, entry: nil, response: nil, previous: member)
+                let view = MemberView(name: member.name, process: nil, entry: nil, response: nil, previous: member)
                 let seen = observed.adopted?.members.first { String($0.entry.id, radix: 16) == member.id }
                 view.follow(input.adoption, seen)
                 members.append(view)
@@ -180,7 +201,7 @@ package struct ClusterView {
     }
 
     /// The members that vote: from etcd's list when known; else those the last status knew, or whose data is there.
-    package var voters: [MemberView] {
+    package private(set) lazy var voters: [MemberView] = {
         if self.membershipKnown {
             return self.members.filter { $0.entry != nil && !$0.isLearner }
         }
@@ -188,35 +209,39 @@ package struct ClusterView {
             guard !member.isLearner else { return false }
             return !(member.previous?.id ?? "").isEmpty || member.process?.data == .present
         }
-    }
+    }()
 
-    package var learners: [MemberView] {
-        self.members.filter { $0.entry != nil && $0.isLearner }
-    }
+    package private(set) lazy var learners: [MemberView] = self.members.filter { $0.entry != nil && $0.isLearner }
 
     /// Members of etcd's list.
-    package var listed: [MemberView] {
-        self.members.filter { $0.entry != nil }
-    }
+    package private(set) lazy var listed: [MemberView] = self.members.filter { $0.entry != nil }
 
     package static func quorum(of voters: Int) -> Int {
         voters / 2 + 1
     }
 
     /// The leader answers, gave its member list, and a majority of voters follows it.
-    package var isQuorate: Bool {
-        if let hasProvenQuorum { return hasProvenQuorum }
+    package private(set) lazy var isQuorate: Bool = {
+        if let hasProvenQuorum = self.hasProvenQuorum { return hasProvenQuorum }
         guard self.membershipKnown, let leader = self.leader.flatMap({ self[$0] }), let leaderID = leader.response?.leader
         else {
             return false
         }
         let voters = self.voters
         let following = voters.filter { $0.isHealthy && $0.response?.leader == leaderID }
-        return following.count >= Self.quorum(of: voters.count)
-    }
+        return following.count >= ClusterView.quorum(of: voters.count)
+    }()
 
     /// Whether there is a quorum, be it one that tells the controller nothing.
-    package var isServing: Bool { self.isQuorate || self.voters.contains(where: \.reachesQuorum) }
+    package var isServing: Bool { self.isQuorate || self.voters.contains { $0.reachesQuorum } }
+    /// Whether no member's process has TLS settings.
+    package private(set) lazy var isPlaintext: Bool = self.members.allSatisfy { $0.process?.security == nil }
+    private(set) lazy var reportedDiffering: [MemberView] = self.voters.filter { $0.wasDiffering }
+    /// The largest quota in bytes that a member runs with, or last ran with.
+    private(set) lazy var largestQuota: Int64? = {
+        let tunings = self.members.compactMap { $0.process?.tuning ?? $0.process?.lastTuning }
+        return tunings.map { $0.quota }.max()
+    }()
 
     /// How many more voters may fail before quorum is lost; negative when it is lost.
     package var tolerance: Int {
@@ -232,9 +257,8 @@ package struct ClusterView {
     }
 
     /// The highest store revision that any member answered with, except one whose data is known to differ.
-    package var revision: Int64 {
+    package private(set) lazy var revision: Int64 =
         self.members.filter { !$0.wasDiffering }.compactMap { $0.response?.header.revision }.max() ?? 0
-    }
 }
 
 extension DecisionInput {
@@ -287,7 +311,7 @@ extension ObservedMembership {
 extension MemberView {
     /// Takes over what an old member of an adopted cluster answered.
     /// - Parameter adoption: Nil where none is under way.
-    mutating func follow(_ adoption: AdoptionStatus?, _ seen: AdoptedMember?) {
+    fileprivate func follow(_ adoption: AdoptionStatus?, _ seen: AdoptedMember?) {
         let id = self.entry.map { String($0.id, radix: 16) } ?? self.previous?.id
         guard let former = adoption?.members.first(where: { $0.id == id }), former.removedAt == nil else { return }
         self.isAdopted = true
@@ -298,7 +322,7 @@ extension MemberView {
 
     /// Whether the status says so of this very member, and not of an earlier one of its name.
     package var wasDiffering: Bool {
-        guard let previous = self.previous, let id = self.id, previous.id == String(id, radix: 16) else { return false }
-        return previous.isReportedDifferent
+        guard let previous = self.previous, previous.isReportedDifferent, let id = self.id else { return false }
+        return previous.id == String(id, radix: 16)
     }
 }

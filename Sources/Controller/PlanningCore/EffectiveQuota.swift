@@ -32,8 +32,7 @@ extension RuleContext {
 
     /// The highest that a member runs with, or last did. What is being restored gets one that it fits into.
     package var presentQuota: Int64? {
-        let tunings = self.view.members.compactMap { $0.process?.tuning ?? $0.process?.lastTuning }
-        return tunings.map(\.quota).max() ?? (self.restoredSize == nil ? nil : self.leastQuota)
+        self.view.largestQuota ?? (self.restoredSize == nil ? nil : self.leastQuota)
     }
 
     package var leastQuota: Int64 {

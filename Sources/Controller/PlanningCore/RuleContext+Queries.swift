@@ -47,7 +47,7 @@ extension RuleContext {
         return switch self.memory.data.proven {
         case .same?, .split?: []
         case .differ(let ids)?: self.view.voters.filter { $0.id.map(ids.contains) ?? false }
-        case nil: self.view.voters.filter(\.wasDiffering)
+        case nil: self.view.reportedDiffering
         }
     }
 }

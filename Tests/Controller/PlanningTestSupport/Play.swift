@@ -123,7 +123,7 @@ struct Play {
         self.now = self.now + max(decision.requeueAfter, .milliseconds(10))
         for kind in decision.cancelledJobs { self.jobs[kind] = nil }
         guard let action = decision.action else { return decision }
-        #expect(throws: Never.self) { try ClusterMode(self.input.cluster.spec, decision.status).check(action) }
+        #expect(throws: Never.self) { try ClusterMode(self.cluster.spec, decision.status).check(action) }
         self.actions.append(action)
         if let kind = action.jobKind, self.slowJobs.contains(kind) {
             precondition(self.jobs[kind] == nil, "two jobs of one kind")

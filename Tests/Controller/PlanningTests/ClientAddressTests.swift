@@ -48,7 +48,10 @@ struct ClientAddressTests {
     func olderAgent(addresses: [String]) {
         var play = Play { $0.tls = TLSSpec() }
         #expect(play.run { $0.isSettled })
-        play.step(for: .seconds(700))
+        for _ in 0..<20 {
+            play.now = play.now + .seconds(33)
+            play.step()
+        }
         play.actions = []
         play.cluster.spec.tls?.ipAddresses = addresses
         for _ in 0..<10 {

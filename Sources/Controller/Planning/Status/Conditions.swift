@@ -7,23 +7,37 @@ internal import Resources
 
 /// The conditions of a cluster. What cannot be observed is Unknown. An old value is kept only where quorum is out of sight for
 /// so short a time that it says nothing; see ``DecisionBuilder/isLossPassing``.
-package struct Conditions {
+package final class Conditions {
     let builder: DecisionBuilder
     let status: EtcdClusterStatus
     /// Why the turn does what it does.
     let why: String
     /// See ``BackupVerdict``.
     let findings: [BackupFinding]
+    let view: ClusterView
+    let isBlind: Bool
+    /// The conditions of the last status, by type.
+    private let previousByType: [String: Condition]
+    private let specGeneration: Int64
 
-    var view: ClusterView { self.builder.view }
-    var isBlind: Bool { self.builder.input.observed.runtimeFailure != nil }
+    init(builder: DecisionBuilder, status: EtcdClusterStatus, why: String, findings: [BackupFinding]) {
+        self.builder = builder
+        self.status = status
+        self.why = why
+        self.findings = findings
+        self.view = builder.view
+        self.isBlind = builder.input.observed.runtimeFailure != nil
+        let previous: [(String, Condition)] = builder.cluster.status.conditions.map { ($0.type, $0) }
+        self.previousByType = Dictionary(previous, uniquingKeysWith: { first, _ in first })
+        self.specGeneration = builder.cluster.metadata.generation
+    }
 
     func make(_ type: ConditionKind, _ value: Condition.Status, _ reason: String, _ message: String) -> Condition {
-        let before = self.builder.cluster.status.conditions[type]
+        let before = self.previousByType[type.rawValue]
         let since = before?.status == value ? before?.lastTransitionTime : nil
         return Condition(
             type: type.rawValue, status: value, reason: reason, message: message,
-            observedGeneration: self.builder.cluster.metadata.generation, lastTransitionTime: since ?? self.builder.now)
+            observedGeneration: self.specGeneration, lastTransitionTime: since ?? self.builder.now)
     }
 
     func available() -> Condition {

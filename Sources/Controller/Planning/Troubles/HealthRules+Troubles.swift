@@ -25,8 +25,9 @@ extension HealthRules {
         input.leaderTransfers = self.memory.leaderTransfers
         let isNew = self.memory.troublesSince.map { self.now - $0 < Self.troubleMemory } ?? true
         let conditions = self.mode.conditions
+        let previous = self.cluster.status.conditions
         for kind in TroubleKind.all where conditions.contains(kind.kind) {
-            let before = self.cluster.status.conditions[kind.kind]
+            let before = previous[kind.kind]
             let verdict = kind.verdict(input, before, isNew: isNew)
             if verdict.status == .true, before?.status != .true {
                 self.event(kind.type, verdict.message, .warning, series: kind.type)

@@ -24,7 +24,7 @@ package struct BackupState: AreaState {
         self.snapshotWrites = all.snapshotWrites
     }
 
-    package func store(in all: inout PlanningState) {
+    package func store(in all: PlanningState) {
         all.status.backup = self.backup
         all.catalog = self.catalog
         all.memory.archiveProblemReason = self.archiveProblemReason

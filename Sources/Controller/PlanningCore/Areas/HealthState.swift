@@ -19,7 +19,7 @@ package struct HealthState: AreaState {
         self.troubles = all.troubles
     }
 
-    package func store(in all: inout PlanningState) {
+    package func store(in all: PlanningState) {
         all.memory.metrics = self.metrics
         all.memory.data = self.data
         all.memory.troublesSince = self.troublesSince

@@ -21,7 +21,7 @@ package struct MaintenanceState: AreaState {
         self.spaceRecovery = all.operation.flatMap { $0.change == .freeSpace ? ($0.step, $0.startedAt) : nil }
     }
 
-    package func store(in all: inout PlanningState) {
+    package func store(in all: PlanningState) {
         all.status.maintenance = self.maintenance
         all.memory.samples = self.samples
         all.memory.shrinkage = self.shrinkage

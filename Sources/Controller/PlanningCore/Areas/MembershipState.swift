@@ -56,7 +56,7 @@ package struct MembershipState: AreaState {
         self.exitedMembers = all.exitedMembers
     }
 
-    package func store(in all: inout PlanningState) {
+    package func store(in all: PlanningState) {
         all.operation = self.operation
         all.status.phase = self.phase
         all.status.clusterID = self.clusterID

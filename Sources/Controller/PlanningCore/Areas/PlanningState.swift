@@ -6,20 +6,36 @@ internal import Resources
 internal import Runtimes
 
 /// Everything that rules change while a decision is made. Each ``AreaState`` is a part of it.
-package struct PlanningState {
+/// ``RuleContext`` copies it on write. Add every new field to `init(copying:)`.
+package final class PlanningState {
     var status: EtcdClusterStatus
     var memory: ClusterMemory
     var operation: Operation?
     /// What can be restored from the backup store alone.
     var catalog: BackupCatalog
     /// The request objects to store, with their new status.
-    var snapshotWrites: [EtcdSnapshot] = []
-    var restoreWrites: [EtcdRestore] = []
-    var troubles: [ConditionKind: TroubleVerdict] = [:]
+    var snapshotWrites: [EtcdSnapshot]
+    var restoreWrites: [EtcdRestore]
+    var troubles: [ConditionKind: TroubleVerdict]
     /// Members that exited by themselves, and are started again after a pause.
-    var exitedMembers: Set<String> = []
+    var exitedMembers: Set<String>
+
+    init(copying other: PlanningState) {
+        self.status = other.status
+        self.memory = other.memory
+        self.operation = other.operation
+        self.catalog = other.catalog
+        self.snapshotWrites = other.snapshotWrites
+        self.restoreWrites = other.restoreWrites
+        self.troubles = other.troubles
+        self.exitedMembers = other.exitedMembers
+    }
 
     init(_ input: DecisionInput, _ view: ClusterView) {
+        self.snapshotWrites = []
+        self.restoreWrites = []
+        self.troubles = [:]
+        self.exitedMembers = []
         self.status = input.cluster.status
         self.status.forgetFuture(after: input.now)
         if self.status.observedGeneration != input.cluster.metadata.generation { self.status.moveAttempts = 0 }
@@ -46,5 +62,5 @@ package struct PlanningState {
 /// The fields of a ``PlanningState`` that the rules of one area may change. They are documented where they are stored.
 package protocol AreaState {
     init(_ all: PlanningState)
-    func store(in all: inout PlanningState)
+    func store(in all: PlanningState)
 }

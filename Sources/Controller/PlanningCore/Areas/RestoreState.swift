@@ -33,7 +33,7 @@ package struct RestoreState: AreaState {
             restoration: restoration, step: operation.step, startedAt: operation.startedAt, intent: operation.intent)
     }
 
-    package func store(in all: inout PlanningState) {
+    package func store(in all: PlanningState) {
         all.status.lastRestore = self.lastRestore
         all.status.completedRestores = self.completedRestores
         all.memory.attended = self.attended

@@ -62,7 +62,7 @@ package struct RuleContext<State> {
     package var cancelledJobs: Set<JobKind> { self.output.cancelledJobs }
     package var now: Timestamp { self.input.now }
     package var cluster: EtcdCluster { self.input.cluster }
-    package var spec: EtcdClusterSpec { self.input.cluster.spec }
+    package var spec: EtcdClusterSpec { self.input.spec }
     package var name: String { self.input.cluster.metadata.name }
     package var mode: ClusterMode { ClusterMode(self.spec, self.status) }
     /// See ``EtcdCluster/desiredReplicas``.
@@ -95,7 +95,7 @@ package struct RuleContext<State> {
 
     /// For a rule that has seen the effect of the earlier attempts, and asks for the action because of a new fault.
     package mutating func forgetSuccessfulAttempts(at action: Action) {
-        if self.memory.history[action]?.failure == nil { self.all.memory.history.entries[action.historyID] = nil }
+        if self.memory.history[action]?.failure == nil { self.uniqueState().memory.history.entries[action.historyID] = nil }
     }
 
     /// Keeps the earlier attempts at an action from being forgotten.
@@ -103,7 +103,7 @@ package struct RuleContext<State> {
         let now = self.now
         self.output.wanted.insert(action.historyID)
         self.output.wantedKeys.insert(action.retryID)
-        self.all.memory.history.entries[action.historyID]?.wantedAt = now
+        self.uniqueState().memory.history.entries[action.historyID]?.wantedAt = now
     }
 
     /// Ends the turn with nothing done.
@@ -145,6 +145,12 @@ package struct RuleContext<State> {
         if self.output.jobs.removeValue(forKey: kind) != nil { self.output.cancelledJobs.insert(kind) }
     }
 
+    /// Every write to the state goes through this, so that it does not affect copies of the context.
+    private mutating func uniqueState() -> PlanningState {
+        if !isKnownUniquelyReferenced(&self.all) { self.all = PlanningState(copying: self.all) }
+        return self.all
+    }
+
     /// Runs `body` with the write access of another area.
     private mutating func enter<Area, Value>(_ area: Area.Type, _ body: (inout RuleContext<Area>) -> Value) -> Value {
         var context = RuleContext<Area>(input: self.input, view: self.view, all: self.all, output: self.output)
@@ -159,7 +165,7 @@ extension RuleContext where State: AreaState {
     /// The part of the decision that this area may change.
     package var state: State {
         get { State(self.all) }
-        set { newValue.store(in: &self.all) }
+        set { newValue.store(in: self.uniqueState()) }
     }
 }
 
@@ -177,7 +183,7 @@ extension DecisionBuilder {
         history.forgetSnapshot(ifListedIn: input.observed.snapshots)
         for copy in input.observed.copies { history.forgetSnapshot(ifListedIn: copy.snapshots, ofCopy: copy.name) }
         history.update { self.circumstances(of: $0) }
-        self.all.memory.history = history
+        self.uniqueState().memory.history = history
         for job in input.jobs.values { self.markWanted(job.action) }
     }
 
@@ -204,13 +210,13 @@ extension DecisionBuilder {
     package mutating func cancelJob(_ kind: JobKind) { self.cancel(kind) }
 
     package mutating func recordFailure(_ error: ActionError, of action: Action) {
-        self.all.memory.record(error, of: action, at: self.now)
+        self.uniqueState().memory.record(error, of: action, at: self.now)
     }
 
     /// Forgets the attempts at actions that no rule asks for any more: their effect was seen. To be called only when no rule
     /// took an action, since the rules after such a one were not asked.
     package mutating func forgetSeenSuccesses() {
-        self.all.memory.history.entries = self.memory.history.entries.filter { id, entry in
+        self.uniqueState().memory.history.entries = self.memory.history.entries.filter { id, entry in
             self.output.wanted.contains(id) || self.memory.failures[entry.action.retryID] != nil
                 || self.now - entry.wantedAt < entry.policy.retention
         }
@@ -220,7 +226,7 @@ extension DecisionBuilder {
     /// and had nothing to do.
     package mutating func forgetSettledFailures() {
         let horizon = self.now - .seconds(5)
-        self.all.memory.failures = self.memory.failures.filter {
+        self.uniqueState().memory.failures = self.memory.failures.filter {
             self.output.wantedKeys.contains($0.key) || $0.value.last > horizon
         }
     }
@@ -259,17 +265,17 @@ extension MembershipRules {
             $0.state.maintenance.lastCompactedRevision = 0
             $0.state.samples = []
         }
-        self.all.memory.compaction = nil
+        self.uniqueState().memory.compaction = nil
     }
 }
 
 extension BackupRules {
-    package mutating func forgetFailure(of action: Action) { self.all.memory.failures[action.retryID] = nil }
+    package mutating func forgetFailure(of action: Action) { self.uniqueState().memory.failures[action.retryID] = nil }
 }
 
 extension RestoreRules {
     package mutating func forgetUnrestorableFailures() {
-        self.all.memory.failures = self.memory.failures.filter { $0.value.reason != ActionError.unrestorable }
+        self.uniqueState().memory.failures = self.memory.failures.filter { $0.value.reason != ActionError.unrestorable }
     }
 
     package mutating func cancelRestoreJob() { self.cancel(.restore) }
@@ -292,6 +298,6 @@ extension RestoreRules {
             $0.state.maintenance.lastDefragmentation = [:]
             $0.state.defragmented = [:]
         }
-        self.all.memory.compaction = nil
+        self.uniqueState().memory.compaction = nil
     }
 }

@@ -5,6 +5,7 @@ package import Resources
 /// The ``DecisionInput`` that all rules of one decision share. It is a class, because every rule copies its context.
 package final class RuleInput: Sendable {
     package let cluster: EtcdCluster
+    let spec: EtcdClusterSpec
     package let requests: Requests
     package let observed: ObservedCluster
     package let memory: ClusterMemory
@@ -18,6 +19,7 @@ package final class RuleInput: Sendable {
 
     init(_ input: DecisionInput) {
         self.cluster = input.cluster
+        self.spec = input.cluster.spec
         self.requests = input.requests
         self.observed = input.observed
         self.memory = input.memory

@@ -11,7 +11,7 @@ package struct SecurityState: AreaState {
         self.tls = all.status.tls
     }
 
-    package func store(in all: inout PlanningState) {
+    package func store(in all: PlanningState) {
         all.status.tls = self.tls
     }
 }

@@ -18,7 +18,10 @@ extension MembershipRules {
             guard self.mayMove(member) else { return nil }
             return self.begin(move, of: member, because: "its volume cannot follow its pod to another node")
         }
-        if self.concentrations.isEmpty { self.state.moveAttempts = 0 }
+        if self.concentrations.isEmpty {
+            self.state.moveAttempts = 0
+            return nil
+        }
         guard !self.isPinnedToHosts, !self.hasGivenUpMoves, self.outdated.isEmpty, self.differing.isEmpty,
             self.view.listed.allSatisfy({ $0.isHealthy && !$0.isUnreachable }), self.operation == nil,
             let (member, move, cause) = self.spreadingMove

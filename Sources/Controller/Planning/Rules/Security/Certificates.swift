@@ -228,6 +228,7 @@ extension RuleContext {
 
     /// How a member is to run now, given how the others do.
     func wantedSecurity(of name: String) -> MemberSecurity? {
+        if self.view.isPlaintext, self.spec.tls == nil { return nil }
         let process = self.view[name]?.process
         let own = process?.security
         var others = self.places.filter { $0.name != name }.map { $0.process?.security }
