@@ -425,7 +425,7 @@ let isUnoptimised = Context.environment["QUORATE_UNOPTIMISED"] != nil
 let hotModules = names(
     "Platform YAML EtcdWire Digests Bolt WriteAheadLog Raft Linearizability Store HTTPServer EmbeddedStore WALArchive Recovery",
     "Backups Codecs EtcdFiles MemberConfig MemberCore Member Simulation KubernetesStorage ObjectRecovery FakeBackupStore",
-    "FieldSchema TidyTests EtcdWireTests BoltTests WriteAheadLogTests StoreTests EmbeddedStoreTests S3Tests")
+    "S3 FieldSchema TidyTests EtcdWireTests BoltTests WriteAheadLogTests StoreTests EmbeddedStoreTests S3Tests")
 
 let products: [Product] = [
     .executable(name: "quorate", targets: ["quorate"]),

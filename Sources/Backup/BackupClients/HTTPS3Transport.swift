@@ -84,7 +84,8 @@ struct HTTPS3Transport: S3Transport {
     }
 
     private static func send(_ call: S3HTTPRequest, through proxy: HTTPProxy?) throws -> S3HTTPResponse {
-        let client = try Self.client(for: ClientKey(proxy: proxy, caBundle: call.authorities))
+        let caBundle = call.url.hasPrefix("http://") ? nil : call.authorities
+        let client = try Self.client(for: ClientKey(proxy: proxy, caBundle: caBundle))
         let timeout = IdleTimeout(call.limit)
         let body = call.body.map { body in
             Self.stream(body) {
@@ -97,7 +98,6 @@ struct HTTPS3Transport: S3Transport {
             headers: HTTPHeaders(call.headers.map { ($0.name, $0.value) }), body: body)
         let reader = ResponseReader(maxBytes: call.maxBytes, onProgress: { timeout.restart() })
         return try timeout.wait(for: client.execute(request: request, delegate: reader))
-
     }
 
     /// Copies a body piece by piece, as the connection takes it: at once, parts of uploads would be in memory twice.

@@ -103,7 +103,7 @@ package struct ControllerClient: Sendable {
             var lines = LineSplitter(limit: Self.maximumAnswer)
             do {
                 for try await part in response.body {
-                    for line in try lines.push(part.readableBytesView) {
+                    for line in try lines.push(Array(buffer: part)) {
                         guard try await receive(line) else { return }
                     }
                 }

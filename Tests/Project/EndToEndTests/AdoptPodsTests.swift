@@ -94,7 +94,7 @@ extension EndToEnd {
 
         /// Writes a key, and has etcd ask for users.
         private static func fill(_ stage: PodStage) async throws {
-            _ = try await poll("the old member serves") {
+            _ = try await poll(every: Stage.slowPoll, "the old member serves") {
                 try? await Self.etcdctl(stage, "put", "greeting", "hello")
             }
             try await Self.etcdctl(stage, "user", "add", "root:hunter2")

@@ -15,7 +15,7 @@ extension EndToEnd {
                     try Files.write("\(spec.text)  auth: {rootPasswordFile: \(file)}\n", to: "\(stage.path)/\(spec.path)")
                 }
                 func awaitsPassword(_ password: String, _ endpoints: [String]) async throws {
-                    try await poll("root has the password \(password)") {
+                    try await poll(every: Stage.slowPoll, "root has the password \(password)") {
                         // Without authentication any password would do.
                         let isOpen = (try? await stage.etcdctl(endpoints, "get", "a")) != nil
                         let isRight = (try? await stage.etcdctl(endpoints, "--user=root:\(password)", "get", "a")) != nil

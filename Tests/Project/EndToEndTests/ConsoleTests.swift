@@ -28,7 +28,7 @@ extension EndToEnd {
                 #"quorate_cluster_members{cluster="orders",namespace="default",state="Ready"} 1"#,
                 #"quorate_cluster_quorate{cluster="orders",namespace="default"} 1"#,
             ]
-            try await poll("the metrics tell of the cluster") {
+            try await poll(every: Stage.slowPoll, "the metrics tell of the cluster") {
                 let lines = await stage.get("/metrics")?.text.split(separator: "\n").map(String.init) ?? []
                 return wanted.allSatisfy(lines.contains) ? () : nil
             }

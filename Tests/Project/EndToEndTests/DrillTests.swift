@@ -104,15 +104,15 @@ extension EndToEnd {
                 try await waitUntil("the copy exists") { try await Self.hasCopy(stage) }
                 stage.controller.kill()
                 try await stage.controller.startAndWait()
-                try await waitUntil("the copy is deleted") { try await !Self.hasCopy(stage) }
-                try await waitUntil("the drill has failed") {
-                    try await stage.quorate("describe", "ed", "once", "-n", "shop").text.contains("DrillFailed")
+                try await poll(every: Stage.slowPoll, "the copy is deleted") { try await Self.hasCopy(stage) ? nil : () }
+                try await poll(every: Stage.slowPoll, "the drill has failed") {
+                    try await stage.quorate("describe", "ed", "once", "-n", "shop").text.contains("DrillFailed") ? () : nil
                 }
 
                 try Files.write("", to: "\(stage.path)/key.txt")
                 let result = try await stage.quorate("drill", "-f", "drill.yaml", "--runtime", "cluster")
                 #expect(result.exitCode == 1 && result.text.contains("key.txt"), "\(result.text)")
-                try await waitUntil("the second copy is deleted") { try await !Self.hasCopy(stage) }
+                try await poll(every: Stage.slowPoll, "the second copy is deleted") { try await Self.hasCopy(stage) ? nil : () }
             }
         }
     }

@@ -151,7 +151,7 @@ extension EndToEnd {
                 #expect(restored.status.clusterID != before.status.clusterID)
                 try await LifeTests.expectAgreement(stage, restored)
                 try await LifeTests.expectKeys(0..<300, stage, restored)
-                let report = try await poll("the restore is reported") {
+                let report = try await poll(every: Stage.slowPoll, "the restore is reported") {
                     let answer = try await stage.quorate("get", "er", "-o", "json")
                     return answer.text.contains(#""phase":"Succeeded""#) || answer.text.contains(#""phase": "Succeeded""#)
                         ? answer.text : nil

@@ -150,7 +150,7 @@ extension EndToEnd {
                 #expect(try await site.run(on: "b", ["agent", "--join-only"] + join + own).exitCode == 0)
                 let agent = try site.start(on: "b", ["agent", "--data-dir", "\(site.path)/new"])
                 defer { agent.killAndWait() }
-                let line = try await poll("the new machine is ready") {
+                let line = try await poll(every: Stage.slowPoll, "the new machine is ready") {
                     try await site.run(on: "c", ["get", "hosts"]).text.split(separator: "\n").first {
                         $0.hasPrefix("a ") && $0.contains(":7303") && $0.contains(" Ready")
                     }
@@ -202,14 +202,14 @@ struct Site: Sendable {
             processes.append(
                 try site.start(
                     on: "c", ["run", "--data-dir", "\(site.path)/c", "--listen", site.socket, "--join-listen", join]))
-            let token = try await poll("the controller gives a token") { try? await site.token() }
+            let token = try await poll(every: Stage.slowPoll, "the controller gives a token") { try? await site.token() }
             for name in names {
                 let arguments = [
                     "agent", "--join", join, "--token", token, "--data-dir", "\(site.path)/\(name)", "--name", name,
                 ]
                 processes.append(try site.start(on: name, arguments))
             }
-            try await poll("all machines are ready") {
+            try await poll(every: Stage.slowPoll, "all machines are ready") {
                 try await site.run(on: "c", ["get", "hosts"]).text.ranges(of: " Ready").count == names.count ? () : nil
             }
             try await body(site)

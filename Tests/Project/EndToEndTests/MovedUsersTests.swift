@@ -45,7 +45,7 @@ extension EndToEnd {
                 let output = try await Command.run(stage.tools.etcdctl, all)
                 guard output.status == 0 else { throw TestSupportError("etcdctl \(arguments): \(output.text)") }
             }
-            try await poll("users are on") {
+            try await poll(every: Stage.slowPoll, "users are on") {
                 (try? await asRoot(["user", "get", "root"])) != nil ? () : nil
             }
             for name in ["one", "two"] {

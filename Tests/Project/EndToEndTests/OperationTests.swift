@@ -34,7 +34,7 @@ extension EndToEnd {
                 let id = try #require(UInt64(member.id, radix: 16))
                 _ = try await connection.alarm(AlarmRequest(action: .activate, memberID: id, alarm: .noSpace))
             }
-            try await poll("no alarm is left") {
+            try await poll(every: Stage.slowPoll, "no alarm is left") {
                 try await connection.alarm(AlarmRequest()).alarms.isEmpty ? () : nil
             }
             _ = try await connection.put(PutRequest(key: Array("full".utf8)))

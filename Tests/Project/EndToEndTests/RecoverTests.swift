@@ -62,7 +62,7 @@ extension EndToEnd {
             try await former.startAndWait()
             let path = "\(Stage.clusters)/orders"
             var told = ""
-            try await poll("the former controller says that another took over; it says: \(told)") {
+            try await poll(every: Stage.slowPoll, "the former controller says that another took over; it says: \(told)") {
                 told = await stage.get(path, from: former)?.text ?? "nothing"
                 return told.contains("another controller took") ? () : nil
             }

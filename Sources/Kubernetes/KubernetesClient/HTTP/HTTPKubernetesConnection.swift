@@ -39,7 +39,7 @@ package struct HTTPKubernetesConnection: KubernetesConnection {
             for try await part in response.body {
                 // Whoever takes his time over a line does not make the server silent.
                 silence.pause()
-                for line in try lines.push(part.readableBytesView) { await onLine(line) }
+                for line in try lines.push(Array(buffer: part)) { await onLine(line) }
                 silence.heard()
             }
             return nil

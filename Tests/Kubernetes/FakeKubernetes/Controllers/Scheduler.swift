@@ -131,7 +131,9 @@ extension APIServer {
 
     private mutating func grow(_ key: ObjectKey) {
         guard var claim = self.table[key], claim.at("status", "phase") == "Bound" else { return }
-        claim.set(claim.at("spec", "resources", "requests", "storage"), "status", "capacity", "storage")
+        let requested = claim.at("spec", "resources", "requests", "storage")
+        guard claim.at("status", "capacity", "storage") != requested else { return }
+        claim.set(requested, "status", "capacity", "storage")
         self.table.put(key, claim)
     }
 }

@@ -43,13 +43,13 @@ extension Story {
         try #require(report.damaged == [] && report.others.isEmpty == (self.supersedes == nil))
         try #require(report.newestCommand?.contains(self.external == nil ? " -n \(Workspace.namespace) " : " --from ") == true)
         // A new object has no window until the reconciler has listed the archive, which `backups` does for itself.
-        let backup = try await self.wait(until: "the status has a recovery window") { $0.status.backup.recoveryWindow != nil }
-            .status.backup
+        let status = try await self.wait(until: "the status has a recovery window") { $0.status.backup.recoveryWindow != nil }
+            .status
+        let backup = status.backup
         try #require(report.snapshots.last?.uri == backup.lastSnapshot?.uri)
 
         let claimed = max(latest, try #require(backup.recoveryWindow).latest)
         // Until a rollback is accepted, the latest point needs a timeline.
-        let status = try await self.cluster().status
         let timeline = status.rollbackID == nil ? nil : status.timelineID
         let rehearsed = if let timeline { try await self.rehearse("--timeline", timeline) } else { try await self.rehearse() }
         let required = self.clients.ledger.withLock { $0.revision(acknowledgedBy: claimed) }

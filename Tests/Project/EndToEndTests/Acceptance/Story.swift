@@ -84,6 +84,7 @@ final class Story {
         "decrypt Secrets in a rehearsal": .processes, "keep a warm replica": .processes,
         "wait for conditions": .pods, "withdraw a preview": .processes, "switch sites, and lose one": .processes,
         "pin and remove a snapshot": .processes, "check and heartbeat": .processes, "lose the site and its store": .processes,
+        "find a tenant's log lines": .pods, "customize the pods": .pods,
     ]
 
     private func includes(_ step: String) -> Bool {
@@ -156,7 +157,8 @@ final class Story {
 
     @discardableResult
     func wait(until what: String, _ condition: (EtcdCluster) -> Bool) async throws -> EtcdCluster {
-        try await poll(within: Self.timeout, every: Self.interval, what) {
+        // Each attempt starts a process, and most waits take several seconds.
+        try await poll(within: Self.timeout, every: Self.interval * 2, what) {
             let cluster = try await self.cluster()
             return condition(cluster) ? cluster : nil
         }
