@@ -25,12 +25,48 @@ package final class MemoryFiles: BackupFiles {
 
     private struct State: Sendable {
         var files: [String: File] = [:]
+        /// The names of `files` in byte order, so that no call has to visit every file.
+        var names: [String] = []
         var uploads: [Int: (name: String, bytes: [UInt8], begun: Timestamp)] = [:]
         /// How many tags and uploads there have been.
         var count = 0
         var now = Timestamp(seconds: 1_800_000_000)
         var calls: [Operation: Int] = [:]
         var fault: (@Sendable (Operation, String) -> Fault?)?
+
+        /// The names that do not sort before `name`.
+        func sortedNames(from name: String) -> ArraySlice<String> {
+            var (low, high) = (0, self.names.count)
+            while low < high {
+                let middle = (low + high) / 2
+                if self.names[middle].utf8.lexicographicallyPrecedes(name.utf8) { low = middle + 1 } else { high = middle }
+            }
+            return self.names[low...]
+        }
+
+        func list(_ prefix: String) -> [BackupFile] {
+            let matching = self.sortedNames(from: prefix).prefix(while: { $0.utf8.starts(with: prefix.utf8) })
+            return matching.compactMap { self.files[$0]?.info }
+        }
+
+        /// Whether `name` is the folder of a file, or one of its own folders is a file.
+        func hasFolderConflict(_ name: String) -> Bool {
+            if !self.list("\(name)/").isEmpty { return true }
+            return name.indices.contains(where: { name[$0] == "/" && self.files[String(name[..<$0])] != nil })
+        }
+
+        mutating func insert(_ file: File) {
+            self.remove(file.info.name)
+            let index = self.sortedNames(from: file.info.name).startIndex
+            self.names.insert(file.info.name, at: index)
+            self.files[file.info.name] = file
+        }
+
+        mutating func remove(_ name: String) {
+            guard let file = self.files.removeValue(forKey: name) else { return }
+            let index = self.sortedNames(from: file.info.name).startIndex
+            self.names.remove(at: index)
+        }
     }
 
     package let uri: String
@@ -80,10 +116,7 @@ package final class MemoryFiles: BackupFiles {
     // MARK: BackupFiles
 
     package func list(_ prefix: String) throws(BackupError) -> [BackupFile] {
-        try self.call(.list, prefix) { state throws(BackupError) in
-            state.files.values.map(\.info).filter { $0.name.utf8.starts(with: prefix.utf8) }
-                .sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }
-        }
+        try self.call(.list, prefix) { state throws(BackupError) in state.list(prefix) }
     }
 
     package func stat(_ name: String) throws(BackupError) -> BackupFile? {
@@ -118,7 +151,7 @@ package final class MemoryFiles: BackupFiles {
         for name in names {
             try self.call(.remove, name) { state throws(BackupError) in
                 _ = try FileName(checking: name)
-                state.files[name] = nil
+                state.remove(name)
             }
         }
     }
@@ -164,7 +197,7 @@ package final class MemoryFiles: BackupFiles {
         _ name: String, _ bytes: [UInt8], _ condition: PutCondition, in state: inout State
     ) throws(BackupError) -> BackupFile {
         _ = try FileName(checking: name)
-        guard !state.files.keys.contains(where: { $0.hasPrefix("\(name)/") || name.hasPrefix("\($0)/") }) else {
+        guard !state.hasFolderConflict(name) else {
             throw BackupError(.refused, at: "\(self.uri)/\(name)", "one file's name would be the folder of another's")
         }
         let present = state.files[name]?.info.tag
@@ -177,7 +210,7 @@ package final class MemoryFiles: BackupFiles {
         guard isMet else { throw BackupError(.conflict, at: "\(self.uri)/\(name)", "was written by another writer") }
         state.count += 1
         let info = BackupFile(name: name, size: Int64(bytes.count), modified: state.now, tag: "\"\(state.count)\"")
-        state.files[name] = File(bytes: bytes, info: info)
+        state.insert(File(bytes: bytes, info: info))
         return info
     }
 

@@ -228,7 +228,7 @@ private func archived(_ progress: LogArchiver.Progress, _ disk: SimulatedDisk) t
         let disk = SimulatedDisk(seed: 1)
         try disk.makeDirectory("/member")
         let metadata = WALMetadata(nodeID: 7, clusterID: 0xabc)
-        let log = try WriteAheadLog.create(MemberLog.path, metadata: metadata.encoded(), disk: disk)
+        let log = try WriteAheadLog.create(MemberLog.path, metadata: metadata.encoded(), disk: disk, configuration: .small)
         let entries = (1...3).map { RaftEntry(term: 1, index: $0, data: [1]) }
         try log.append(entries, HardState(term: 1, vote: 7, commit: 2))
         let archiver = LogArchiver(root: root, cluster: "orders", disk: disk, settings: Self.settings)
@@ -271,7 +271,7 @@ private func archived(_ progress: LogArchiver.Progress, _ disk: SimulatedDisk) t
             if life == 2 { try disk.rename("/member", to: "/removed") }
             try disk.makeDirectory("/member")
             let metadata = WALMetadata(nodeID: life, clusterID: 0xabc + life)
-            let log = try WriteAheadLog.create(MemberLog.path, metadata: metadata.encoded(), disk: disk)
+            let log = try WriteAheadLog.create(MemberLog.path, metadata: metadata.encoded(), disk: disk, configuration: .small)
             let entries = (1...3).map { RaftEntry(term: 1, index: $0, data: [UInt8(life)]) }
             try log.append(entries, HardState(term: 1, vote: life, commit: 3))
             let said = LogArchiver.Commit(index: 3, at: Timestamp(seconds: Int64(life)), by: life)
@@ -289,7 +289,7 @@ private func archived(_ progress: LogArchiver.Progress, _ disk: SimulatedDisk) t
         for (member, count) in [(1, 3), (2, 4)] {
             try disk.makeDirectory("/\(member)")
             let (path, metadata) = ("/\(member)/wal", WALMetadata(nodeID: UInt64(member), clusterID: 0xabc))
-            let log = try WriteAheadLog.create(path, metadata: metadata.encoded(), disk: disk)
+            let log = try WriteAheadLog.create(path, metadata: metadata.encoded(), disk: disk, configuration: .small)
             let first = log.segment
             for entry in entries.prefix(count) {
                 try log.append([entry], HardState(term: 1, vote: 1, commit: entry.index))
@@ -301,16 +301,17 @@ private func archived(_ progress: LogArchiver.Progress, _ disk: SimulatedDisk) t
         }
     }
 
-    private static func emptyLog(on disk: SimulatedDisk) throws -> WriteAheadLog {
+    private static func emptyLog(on disk: SimulatedDisk, configuration: WALConfiguration = .small) throws -> WriteAheadLog {
         try disk.makeDirectory("/member")
         return try WriteAheadLog.create(
-            MemberLog.path, metadata: WALMetadata(nodeID: 1, clusterID: 0xabc).encoded(), disk: disk)
+            MemberLog.path, metadata: WALMetadata(nodeID: 1, clusterID: 0xabc).encoded(), disk: disk,
+            configuration: configuration)
     }
 
     @Test("An overwritten entry is not archived when a round ends before its replacement")
     func overwrittenEntry() throws {
         let disk = SimulatedDisk(seed: 1)
-        let log = try Self.emptyLog(on: disk)
+        let log = try Self.emptyLog(on: disk, configuration: WALConfiguration(segmentBytes: 8 << 20))
         // More than one round reads.
         let stale = (1...5).map { RaftEntry(term: 1, index: $0, data: Array(repeating: 1, count: 1 << 20)) }
         try log.append(stale, HardState(term: 1, vote: 1, commit: 0))
@@ -360,7 +361,7 @@ private func archived(_ progress: LogArchiver.Progress, _ disk: SimulatedDisk) t
         let disk = SimulatedDisk(seed: 1)
         try disk.makeDirectory("/member")
         let metadata = WALMetadata(nodeID: 1, clusterID: 0xabc)
-        let log = try WriteAheadLog.create(MemberLog.path, metadata: metadata.encoded(), disk: disk)
+        let log = try WriteAheadLog.create(MemberLog.path, metadata: metadata.encoded(), disk: disk, configuration: .small)
         let member = RaftEntry(kind: .confChange, term: 1, index: 1, data: [1])
         try log.append([member], HardState(term: 1, vote: 1, commit: 1))
         try log.append(WALSnapshot(index: 1, term: 1))

@@ -105,7 +105,7 @@ struct SteadyLog {
         try disk.makeDirectory(path.split(separator: "/").dropLast().map { "/\($0)" }.joined())
         let metadata = WALMetadata(nodeID: 7, clusterID: clusterID)
         self.path = path
-        self.log = try WriteAheadLog.create(path, metadata: metadata.encoded(), disk: disk)
+        self.log = try WriteAheadLog.create(path, metadata: metadata.encoded(), disk: disk, configuration: .small)
     }
 
     mutating func write(_ count: Int, using random: inout SeededRandom) throws {

@@ -51,7 +51,7 @@ import YAML
         let disk = SimulatedDisk(seed: 1)
         try disk.makeDirectory("/m")
         let log = try WriteAheadLog.create(
-            "/m/wal", metadata: WALMetadata(nodeID: 7, clusterID: 9).encoded(), disk: disk, configuration: WALConfiguration())
+            "/m/wal", metadata: WALMetadata(nodeID: 7, clusterID: 9).encoded(), disk: disk, configuration: .small)
         try log.append(entries, HardState(term: 2, vote: 7, commit: UInt64(entries.count)))
         try log.close()
         var sources = ["/m/wal"]

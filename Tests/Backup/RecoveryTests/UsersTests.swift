@@ -26,7 +26,7 @@ import WriteAheadLog
         let disk = SimulatedDisk(seed: 1)
         try disk.makeDirectory("/m")
         let log = try WriteAheadLog.create(
-            "/m/wal", metadata: WALMetadata(nodeID: 7, clusterID: 9).encoded(), disk: disk, configuration: WALConfiguration())
+            "/m/wal", metadata: WALMetadata(nodeID: 7, clusterID: 9).encoded(), disk: disk, configuration: .small)
         try log.append(entries, HardState(term: 2, vote: 7, commit: UInt64(entries.count)))
         try log.close()
         let report = try Restore.run(RestoreRequest(from: ["/m/wal"], to: "/new", bump: .by(0)), disk: disk)

@@ -51,8 +51,10 @@ private final class Workers: Sendable {
             source.route, in: self.bucket, holds: self.holds, disk: disk, on: WorkerThread(named: "retain"))
         try self.files.recordOwner()
         try self.disk.makeDirectory("/m")
-        try WriteAheadLog.create("/m/wal", metadata: WALMetadata(nodeID: 7, clusterID: 0xabc).encoded(), disk: self.disk)
-            .close()
+        try WriteAheadLog.create(
+            "/m/wal", metadata: WALMetadata(nodeID: 7, clusterID: 0xabc).encoded(), disk: self.disk, configuration: .small
+        )
+        .close()
         _ = await self.sender.turn(with: self.follower, self.clock)
         _ = await self.follower.round(now: self.clock.now())
         for _ in 0..<12 { try await self.write() }
@@ -68,7 +70,7 @@ private final class Workers: Sendable {
             last += 1
             return last
         }
-        let log = try WriteAheadLog.open("/m/wal", after: WALSnapshot(), disk: self.disk).log
+        let log = try WriteAheadLog.open("/m/wal", after: WALSnapshot(), disk: self.disk, configuration: .small).log
         try log.append([RaftEntry(term: 1, index: index, data: [])], HardState(term: 1, vote: 7, commit: index))
         try log.close()
         self.clock.advance(by: .seconds(600))

@@ -31,7 +31,7 @@ struct ArchiveWatchTests {
         let disk = SimulatedDisk(seed: 1)
         try disk.makeDirectory("/m/member")
         let metadata = WALMetadata(nodeID: 7, clusterID: 0xabc)
-        let log = try WriteAheadLog.create(Self.log, metadata: metadata.encoded(), disk: disk)
+        let log = try WriteAheadLog.create(Self.log, metadata: metadata.encoded(), disk: disk, configuration: .small)
         func put(_ value: UInt8) -> PutRequest { PutRequest(key: Self.key, value: [value]) }
         // What is there before the stream begins is not compared.
         let first = InternalRaftRequest(operation: .put(put(1)))

@@ -29,7 +29,7 @@ import WriteAheadLog
         let parent = path.split(separator: "/").dropLast().map { "/\($0)" }.joined()
         try disk.makeDirectory(parent)
         let metadata = WALMetadata(nodeID: 7, clusterID: cluster)
-        let log = try WriteAheadLog.create(path, metadata: metadata.encoded(), disk: disk)
+        let log = try WriteAheadLog.create(path, metadata: metadata.encoded(), disk: disk, configuration: .small)
         let archiver = LogArchiver(root: Self.root, cluster: "orders", disk: disk, settings: Self.settings)
         var random = SeededRandom(seed: seed)
         var last: LogArchiver.Progress?
@@ -89,7 +89,7 @@ import WriteAheadLog
             #expect(proof == (index == 0 ? nil : TimeMark(index: index, time: first.time)), comment)
         }
         // It goes on where it was, now and after a restart.
-        let log = try WriteAheadLog.open(Self.log, after: WALSnapshot(), disk: disk).log
+        let log = try WriteAheadLog.open(Self.log, after: WALSnapshot(), disk: disk, configuration: .small).log
         let next = progress.position.index + 1
         try log.append([RaftEntry(term: 1, index: next, data: [1])], HardState(term: 1, vote: 7, commit: next))
         let base = try directory.catalog().start

@@ -37,7 +37,8 @@ private final class Machine {
         try bucket.memory.recordOwner()
         try self.disk.makeDirectory("/m/member")
         self.log = try WriteAheadLog.create(
-            "/m/member/wal", metadata: WALMetadata(nodeID: 7, clusterID: 0xabc).encoded(), disk: self.disk)
+            "/m/member/wal", metadata: WALMetadata(nodeID: 7, clusterID: 0xabc).encoded(), disk: self.disk,
+            configuration: .small)
         (self.follower, self.sender) = Self.controller(bucket, self.disk, Self.source(nil))
     }
 

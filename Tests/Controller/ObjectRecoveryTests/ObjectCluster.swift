@@ -28,10 +28,14 @@ final class ObjectCluster {
     var records: RecoveryRecords { RecoveryRecords(in: "/cluster", self.disk) }
 
     private init() async throws {
-        self.store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 1))
+        var configuration = EmbeddedStoreConfiguration()
+        configuration.segmentBytes = WALConfiguration.small.segmentBytes
+        self.store = try await EmbeddedStore.open(
+            directory: "/store", disk: SimulatedDisk(seed: 1), configuration: configuration)
         try self.disk.makeDirectory("\(Self.source)/member")
         let metadata = WALMetadata(nodeID: 7, clusterID: 0xabc).encoded()
-        self.log = try WriteAheadLog.create("\(Self.source)/member/wal", metadata: metadata, disk: self.disk)
+        self.log = try WriteAheadLog.create(
+            "\(Self.source)/member/wal", metadata: metadata, disk: self.disk, configuration: .small)
     }
 
     static func run(_ body: (ObjectCluster) async throws -> Void) async throws {

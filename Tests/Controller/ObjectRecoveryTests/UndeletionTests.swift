@@ -19,7 +19,8 @@ struct UndeletionTests {
         init() throws {
             try self.disk.makeDirectory("/m/member")
             let metadata = WALMetadata(nodeID: 7, clusterID: 0xabc)
-            self.log = try WriteAheadLog.create("/m/member/wal", metadata: metadata.encoded(), disk: self.disk)
+            self.log = try WriteAheadLog.create(
+                "/m/member/wal", metadata: metadata.encoded(), disk: self.disk, configuration: .small)
         }
 
         mutating func add(_ operation: InternalRaftRequest.Operation) throws {

@@ -98,6 +98,8 @@ final class CoreCluster {
     private var lastCall = 0
 
     private static let heartbeat = Duration.milliseconds(100)
+    /// The size of a WAL segment. A simulated disk fills memory with every byte that a segment preallocates.
+    static let segmentBytes: Int64 = 1 << 20
 
     init(_ count: Int, _ adjust: (inout MemberConfiguration) -> Void = { _ in }) throws(MemberError) {
         let names = (0..<count).map { "m\($0)" }
@@ -105,6 +107,7 @@ final class CoreCluster {
             var configuration = MemberConfiguration()
             (configuration.name, configuration.dataDirectory) = (name, "/\(name)")
             configuration.heartbeatInterval = Self.heartbeat
+            configuration.segmentBytes = Self.segmentBytes
             configuration.initialAdvertisePeerURLs = ["http://\(name):2380"]
             configuration.initialCluster = names.map { .init(name: $0, peerURLs: ["http://\($0):2380"]) }
             adjust(&configuration)

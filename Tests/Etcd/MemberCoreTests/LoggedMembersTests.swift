@@ -34,6 +34,7 @@ import Testing
         try database.close()
         var configuration = MemberConfiguration()
         (configuration.name, configuration.dataDirectory) = ("m0", "/m0")
+        configuration.segmentBytes = CoreCluster.segmentBytes
         configuration.initialAdvertisePeerURLs = ["http://m0:2380"]
         configuration.initialCluster = [.init(name: "m0", peerURLs: ["http://m0:2380"])]
         let circumstances = MemberParts.Circumstances(seed: 1, firstRequestID: 1 << 40, uptime: .zero)

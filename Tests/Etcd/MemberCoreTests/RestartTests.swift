@@ -10,6 +10,7 @@ struct RestartTests {
     func beforeTheFirstEntry(kind: CrashKind) throws {
         var configuration = MemberConfiguration()
         (configuration.name, configuration.dataDirectory) = ("a", "/a")
+        configuration.segmentBytes = CoreCluster.segmentBytes
         configuration.initialAdvertisePeerURLs = ["http://a:2380"]
         configuration.initialCluster = [.init(name: "a", peerURLs: ["http://a:2380"])]
         let disk = SimulatedDisk(seed: 1)

@@ -12,7 +12,8 @@ struct DiskMeterTests {
         let meter = DiskMeter(SystemClock())
         let disk = MeteredDisk(disk: SimulatedDisk(seed: 1), meter: meter, log: "/member/wal", database: "/member/snap/db")
         try disk.makeDirectory("/member")
-        let log = try WriteAheadLog.create("/member/wal", metadata: [], disk: disk)
+        let log = try WriteAheadLog.create(
+            "/member/wal", metadata: [], disk: disk, configuration: WALConfiguration(segmentBytes: 1 << 20))
         let (syncs, bytes) = (meter.stats.logSync.counts.reduce(0, +), meter.stats.logBytes)
         try log.append(WALSnapshot())
         #expect(meter.stats.logSync.counts.reduce(0, +) == syncs + 1)

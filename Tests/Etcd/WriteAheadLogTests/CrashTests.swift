@@ -61,7 +61,7 @@ import Testing
         let disk = SimulatedDisk(seed: 4)
         func entry(_ index: UInt64) -> RaftEntry { RaftEntry(term: 1, index: index, data: [UInt8](repeating: 7, count: 700)) }
         do {
-            let log = try WriteAheadLog.create("/wal", metadata: [1], disk: disk)
+            let log = try WriteAheadLog.create("/wal", metadata: [1], disk: disk, configuration: .small)
             try log.append([entry(1), entry(2)], HardState(term: 1, vote: 1, commit: 1))
             // Written, and not synced.
             if commitsBefore { try log.append([], HardState(term: 1, vote: 1, commit: 2)) }
@@ -69,7 +69,7 @@ import Testing
             #expect(throws: WALError.self) { try log.append([entry(3)], HardState(term: 1, vote: 1, commit: 3)) }
         }
         disk.failSyncs(from: .max)
-        let (log, read) = try WriteAheadLog.open("/wal", after: WALSnapshot(), disk: disk)
+        let (log, read) = try WriteAheadLog.open("/wal", after: WALSnapshot(), disk: disk, configuration: .small)
         #expect(read.entries.map(\.index) == [1, 2, 3])
         let after = try LogReader.read("/wal", disk: disk.afterCrash(.nothingUnsynced))
         #expect(after.lastIndex == 3 && after.state == read.state)

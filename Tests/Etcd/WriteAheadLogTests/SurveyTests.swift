@@ -190,7 +190,8 @@ import Testing
             let survey = try LogReader.survey("/wal", disk: disk)
             #expect(survey.segments.count == 1)
             if var entries = try? LogReader.entries("/wal", after: random.next() >> 40, disk: disk) { _ = try? entries.rest() }
-            _ = try? WriteAheadLog.open("/wal", after: WALSnapshot(index: survey.lastIndex, term: 1), disk: disk)
+            _ = try? WriteAheadLog.open(
+                "/wal", after: WALSnapshot(index: survey.lastIndex, term: 1), disk: disk, configuration: .small)
         }
     }
 }
