@@ -58,6 +58,9 @@ spec:
     - name: Backup Finding
       type: string
       jsonPath: ".status.backup.findings[0].reason"
+    - name: Reason
+      type: string
+      jsonPath: ".status.conditions[?(@.type==\"Ready\")].reason"
     schema:
       openAPIV3Schema:
         description: "An etcd cluster: its desired and its observed state."
