@@ -12,7 +12,7 @@ internal import YAML
 /// The finalizer protects nothing there, because Kubernetes deletes the pods and PVCs regardless. Once it is released, the
 /// cluster becomes a record in the operator's own namespace, from which the controller runs the usual steps of a deletion.
 extension KubernetesBackedStore {
-    private static let namespaceKind = KubernetesKind("", "v1", "Namespace", "namespaces", isNamespaced: false)
+    static let namespaceKind = KubernetesKind("", "v1", "Namespace", "namespaces", isNamespaced: false)
 
     /// The refusal that shows a missing RoleBinding, or nil. Clusters cannot show it: they are readable in all namespaces.
     func accessRefusal(in namespace: String) async throws(KubernetesError) -> KubernetesError? {
