@@ -107,9 +107,7 @@ package enum Codec {
     }
 
     static func items<Value: Documented>(_ list: Node) throws(CommandError) -> [Value] {
-        var values: [Value] = []
-        for item in list["items"]?.sequence ?? [] { values.append(try self.read(item)) }
-        return values
+        try (list["items"]?.sequence ?? []).map { item throws(CommandError) in try self.read(item) }
     }
 
     private static func strange(_ what: String) -> CommandError {

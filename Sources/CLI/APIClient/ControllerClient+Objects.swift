@@ -16,11 +16,6 @@ extension ControllerClient {
         try Codec.object(await self.send(.GET, self.path(Object.plural, name)))
     }
 
-    package func get(_ kind: ResourceKind, _ name: String) async throws -> any NamedObject {
-        func open<Object: NamedObject>(_ type: Object.Type) async throws -> any NamedObject { try await self.get(type, name) }
-        return try await open(kind.type)
-    }
-
     /// Nil if there is no such object.
     package func find<Object: NamedObject>(_ type: Object.Type, _ name: String) async throws -> Object? {
         do { return try await self.get(type, name) } catch let error as RefusedRequest where error.code == 404 { return nil }

@@ -1,6 +1,5 @@
 package import ArgumentParser
-package import Platform
-package import Rendering
+internal import Platform
 package import Resources
 internal import YAML
 
@@ -70,10 +69,6 @@ extension NamedObject {
         }
         if present.lowercased() == status.lowercased() { return nil }
         return "\(type) is \(present): \(condition["message"]?.string ?? "")"
-    }
-
-    package static func table(_ objects: [Self], now: Timestamp, wide: Bool) -> TextTable {
-        Columns.table(Self.rows, of: objects, now: now, wide: wide)
     }
 }
 

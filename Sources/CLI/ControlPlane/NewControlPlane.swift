@@ -1,7 +1,6 @@
 internal import Backups
 package import Domain
 package import ExternalBackups
-internal import Platform
 internal import YAML
 
 /// Prepares an empty host for `kubeadm init` with the keys and the data of a lost control plane.

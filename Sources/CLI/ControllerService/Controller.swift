@@ -47,7 +47,9 @@ package enum Controller {
         let registry = MetricsRegistry()
         let metrics = ControllerMetrics(registry)
         let machines = HostAuthority(store: memory.client, keyFile: options.keyFile, disk: disk, clock: clock)
-        let hosts = self.hosts(options, machines, memory.client, disk, clock, log)
+        let directory = absolutePath(options.dataDirectory)
+        let hosts = Hosts(
+            store: memory.client, issuer: machines, scratch: "\(directory)/outgoing", disk: disk, clock: clock, log: log)
         let authorities = ClusterAuthorities(
             store: memory.client, keyFile: options.keyFile, disk: disk, clock: clock, readSecret: deployment?.readSecret,
             keysSecret: deployment.map { KeysSecret(client: $0.client) })
@@ -56,14 +58,16 @@ package enum Controller {
         let members = HostsDisk(own: disk, remote: [hosts] + (pods.map { [$0] } ?? []))
         let stores = BackupStoreCache.shared
         // Reads the members' data on all machines, and what is in backup stores.
-        let everywhere = stores.disk(over: members, scratch: "\(absolutePath(options.dataDirectory))/fetched")
+        let everywhere = stores.disk(over: members, scratch: "\(directory)/fetched")
         let archives = LogArchives(disk: everywhere, clock: clock, buckets: stores) { log.notice("\($0)") }
         let runtime = ChosenRuntime(processes: self.processes(disk, clock), hosts: hosts, pods: pods)
         let (executor, observer) = self.executorAndObserver(connector, runtime, everywhere, archives, authorities, options)
         let controller = ClusterController(
             client: memory.client, executor: executor, clock: clock, baseDirectory: options.baseDirectory,
             zones: { Zones(disk: disk).rules($0) }, metrics: metrics, log: log)
-        let files = self.files(options, isAlone: memory.isAlone, disk, clock, log)
+        let files = SpecFiles(
+            options.specs.map { absolutePath($0) }, isRecursive: options.isRecursive,
+            machine: memory.isAlone ? "" : "\(ProcessEnvironment.hostName):\(directory)", disk: disk, clock: clock, log: log)
         let drills = makeDrills(
             DrillEnvironment(
                 server: listeners.inner, baseDirectory: options.baseDirectory, runtime: runtime, authorities: authorities,
@@ -71,9 +75,12 @@ package enum Controller {
         let others = [options.joinListen, options.metricsListen].compactMap(\.self).count
         let news = ServiceNotifier(.own, servers: listeners.all.count + others) { log.warning("\($0)") }
         var services: [any Service] = listeners.all.map { listener in
-            APIService(
+            let plans = ClusterPlans(
+                objects: ObjectReader(memory.client), observer: observer, clock: clock, baseDirectory: options.baseDirectory,
+                zones: { Zones(disk: disk).rules($0) })
+            return APIService(
                 store: StalenessReportingStore(memory.client), clock: clock, metrics: registry,
-                planner: Plans(ObjectReader(memory.client), observer, files, clock, options, drills, archives: everywhere),
+                planner: Plans(plans: plans, files: files, archives: everywhere, drills: drills),
                 authorities: authorities, undeleter: executor, objects: executor, trends: controller.trends,
                 readiness: { memory.obstacles(to: controller).map(\.detail) },
                 listen: listener.address, security: listener.security, key: listener.key, version: Version.number,
@@ -158,30 +165,12 @@ package enum Controller {
         return deployment
     }
 
-    private static func files(
-        _ options: RunOptions, isAlone: Bool, _ disk: RealDisk, _ clock: SystemClock, _ log: Logger
-    ) -> SpecFiles {
-        SpecFiles(
-            options.specs.map { absolutePath($0) }, isRecursive: options.isRecursive,
-            machine: isAlone ? "" : "\(ProcessEnvironment.hostName):\(absolutePath(options.dataDirectory))", disk: disk,
-            clock: clock, log: log
-        )
-    }
-
-    private static func hosts(
-        _ options: RunOptions, _ issuer: HostAuthority, _ store: any StoreClient, _ disk: RealDisk, _ clock: SystemClock,
-        _ log: Logger
-    ) -> Hosts {
-        Hosts(
-            store: store, issuer: issuer, scratch: "\(absolutePath(options.dataDirectory))/outgoing", disk: disk,
-            clock: clock, log: log)
-    }
-
-    static func processes(_ disk: RealDisk, _ clock: SystemClock) -> ProcessRuntime {
+    static func processes(_ disk: RealDisk, _ clock: SystemClock, listenAddresses: ListenAddresses? = nil) -> ProcessRuntime {
         var members = ProcessRuntime.Settings()
         members.clusterID = { LogIdentity.clusterID(ofData: $0, disk) }
         members.prepareData = { StoppedMember.prepare($0, for: $1, disk: disk) }
         members.checkData = { StoppedMember.check($0, for: $1, disk: disk) }
+        members.listenAddresses = listenAddresses
         return ProcessRuntime(disk: disk, clock: clock, settings: members)
     }
 
@@ -360,23 +349,11 @@ package enum Controller {
 
 /// Plans for the console, by the function that decides.
 private struct Plans: PlanProvider {
-    private let plans: ClusterPlans
-    private let files: SpecFiles
-    private let archives: any Disk
-    private let drills: any DrillService
-
-    /// - Parameter archives: Reads by path what is in any backup store.
-    init(
-        _ objects: ObjectReader, _ observer: LiveObserver, _ files: SpecFiles, _ clock: SystemClock, _ options: RunOptions,
-        _ drills: any DrillService, archives: any Disk
-    ) {
-        self.drills = drills
-        self.files = files
-        self.archives = archives
-        self.plans = ClusterPlans(
-            objects: objects, observer: observer, clock: clock, baseDirectory: options.baseDirectory,
-            zones: { Zones(disk: RealDisk()).rules($0) })
-    }
+    let plans: ClusterPlans
+    let files: SpecFiles
+    /// Reads by path what is in any backup store.
+    let archives: any Disk
+    let drills: any DrillService
 
     func plan(for cluster: EtcdCluster, proposed: EtcdClusterSpec?) async throws -> Plan {
         let cluster = proposed == nil ? await self.files.noting(cluster) : cluster

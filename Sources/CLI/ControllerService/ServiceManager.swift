@@ -45,7 +45,7 @@ package struct ServiceManager: Sendable {
         // A name without a file is as long as it is said to be: no zero ends it.
         let length = socklen_t(MemoryLayout<sa_family_t>.size + name.count)
         let descriptor = Glibc.socket(AF_UNIX, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
-        guard descriptor >= 0 else { return Self.words(errno) }
+        guard descriptor >= 0 else { return unsafe String(cString: strerror(errno)) }
         defer { close(descriptor) }
         let bytes = Array(text.utf8)
         while true {
@@ -55,12 +55,8 @@ package struct ServiceManager: Sendable {
                 }
             }
             if sent == bytes.count { return nil }
-            if errno != EINTR { return Self.words(errno) }
+            if errno != EINTR { return unsafe String(cString: strerror(errno)) }
         }
-    }
-
-    private static func words(_ code: Int32) -> String {
-        unsafe strerror(code).map { unsafe String(cString: $0) } ?? "error \(code)"
     }
 }
 

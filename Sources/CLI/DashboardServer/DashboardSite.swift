@@ -168,7 +168,7 @@ package struct DashboardSite: Sendable {
         guard let path else { return Self.text(.notFound, "\(drill) has no report yet.") }
         var status = stat()
         let isHere = unsafe path.hasSuffix(".html") && lstat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFREG
-        let found = isHere ? try? InputFile.read(path) : try? await client.output(ofDrill: drill)?.outcome?.page
+        let found = isHere ? try? InputFile.read(path) : try? await client.output(ofDrill: drill).outcome?.page
         guard let page = found else { return Self.text(.notFound, "The report is not an HTML file on this host: \(path)") }
         // Its scripts draw it. They can neither ask for anything nor read what this address has.
         let policy = """

@@ -51,11 +51,6 @@ package struct DrillOutput: Sendable {
     /// Nil until the drill has a verdict.
     package var outcome: DrillOutcome?
 
-    package init(progress: [String] = [], outcome: DrillOutcome? = nil) {
-        self.progress = progress
-        self.outcome = outcome
-    }
-
     package var document: Node {
         .mapping([
             "progress": .sequence(self.progress.map { .string($0) }),
@@ -100,12 +95,12 @@ package final class DrillOutputs: Sendable {
 }
 
 extension ControllerClient {
-    /// Nil if the controller has not run the drill, or no longer has its output.
-    package func output(ofDrill name: String) async throws -> DrillOutput? {
+    /// Empty if the controller has not run the drill, or no longer has its output.
+    package func output(ofDrill name: String) async throws -> DrillOutput {
         do {
             return DrillOutput(try Node.read(json: try await self.send(.GET, self.path(EtcdDrill.plural, name, "output"))))
         } catch let error as RefusedRequest where error.code == 404 {
-            return nil
+            return DrillOutput()
         }
     }
 }

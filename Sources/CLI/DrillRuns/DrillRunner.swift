@@ -1,18 +1,18 @@
 internal import APIClient
 internal import APIServer
 internal import ClusterState
-package import ControllerRuntime
+internal import ControllerRuntime
 internal import Domain
 internal import Drills
 internal import EtcdClient
-package import Operator
-package import Platform
+internal import Operator
+internal import Platform
 internal import Rendering
-package import Resources
-package import Runtimes
+internal import Resources
+internal import Runtimes
 
 /// Runs a drill inside the controller, which reaches every runtime and has the clusters' credentials. One at a time.
-package struct DrillRunner: Sendable {
+struct DrillRunner: Sendable {
     /// How long a drill waits for copies to be deleted. Their deletion continues after that.
     private static let removalTimeout: Duration = .seconds(120)
     /// How long it then waits for their PersistentVolumes to go.
@@ -23,29 +23,19 @@ package struct DrillRunner: Sendable {
     private static let maxRequests = 1_000_000
 
     /// The controller's base directory. Reports are written to `drills` in it.
-    package let directory: String
+    let directory: String
     /// The controller's data directory, absolute. It has the backup stores of copies.
-    package let dataDirectory: String
-    package let runtime: any Runtime
-    package let authorities: any CertificateReader
-    package let clock: any WallClock
-    package let outputs = DrillOutputs()
-
-    package init(
-        directory: String, dataDirectory: String, runtime: any Runtime, authorities: any CertificateReader, clock: any WallClock
-    ) {
-        self.directory = directory
-        self.dataDirectory = dataDirectory
-        self.runtime = runtime
-        self.authorities = authorities
-        self.clock = clock
-    }
+    let dataDirectory: String
+    let runtime: any Runtime
+    let authorities: any CertificateReader
+    let clock: any WallClock
+    let outputs = DrillOutputs()
 
     private var stores: String { "\(self.dataDirectory)/drill-stores" }
 
     /// Runs a drill, removes its copy, and records the verdict. Deleting the run's object cancels it.
     /// - Throws: If it ends without a verdict.
-    package func run(
+    func run(
         _ spec: EtcdDrillSpec, on cluster: EtcdCluster, isLive: Bool, _ record: DrillRecord, _ objects: ObjectStore
     )
         async throws
@@ -169,7 +159,7 @@ package struct DrillRunner: Sendable {
 
     /// Deletes all copies, and the backup stores of those that are gone. No drill may be using one.
     /// - Returns: The copies that still exist. Call it again until there are none.
-    package func removeCopies(_ objects: ObjectStore) async throws -> [EtcdCluster] {
+    func removeCopies(_ objects: ObjectStore) async throws -> [EtcdCluster] {
         let clusters = try await objects.list(EtcdCluster.self).items
         let copies = clusters.filter(\.isDrillCopy)
         for copy in copies where copy.metadata.deletionTimestamp == nil {

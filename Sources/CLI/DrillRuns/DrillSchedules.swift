@@ -1,37 +1,30 @@
 internal import APIClient
-package import ControllerRuntime
+internal import ControllerRuntime
 internal import ControllerService
 internal import Drills
-package import Logging
-package import Operator
+internal import Logging
+internal import Operator
 internal import Platform
-package import Resources
+internal import Resources
 internal import Runtimes
-package import YAML
+internal import YAML
 
 /// Starts the drills that are due or were requested, one at a time. A drill on a local copy runs in a process of its own, and
 /// any other in the ``DrillRunner``.
-package struct DrillSchedules: DrillService {
+struct DrillSchedules: DrillService {
     /// Where drills find this controller and need no certificate, as `--server` takes it.
-    package let server: String
-    package let runner: DrillRunner
-    package let metrics: DrillMetrics
-    package let log: Logger
+    let server: String
+    let runner: DrillRunner
+    let metrics: DrillMetrics
+    let log: Logger
 
     private static let interval: Duration = .seconds(5)
-
-    package init(server: String, runner: DrillRunner, metrics: DrillMetrics, log: Logger) {
-        self.server = server
-        self.runner = runner
-        self.metrics = metrics
-        self.log = log
-    }
 
     private var clock: any WallClock { self.runner.clock }
     private var logFile: String { "\(self.runner.dataDirectory)/drills.log" }
 
     /// Runs until the task is cancelled.
-    package func follow(_ objects: ObjectStore) async {
+    func follow(_ objects: ObjectStore) async {
         // A drill may run for many minutes, which must not delay the reports on others.
         async let reports: Void = DrillObstacles(objects: objects, clock: self.clock).follow(every: Self.interval)
         await self.runDrills(objects)
@@ -162,5 +155,5 @@ package struct DrillSchedules: DrillService {
         await EventRecorder(objects: objects).record(event, namespace: drill.metadata.namespace)
     }
 
-    package func output(of drill: ResourceIdentity) -> Node? { self.runner.outputs.output(of: drill)?.document }
+    func output(of drill: ResourceIdentity) -> Node? { self.runner.outputs.output(of: drill)?.document }
 }

@@ -3,7 +3,6 @@ package import Codecs
 package import Domain
 package import ExternalBackups
 package import Platform
-internal import Resources
 
 /// Opens backup stores in buckets by their URI alone.
 package protocol StoreOpener: BackupStores {

@@ -14,14 +14,6 @@ package enum Columns {
             rows: objects.map { object in shown.map { self.cell($0.value(object, now), now) } })
     }
 
-    static func clusters(_ clusters: [EtcdCluster], now: Timestamp, wide: Bool) -> TextTable {
-        self.table(EtcdCluster.rows, of: clusters, now: now, wide: wide)
-    }
-
-    static func members(_ members: [MemberStatus], now: Timestamp, wide: Bool) -> TextTable {
-        self.table(MemberStatus.rows, of: members, now: now, wide: wide)
-    }
-
     private static func cell(_ shown: Shown, _ now: Timestamp) -> TextTable.Cell {
         let text =
             switch shown.value {

@@ -106,7 +106,7 @@ package struct DescribeView {
     private func members() -> [String] {
         let members = self.cluster.status.members
         guard !members.isEmpty else { return self.style.section("Members", ["  none yet"]) }
-        var lines = Columns.members(members, now: self.now, wide: true).lines(style: self.style, indent: 2)
+        var lines = Columns.table(MemberStatus.rows, of: members, now: self.now, wide: true).lines(style: self.style, indent: 2)
         for member in members {
             for error in member.errors { lines.append(self.style.paint("  \(member.name): \(error)", .red)) }
             if let since = member.unhealthySince {

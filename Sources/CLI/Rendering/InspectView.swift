@@ -1,5 +1,6 @@
 internal import Domain
 internal import EtcdWire
+internal import Platform
 package import Recovery
 
 /// What `verify` prints.
@@ -32,7 +33,7 @@ package enum InspectView {
         let word = inspection.isSound ? style.paint("intact", .green) : style.paint("damaged", .red)
         var lines = ["\(facts.source.path): \(facts.source.kind.rawValue), \(word)"]
         if let metadata = facts.log?.metadata {
-            lines += self.rows([("cluster", hex(metadata.clusterID)), ("member", hex(metadata.nodeID))])
+            lines += self.rows([("cluster", hexadecimal(metadata.clusterID)), ("member", hexadecimal(metadata.nodeID))])
         }
         if let fit = facts.fit {
             let releases = fit.newest.map { $0 == fit.oldest ? "" : " to \($0)" } ?? " and later"
@@ -50,7 +51,7 @@ package enum InspectView {
                 rows: facts.snaps.map { snap in
                     [
                         .init(name(of: snap.path)), .init("\(snap.index)"), .init("\(snap.term)"),
-                        .init((snap.confState?.voters ?? []).map(hex).joined(separator: " ")),
+                        .init((snap.confState?.voters ?? []).map { hexadecimal($0) }.joined(separator: " ")),
                     ]
                 })
             lines += table.lines(style: style)
@@ -85,7 +86,7 @@ package enum InspectView {
         if let version = database.storageVersion { rows.append(("storage version", version)) }
         if let version = database.downgradeTarget { rows.append(("downgrade to", version)) }
         for alarm in database.alarms {
-            rows.append(("alarm", "\(alarm.alarm.name) of member \(hex(alarm.memberID))"))
+            rows.append(("alarm", "\(alarm.alarm.name) of member \(hexadecimal(alarm.memberID))"))
         }
         var lines = self.rows(rows)
         if !database.members.isEmpty {
@@ -93,7 +94,7 @@ package enum InspectView {
                 header: ["MEMBER", "NAME", "PEER URLS", "CLIENT URLS", "ROLE"],
                 rows: database.members.map { member in
                     [
-                        .init(hex(member.id)), .init(member.name), .init(member.peerURLs.joined(separator: ",")),
+                        .init(hexadecimal(member.id)), .init(member.name), .init(member.peerURLs.joined(separator: ",")),
                         .init(member.clientURLs.joined(separator: ",")), .init(member.isLearner ? "learner" : "voter"),
                     ]
                 })
@@ -119,7 +120,7 @@ package enum InspectView {
             ("log", log.directory),
             ("entries", log.runs.isEmpty ? "none" : "\(log.firstIndex) to \(log.lastIndex)"),
             ("committed", "\(log.state.commit), as last written to the WAL"),
-            ("term", "\(log.state.term), voted for \(log.state.vote == 0 ? "nobody" : hex(log.state.vote))"),
+            ("term", "\(log.state.term), voted for \(log.state.vote == 0 ? "nobody" : hexadecimal(log.state.vote))"),
         ]
         if log.replaced > 0 { rows.append(("replaced", "\(log.replaced) entries of earlier leaders")) }
         let table = TextTable(
@@ -134,7 +135,5 @@ package enum InspectView {
         return [""] + self.rows(rows) + [""] + table.lines(style: style)
     }
 }
-
-private func hex(_ id: UInt64) -> String { String(id, radix: 16) }
 
 private func name(of path: String) -> String { path.split(separator: "/").last.map(String.init) ?? path }

@@ -21,11 +21,12 @@ package enum LiveTable {
         var head = [
             TextTable.cut("quorate  \(now)  \(Human.count(clusters.count, "cluster")), \(running) running", to: limit), "",
         ]
-        head += Columns.clusters(clusters, now: now, wide: false).fitted(to: width).lines(style: style, width: width)
+        head += Columns.table(EtcdCluster.rows, of: clusters, now: now, wide: false).fitted(to: width).lines(
+            style: style, width: width)
         let doings = clusters.flatMap { self.doings($0, now: now, style: style, width: width) }
         if !doings.isEmpty { head += [""] + doings }
         let members = clusters.filter { !$0.status.members.isEmpty }.flatMap { cluster in
-            let table = Columns.members(cluster.status.members, now: now, wide: false).fitted(to: width)
+            let table = Columns.table(MemberStatus.rows, of: cluster.status.members, now: now, wide: false).fitted(to: width)
             return [""] + table.lines(style: style, width: width)
         }
         if let height, head.count + members.count > height { return head }

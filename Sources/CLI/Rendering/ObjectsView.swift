@@ -1,5 +1,4 @@
 package import ObjectRecovery
-internal import Platform
 
 /// What the subcommands of `objects` print.
 package struct ObjectsView {

@@ -75,7 +75,8 @@ struct API: Sendable {
             return try await self.join()
         }
         guard request.method == "GET" else {
-            throw Self.isKnown(path) ? .methodNotAllowed(request.method) : .unknownPath(request.target)
+            let isKnown = path.isEmpty || Self.paths.contains("/" + path.joined(separator: "/"))
+            throw isKnown ? .methodNotAllowed(request.method) : .unknownPath(request.target)
         }
         switch path {
         case []: return .json(200, .mapping(["paths": .sequence(Self.paths.map { .string($0) })]))
@@ -108,10 +109,6 @@ struct API: Sendable {
         "/api", "/api/v1", "/apis", "/apis/quorate.dev", "/apis/quorate.dev/v1alpha1", "/healthz", "/livez", "/metrics",
         "/openapi/v2", "/openapi/v3", "/readyz", "/version",
     ]
-
-    private static func isKnown(_ path: [String]) -> Bool {
-        path.isEmpty || self.paths.contains("/" + path.joined(separator: "/"))
-    }
 
     /// What follows `/apis/quorate.dev/v1alpha1`.
     private func group(_ request: APIRequest, _ path: [String]) async throws(StatusError) -> APIResponse {

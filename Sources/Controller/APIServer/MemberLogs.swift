@@ -125,11 +125,6 @@ struct MemberLogStream: Sendable {
         /// Those that were read and not written yet.
         fileprivate var lines: ArraySlice<MemberLogReader.Line> = []
         fileprivate var hasEnded = false
-
-        init(prefix: [UInt8] = [], reader: MemberLogReader) {
-            self.prefix = prefix
-            self.reader = reader
-        }
     }
 
     /// Reads block, those from other machines for seconds where one does not answer.

@@ -208,13 +208,9 @@ package struct Takeover: Sendable {
         return lost.cluster.spec.runtime.hosts == nil ? nil : try await self.enterMachines(of: lost, into: objects)
     }
 
-    private func namesake(of lost: LostCluster, in objects: ObjectStore) async throws(ObjectStoreError) -> EtcdCluster? {
-        try await objects.get(EtcdCluster.self, key: lost.cluster.storeKey)
-    }
-
     /// Why a lost cluster cannot take the place of the cluster of its name that this controller has; nil where it can.
     private func namesakeObstacle(to lost: LostCluster, in objects: ObjectStore) async throws(ObjectStoreError) -> String? {
-        guard let namesake = try await self.namesake(of: lost, in: objects) else { return nil }
+        guard let namesake = try await objects.get(EtcdCluster.self, key: lost.cluster.storeKey) else { return nil }
         if namesake.metadata.uid == lost.record.uid {
             // Another controller has had it or its store since, and may be gone: this one can take it back.
             if ClusterPaths(namesake).cluster.term ?? 0 < lost.record.term { return nil }
@@ -226,7 +222,7 @@ package struct Takeover: Sendable {
     }
 
     private func take(_ lost: LostCluster, into objects: ObjectStore) async throws {
-        let former = try await self.namesake(of: lost, in: objects)
+        let former = try await objects.get(EtcdCluster.self, key: lost.cluster.storeKey)
         var lost = lost
         if let former, former.metadata.uid == lost.record.uid {
             // The new term must be above the store's, even if the other controller's clock was ahead.

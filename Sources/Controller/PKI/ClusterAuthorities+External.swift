@@ -9,17 +9,12 @@ extension ClusterAuthorities: ExternalCredentialsReader {
     package func credentials(
         _ spec: ExternalSpec, of cluster: EtcdCluster
     ) async throws(ActionError) -> (credentials: ClientCredentials, expiry: [String: Timestamp]) {
-        func secret(_ name: String, insteadOf field: String) async throws(ActionError) -> NamedSecret {
-            let secret = try await self.secret(name, of: cluster, insteadOf: "spec.external.\(field)")
-            try secret.requirePermission(for: cluster.metadata.name)
-            return secret
-        }
         var credentials = ClientCredentials(
             certificate: try spec.certFile.map(self.text), key: try spec.keyFile.map(self.text),
             authorities: try spec.caFile.map(self.text))
         var places = (certificate: spec.certFile ?? "", authorities: spec.caFile ?? "")
         if let name = spec.clientSecret?.name {
-            let secret = try await secret(name, insteadOf: "certFile")
+            let secret = try await self.permittedSecret(name, of: cluster, insteadOf: "spec.external.certFile")
             credentials = try secret.credentials(namesAuthorities: true)
             places = ("tls.crt of \(secret.place)", "ca.crt of \(secret.place)")
         }
@@ -27,7 +22,7 @@ extension ClusterAuthorities: ExternalCredentialsReader {
         if let path = spec.passwordFile {
             password = try RootPasswords.read(self.bytes(of: path), from: path)
         } else if let source = spec.passwordSecret {
-            let secret = try await secret(source.name, insteadOf: "passwordFile")
+            let secret = try await self.permittedSecret(source.name, of: cluster, insteadOf: "spec.external.passwordFile")
             password = try RootPasswords.read(secret.bytes(source.key), from: "the key \(source.key) of \(secret.place)")
         }
         credentials.user = password.map { UserLogin(name: spec.user, password: $0, cluster: cluster.metadata.uid) }

@@ -307,7 +307,7 @@ package final class ClusterAuthorities: CertificateAuthorities {
         if let files = adopted.client {
             shown = try await self.credentials(from: files)
         } else if let place = adopted.clientSecret {
-            shown = try await self.adoptionSecret(place.name, of: cluster, insteadOf: "client")
+            shown = try await self.permittedSecret(place.name, of: cluster, insteadOf: "spec.bootstrap.adopt.client")
                 .credentials(namesAuthorities: !adopted.namesAuthority)
         } else if let authority = try await self.authority(of: adopted, for: cluster) {
             shown = try self.credentials(by: authority, name: Self.controllerName)
@@ -316,14 +316,15 @@ package final class ClusterAuthorities: CertificateAuthorities {
             if let files = adopted.authority {
                 shown.authorities = try self.text(files.certFile)
             } else if let place = adopted.authoritySecret {
-                let secret = try await self.adoptionSecret(place.name, of: cluster, insteadOf: "authority")
+                let secret = try await self.permittedSecret(
+                    place.name, of: cluster, insteadOf: "spec.bootstrap.adopt.authority")
                 shown.authorities = try secret.text("tls.crt")
             }
         }
         if let path = adopted.passwordFile {
             shown.user = UserLogin(name: "root", password: try RootPasswords.read(self.bytes(of: path), from: path))
         } else if let place = adopted.passwordSecret {
-            let secret = try await self.adoptionSecret(place.name, of: cluster, insteadOf: "passwordFile")
+            let secret = try await self.permittedSecret(place.name, of: cluster, insteadOf: "spec.bootstrap.adopt.passwordFile")
             let password = try RootPasswords.read(secret.bytes(place.key), from: "the key \(place.key) of \(secret.place)")
             shown.user = UserLogin(name: "root", password: password)
         }
@@ -337,7 +338,7 @@ package final class ClusterAuthorities: CertificateAuthorities {
             (certificate, key) = (try self.text(files.certFile), try self.text(files.keyFile))
             paths = (files.certFile, files.keyFile)
         } else if let place = adopted.authoritySecret {
-            let secret = try await self.adoptionSecret(place.name, of: cluster, insteadOf: "authority")
+            let secret = try await self.permittedSecret(place.name, of: cluster, insteadOf: "spec.bootstrap.adopt.authority")
             (certificate, key) = (try secret.text("tls.crt"), try secret.text("tls.key"))
             paths = ("tls.crt of \(secret.place)", "tls.key of \(secret.place)")
         } else {

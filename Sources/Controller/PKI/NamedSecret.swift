@@ -80,11 +80,11 @@ extension ClusterAuthorities {
         return secret
     }
 
-    /// A Secret that is shown to an etcd which the cluster adopts.
-    func adoptionSecret(
+    /// A Secret that is shown to an etcd which the cluster adopts, or to an external one.
+    func permittedSecret(
         _ name: String, of cluster: EtcdCluster, insteadOf field: String
     ) async throws(ActionError) -> NamedSecret {
-        let secret = try await self.secret(name, of: cluster, insteadOf: "spec.bootstrap.adopt.\(field)")
+        let secret = try await self.secret(name, of: cluster, insteadOf: field)
         try secret.requirePermission(for: cluster.metadata.name)
         return secret
     }

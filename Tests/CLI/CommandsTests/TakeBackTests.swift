@@ -55,7 +55,7 @@ struct TakeBackTests {
     func preview() async throws {
         let ended = try await Self.run(["--cancel"], .awaitingApproval, isApproved: false)
         #expect(ended.status == .done && ended.restore.status.reason == "Withdrawn", "\(ended.notes)")
-        let table = EtcdRestore.table([ended.restore], now: Samples.now, wide: false)
+        let table = Columns.table(EtcdRestore.rows, of: [ended.restore], now: Samples.now, wide: false)
         #expect(table.header.last == "REASON" && table.rows.first?.last?.text == "Withdrawn")
         #expect(EtcdRestore.rows.allSatisfy { $0.value(ended.restore, Samples.now).tone != .bad })
         let ending = Entry.ending(of: CommandError.preview("Nothing was done."))

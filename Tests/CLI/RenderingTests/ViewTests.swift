@@ -48,13 +48,13 @@ struct ViewTests {
         var fresh = EtcdCluster(metadata: ObjectMeta(name: "fresh"), spec: EtcdClusterSpec())
         fresh.spec.replicas = 1
         expectLines(
-            Columns.clusters([Samples.cluster(), fresh], now: Samples.now, wide: false).lines(),
+            Columns.table(EtcdCluster.rows, of: [Samples.cluster(), fresh], now: Samples.now, wide: false).lines(),
             """
             NAME     READY   QUORATE   LEADER     REVISION   DB SIZE   LAST SNAPSHOT   PHASE     AGE    TROUBLE
             orders   3/3     True      orders-1   42000      20 KiB    5m              Running   120m
             fresh    0/1     Unknown   -          -          -         -               Pending   -
             """)
-        let wide = Columns.clusters([Samples.growing()], now: Samples.now, wide: true).lines()
+        let wide = Columns.table(EtcdCluster.rows, of: [Samples.growing()], now: Samples.now, wide: true).lines()
         let gaps = [62, 19].map { String(repeating: " ", count: $0) }
         #expect(wide[0].hasSuffix("AGE    ENGINE     CLUSTER ID         ENDPOINTS\(gaps[0])DOING\(gaps[1])TROUBLE"))
         #expect(wide[1].hasSuffix("http://127.0.0.1:40003   ScaleUp: WaitCaughtUp"))
@@ -72,7 +72,7 @@ struct ViewTests {
         }
         let (same, other) = (cluster("a", .true, "AsFile"), cluster("b", .false, "Differs"))
         func lines(_ clusters: [EtcdCluster]) -> [String] {
-            Columns.clusters(clusters, now: Samples.now, wide: false).lines()
+            Columns.table(EtcdCluster.rows, of: clusters, now: Samples.now, wide: false).lines()
         }
         #expect(!lines([same])[0].contains("SYNCED"))
         let words = lines([same, other, Samples.cluster()]).map { $0.split(separator: " ").last }
@@ -97,7 +97,7 @@ struct ViewTests {
     @Test("The most important trouble stands last in get ec; describe and the live table have all, and what to do")
     func troubles() {
         for wide in [false, true] {
-            let table = Columns.clusters([Self.troubled()], now: Samples.now, wide: wide).lines()
+            let table = Columns.table(EtcdCluster.rows, of: [Self.troubled()], now: Samples.now, wide: wide).lines()
             #expect(table[0].hasSuffix("   TROUBLE") && table[1].hasSuffix("   Backups failing"))
         }
         let lines = DescribeView(cluster: Self.troubled(), events: [], snapshots: [], now: Samples.now).lines()
@@ -360,7 +360,7 @@ struct ViewTests {
         var member = MemberStatus(name: "orders-1")
         let header = "MEMBER,ROLE,STATE,ENGINE,DB SIZE,IN USE,RAFT INDEX,ENDPOINT"
         func shown(wide: Bool) -> String {
-            Columns.members([member], now: Samples.now, wide: wide).header.joined(separator: ",")
+            Columns.table(MemberStatus.rows, of: [member], now: Samples.now, wide: wide).header.joined(separator: ",")
         }
         #expect(shown(wide: false) == header && shown(wide: true) == "\(header),ID,PID")
         member.host = "one"

@@ -141,20 +141,14 @@ package enum RequestCancellation {
 }
 
 /// Withdraws the previews of a cluster, and its restores that have moved no data aside.
-package struct RestoreCancellation {
-    let cluster: String
-
-    package init(cluster: String) {
-        self.cluster = cluster
-    }
-
-    package func run(in context: Context) async throws {
+package enum RestoreCancellation {
+    package static func run(for cluster: String, in context: Context) async throws {
         let open = try await context.client.list(EtcdRestore.self).items.filter {
-            $0.spec.clusterRef == self.cluster && !$0.isOver
+            $0.spec.clusterRef == cluster && !$0.isOver
         }
         guard !open.isEmpty else {
             throw CommandError(
-                .unsafe, "no restore of \(self.cluster) is in progress. To undo the last one:  \(self.undoCommand)")
+                .unsafe, "no restore of \(cluster) is in progress. To undo the last one:  \(self.undoCommand(cluster))")
         }
         // The same order given twice would begin once the first is gone: what has not begun goes first.
         for restore in open.sorted(by: { $0.awaitsBeginning && !$1.awaitsBeginning }) {
@@ -162,9 +156,9 @@ package struct RestoreCancellation {
         }
     }
 
-    private var undoCommand: String { "quorate restore \(self.cluster) --undo" }
+    private static func undoCommand(_ cluster: String) -> String { "quorate restore \(cluster) --undo" }
 
-    private func cancel(_ restore: EtcdRestore, in context: Context) async throws {
+    private static func cancel(_ restore: EtcdRestore, in context: Context) async throws {
         let name = restore.metadata.name
         while true {
             var seen = try await context.client.get(EtcdRestore.self, name)
@@ -190,12 +184,13 @@ package struct RestoreCancellation {
         }
     }
 
-    private func approve(_ restore: EtcdRestore, _ isApproved: Bool, in context: Context) async throws -> EtcdRestore {
+    private static func approve(_ restore: EtcdRestore, _ isApproved: Bool, in context: Context) async throws -> EtcdRestore {
         try await context.client.patch(EtcdRestore.self, restore.metadata.name, #"{"spec":{"approved":\#(isApproved)}}"#)
     }
 
-    private func isLate(_ restore: EtcdRestore) -> CommandError {
+    private static func isLate(_ restore: EtcdRestore) -> CommandError {
+        let undo = self.undoCommand(restore.spec.clusterRef)
         let state = restore.isOver ? "has finished" : "has moved the old data aside, and continues"
-        return CommandError(.unsafe, "too late to cancel: \(restore.reference) \(state). To undo it:  \(self.undoCommand)")
+        return CommandError(.unsafe, "too late to cancel: \(restore.reference) \(state). To undo it:  \(undo)")
     }
 }

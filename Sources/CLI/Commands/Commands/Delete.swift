@@ -70,7 +70,7 @@ struct Delete: ControllerCommand {
         guard let kind else { return try await self.deleteFiles(in: context) }
         let objects = try ObjectName.all(kind, self.names)
         // A misspelled name is reported before anything is deleted.
-        for object in objects.dropFirst() { _ = try await context.client.get(object.kind, object.name) }
+        for object in objects.dropFirst() { _ = try await context.client.get(object.kind.type, object.name) }
         var departures: [PendingDeletion?] = []
         for object in objects { departures.append(try await self.delete(object.kind.type, object.name, in: context)) }
         try await self.awaitEnd(of: departures.compactMap(\.self), in: context)

@@ -131,23 +131,20 @@ struct Get: ControllerCommand {
         }
         let target = try ObjectTarget(self.kind, self.name)
         command.names = target.name.map { [$0] } ?? []
-        if target.kinds.count == 1 { return try await command.show(target.kinds[0], in: context) }
+        if target.kinds.count == 1 { return try await command.show(target.kinds[0].type, in: context) }
         try await command.show(target.kinds, in: context)
     }
 
-    private func show(_ kind: ResourceKind, in context: Context) async throws {
-        func open<Object: NamedObject>(_ type: Object.Type) async throws {
-            if self.watch { return try await Watching(command: self, context: context).follow(type) }
-            if let name = self.name {
-                return context.write(try self.text(of: [await context.client.get(type, name)], isList: false, in: context))
-            }
-            let list = try await context.client.list(type)
-            if list.items.isEmpty, self.output == nil || self.output == .wide {
-                return context.note("No \(type.plural) found.\n")
-            }
-            context.write(try self.text(of: list.items, isList: true, in: context))
+    private func show<Object: NamedObject>(_ type: Object.Type, in context: Context) async throws {
+        if self.watch { return try await Watching(command: self, context: context).follow(type) }
+        if let name = self.name {
+            return context.write(try self.text(of: [await context.client.get(type, name)], isList: false, in: context))
         }
-        try await open(kind.type)
+        let list = try await context.client.list(type)
+        if list.items.isEmpty, self.output == nil || self.output == .wide {
+            return context.note("No \(type.plural) found.\n")
+        }
+        context.write(try self.text(of: list.items, isList: true, in: context))
     }
 
     /// Several kinds, those without objects left out. Names in tables have their kind before them.
@@ -181,7 +178,7 @@ struct Get: ControllerCommand {
 
     /// Of all namespaces, each object's is shown where they are not all in `default`.
     private func table<Object: NamedObject>(_ objects: [Object], prefix: String = "", in context: Context) -> TextTable {
-        var table = Object.table(objects, now: context.now, wide: self.output == .wide)
+        var table = Columns.table(Object.rows, of: objects, now: context.now, wide: self.output == .wide)
         for row in table.rows.indices { table.rows[row][0].text = prefix + table.rows[row][0].text }
         guard self.allNamespaces, objects.contains(where: { $0.metadata.namespace != "default" }) else { return table }
         table.header.insert("NAMESPACE", at: 0)
@@ -253,7 +250,7 @@ private struct Watching {
         if isTable, self.context.terminal.isTerminal, Terminal.isInForeground() {
             let terminal = Terminal.standardOutput()
             let objects = known.sorted { $0.key < $1.key }.map(\.value)
-            let table = Object.table(objects, now: self.context.now, wide: self.command.output == .wide)
+            let table = Columns.table(Object.rows, of: objects, now: self.context.now, wide: self.command.output == .wide)
             let draw = self.context.draw ?? self.context.write
             return draw(screen.redraw(table.fitted(to: terminal.width).lines(style: terminal.style, width: terminal.width)))
         }
@@ -263,7 +260,7 @@ private struct Watching {
             if !changed.isEmpty { self.context.write(try self.command.text(of: changed, isList: false, in: self.context)) }
             return
         }
-        let table = Object.table(changed, now: self.context.now, wide: self.command.output == .wide)
+        let table = Columns.table(Object.rows, of: changed, now: self.context.now, wide: self.command.output == .wide)
         self.context.print(Array(table.lines().dropFirst(isFirst && !self.command.noHeaders ? 0 : 1)))
     }
 }

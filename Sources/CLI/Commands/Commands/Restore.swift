@@ -176,7 +176,7 @@ struct Restore: ControllerCommand {
                 server: server, plan: self.planOption, format: self.format
             ).run(in: context)
         }
-        if self.takeBack.cancel { return try await RestoreCancellation(cluster: self.cluster).run(in: context) }
+        if self.takeBack.cancel { return try await RestoreCancellation.run(for: self.cluster, in: context) }
         if let plan {
             let restore = try await self.find(plan, in: context)
             guard self.approve else { return try await self.show(restore, in: context) }

@@ -169,8 +169,7 @@ struct RestoreFileOptions: ParsableArguments {
     func request(from sources: [String], to target: RestoreTarget) throws(CommandError) -> RestoreRequest {
         let cluster: NewCluster
         do throws(NewClusterError) { cluster = try self.cluster() } catch { throw CommandError(.usage, error.description) }
-        var paths: [String] = []
-        for source in sources { paths.append(try Files.local(source)) }
+        let paths = try sources.map(Files.local)
         var request = RestoreRequest(
             from: paths, to: self.dataDir ?? self.snapshotFile ?? "", target: target, cluster: cluster,
             bump: self.bumpRevision.map { .by($0) } ?? .fromEvidence, marksCompacted: self.markCompacted)

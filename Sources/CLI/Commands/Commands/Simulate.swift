@@ -163,11 +163,9 @@ private struct Sum {
     /// Seeds, in order.
     var failed: [UInt64] = []
     var virtual = Duration.zero
-    var (requests, crashes, undecided) = (0, 0, 0)
-
-    init(seed: UInt64) {
-        self.seed = seed
-    }
+    var requests = 0
+    var crashes = 0
+    var undecided = 0
 
     mutating func add(_ report: MemberSimulation.Report) {
         self.add(report.seed, report.violations, report.virtual, report.crashes)

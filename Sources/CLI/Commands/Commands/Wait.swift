@@ -54,10 +54,7 @@ struct Wait: ControllerCommand {
 
     func run(in context: Context) async throws {
         let object = try ObjectName(self.kind, self.name, mayBeCluster: true)
-        func open<Object: NamedObject>(_ type: Object.Type) async throws {
-            try await self.wait(for: type, object.name, in: context)
-        }
-        try await open(object.kind.type)
+        try await self.wait(for: object.kind.type, object.name, in: context)
     }
 
     private func wait<Object: NamedObject>(for type: Object.Type, _ name: String, in context: Context) async throws {

@@ -34,7 +34,7 @@ extension DrillCommand {
         while true {
             // The status is written last, so the output that is read after it is complete.
             let status = try await client.get(EtcdDrill.self, name).status
-            let output = try await client.output(ofDrill: name) ?? DrillOutput()
+            let output = try await client.output(ofDrill: name)
             for line in output.progress.dropFirst(printed) { Terminal.write(line, to: STDERR_FILENO) }
             printed = max(printed, output.progress.count)
             if status.completedAt != nil {

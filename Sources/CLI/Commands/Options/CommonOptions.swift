@@ -3,7 +3,6 @@ internal import ArgumentParser
 internal import Domain
 internal import Platform
 internal import Rendering
-internal import Resources
 
 // What commands have in common. `CommandRulesTests` checks that they use it.
 

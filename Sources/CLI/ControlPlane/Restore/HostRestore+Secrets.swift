@@ -2,7 +2,6 @@ internal import Backups
 internal import Domain
 internal import ExternalBackups
 internal import KubernetesStorage
-internal import Platform
 internal import YAML
 
 /// What one pass over restored data finds, as an API server with a given encryption configuration would read it.

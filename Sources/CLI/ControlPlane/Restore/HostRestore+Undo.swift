@@ -1,7 +1,6 @@
 internal import Backups
 internal import Domain
 internal import ExternalBackups
-internal import Platform
 internal import Resources
 
 extension HostRestore {

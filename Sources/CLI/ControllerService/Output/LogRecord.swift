@@ -20,7 +20,8 @@ package enum LogFormat: String, Sendable, CaseIterable {
             let level = level.rawValue.uppercased()
             let pad = String(repeating: " ", count: max(0, 7 - level.count))
             let rest = fields.map { " \($0.key)=\(Self.word("\($0.value)"))" }.joined()
-            return "\(time.withMilliseconds) \(level)\(pad) \(Self.flat(message))\(rest)\n"
+            let oneLine = message.split(whereSeparator: \.isNewline).joined(separator: " ")
+            return "\(time.withMilliseconds) \(level)\(pad) \(oneLine)\(rest)\n"
         case .json:
             var object: [(String, String)] = [
                 ("level", quoted(levelName ?? level.rawValue)), ("ts", quoted(time.withMilliseconds)),
@@ -41,10 +42,6 @@ package enum LogFormat: String, Sendable, CaseIterable {
             let fields = fields.sorted { $0.key < $1.key }.map { "\(quoted($0.key)):\(self.json($0.value))" }
             return "{\(fields.joined(separator: ","))}"
         }
-    }
-
-    private static func flat(_ text: String) -> String {
-        text.split(whereSeparator: \.isNewline).joined(separator: " ")
     }
 
     private static func word(_ text: String) -> String {

@@ -36,10 +36,6 @@ struct LoadHistory: Sendable {
         var kept: Int
     }
 
-    init(prefix: LoadPrefix) {
-        self.prefix = prefix
-    }
-
     /// The epochs after the first, each from the first answer of its cluster. Whoever began one may have said so a little
     /// before or after that.
     var settledEpochs: [Epoch] {

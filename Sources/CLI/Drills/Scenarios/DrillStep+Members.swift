@@ -12,19 +12,16 @@ extension DrillStep {
                     + "; \(self.cluster.metadata.name) has \(before)")
         }
         let summary = "The cluster is scaled from \(before) to \(after) members."
-        let done = try await self.disturb(.change, summary) {
+        return try await self.disturb(.change, summary) {
             try await self.stage.change { $0.replicas = after }
         } until: {
             $0.spec.replicas == after
         }
-        return Course(summary: summary, start: done.start, recovery: done.recovery)
     }
 
     func loseLeader() async throws -> Course {
         guard let leader = self.leaderFirst.first else { throw self.noMembers }
-        let summary = "The leader, \(leader.name), is killed."
-        let done = try await self.kill([leader], summary)
-        return Course(summary: summary, start: done.start, recovery: done.recovery)
+        return try await self.kill([leader], "The leader, \(leader.name), is killed.")
     }
 
     /// All at once first: what a member answered for and did not write is then nowhere else.
@@ -34,7 +31,7 @@ extension DrillStep {
             course.summary = "All members are killed at once, as in a power failure, and then each in turn."
             let text = "All members are killed at once, as in a power failure."
             let done = try await self.kill(self.cluster.status.members, text)
-            (course.start, course.recovery) = done
+            (course.start, course.recovery) = (done.start, done.recovery)
         }
         for name in self.leaderFirst.map(\.name) where course.recovery != nil {
             guard let member = self.cluster.status.members.first(where: { $0.name == name }) else { continue }
@@ -50,18 +47,15 @@ extension DrillStep {
             throw DrillError(.refused, "disk-loss needs at least 3 members; with fewer, use quorum-loss")
         }
         let summary = "The leader, \(leader.name), is killed and its disk is lost."
-        let done = try await self.disturb(.fault, summary) {
+        return try await self.disturb(.fault, summary) {
             try await self.stage.signal(.kill, to: leader)
             try await self.stage.loseDisk(of: leader)
         } until: { cluster in
             !cluster.status.members.contains { $0.name == leader.name && $0.id == leader.id }
         }
-        return Course(summary: summary, start: done.start, recovery: done.recovery)
     }
 
-    private func kill(
-        _ members: [MemberStatus], _ text: String
-    ) async throws -> (start: Duration, recovery: Duration?) {
+    private func kill(_ members: [MemberStatus], _ text: String) async throws -> Course {
         try await self.disturb(.fault, text) {
             for member in members { try await self.stage.signal(.kill, to: member) }
         } until: {

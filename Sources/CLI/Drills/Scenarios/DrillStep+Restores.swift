@@ -13,14 +13,13 @@ extension DrillStep {
         let lost = Array(self.leaderFirst.reversed().prefix(majority))
         let names = lost.map(\.name).joined(separator: " and ")
         let summary = "The disks of \(names) are lost at once: \(lost.count) of \(before.spec.replicas) members."
-        let done = try await self.disturb(.fault, summary) {
+        return try await self.disturb(.fault, summary) {
             for member in lost { try await self.stage.signal(.kill, to: member) }
             for member in lost { try await self.stage.loseDisk(of: member) }
             try await self.approveRestore()
         } until: {
             $0.status.clusterID != before.status.clusterID
         }
-        return Course(summary: summary, start: done.start, recovery: done.recovery)
     }
 
     /// Does what an operator does once the controller says that the quorum is lost; with the mode Automatic, nothing.

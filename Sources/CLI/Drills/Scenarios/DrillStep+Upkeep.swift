@@ -40,7 +40,7 @@ extension DrillStep {
             } until: {
                 $0.spec.storage.quota == quota
             }
-            guard done.recovery != nil else { return Course(summary: text, start: done.start) }
+            guard done.recovery != nil else { return done }
         }
         self.journal.mark(.note, "Writes fill the database up to its quota.")
         guard try await !self.fill(bytes: quota * 4) else {
@@ -48,18 +48,17 @@ extension DrillStep {
         }
         let summary = "The database has reached its quota of \(quota >> 20) MiB: writes are refused (NOSPACE)."
         let connection = self.connect()
-        let done = try await self.disturb(.fault, summary) {
+        return try await self.disturb(.fault, summary) {
         } until: { _ in
             let alarms = try? await connection.alarm(AlarmRequest(action: .get))
             return alarms?.alarms.isEmpty ?? false
         }
-        return Course(summary: summary, start: done.start, recovery: done.recovery)
     }
 
     func slowDisk() async throws -> Course {
         guard let leader = self.leaderFirst.first else { throw DrillError(.failed, "the cluster has no leader") }
         let summary = "The leader, \(leader.name), is paused for 200 ms, repeatedly for 10 s."
-        let done = try await self.disturb(.fault, summary) {
+        return try await self.disturb(.fault, summary) {
             let start = self.clients.elapsed
             while self.clients.elapsed - start < .seconds(10) {
                 try await self.stage.signal(.pause, to: leader)
@@ -71,13 +70,12 @@ extension DrillStep {
         } until: { _ in
             true
         }
-        return Course(summary: summary, start: done.start, recovery: done.recovery)
     }
 
     func changeEngine() async throws -> Course {
         let engine: EngineType = self.cluster.spec.engine.kind == .native ? .etcd : .native
         let summary = "The engine is changed from \(self.cluster.spec.engine.kind.rawValue) to \(engine.rawValue)."
-        let done = try await self.disturb(.change, summary) {
+        return try await self.disturb(.change, summary) {
             try await self.stage.change { spec in
                 spec.engine.type = engine
                 if engine == .native { spec.engine.version = spec.engine.nearestNativeVersion }
@@ -85,7 +83,6 @@ extension DrillStep {
         } until: { cluster in
             cluster.status.members.allSatisfy { $0.engine == engine.rawValue }
         }
-        return Course(summary: summary, start: done.start, recovery: done.recovery)
     }
 
     func defragment() async throws -> Course {
@@ -96,7 +93,7 @@ extension DrillStep {
         _ = try await connection.compact(CompactionRequest(revision: revision, physical: true))
         let started = self.clock.now()
         let summary = "The spec enables defragmentation of every member that can free 4 MiB."
-        let done = try await self.disturb(.change, summary) {
+        return try await self.disturb(.change, summary) {
             try await self.stage.change { spec in
                 var rule = DefragmentationSpec()
                 rule.minFragmentation = 1
@@ -107,6 +104,5 @@ extension DrillStep {
             let times = cluster.status.maintenance.lastDefragmentation
             return cluster.status.members.allSatisfy { times[$0.name].map { $0 >= started } ?? false }
         }
-        return Course(summary: summary, start: done.start, recovery: done.recovery)
     }
 }

@@ -64,7 +64,7 @@ struct DrillStep: Sendable {
     func disturb(
         _ kind: DrillMark.Kind, _ text: String, by disturbance: () async throws -> Void,
         until isDone: (EtcdCluster) async -> Bool
-    ) async throws -> (start: Duration, recovery: Duration?) {
+    ) async throws -> Course {
         let start = self.journal.mark(kind, text)
         try await disturbance()
         while self.clients.elapsed - start < self.timeout {
@@ -72,12 +72,12 @@ struct DrillStep: Sendable {
             if cluster.isSettled, await isDone(cluster) {
                 let recovery = self.clients.elapsed - start
                 self.journal.mark(.recovered, "The cluster has recovered: all members are ready.")
-                return (start, recovery)
+                return Course(summary: text, start: start, recovery: recovery)
             }
             try await self.clock.sleep(for: .milliseconds(50))
         }
         self.journal.mark(.note, "The cluster did not recover: \(self.cluster.obstacles).")
-        return (start, nil)
+        return Course(summary: text, start: start, recovery: nil)
     }
 
     func connect(timeout: Duration = .seconds(5)) -> any EtcdConnection {

@@ -19,7 +19,7 @@ extension HostAuthority: Registrar {
     public func security(hosts: [String]) async throws(RuntimeError) -> ServerSecurity {
         let signer = try await self.signer()
         let now = self.clock.now()
-        let path = "\(Self.directory(of: self.keyFile))/join.pem"
+        let path = "\(parentDirectory(of: self.keyFile))/join.pem"
         return try Self.made { () throws(CertificateError) in
             let certificate = try signer.issue(
                 .init(name: "quorate", hosts: hosts, isServer: true, ends: now + Self.agentLifetime), now: now)
@@ -56,9 +56,5 @@ extension HostAuthority: Registrar {
         } catch {
             throw RuntimeError(error.code == .refused ? .refused : .other, error.message)
         }
-    }
-
-    private static func directory(of path: String) -> String {
-        path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
     }
 }

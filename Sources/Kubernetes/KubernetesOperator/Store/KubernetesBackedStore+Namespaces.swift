@@ -5,7 +5,6 @@ internal import KubernetesClient
 internal import Logging
 internal import Resources
 internal import Synchronization
-internal import YAML
 
 /// Lets a watched namespace be deleted although the operator's RoleBinding in it goes first.
 ///

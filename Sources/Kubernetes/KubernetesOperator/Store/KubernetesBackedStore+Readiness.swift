@@ -1,8 +1,6 @@
 internal import APIServer
 internal import Backups
-internal import Domain
 internal import EtcdAPI
-internal import EtcdWire
 internal import KubernetesClient
 internal import Logging
 internal import Platform

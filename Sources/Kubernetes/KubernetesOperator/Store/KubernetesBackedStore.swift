@@ -1,5 +1,4 @@
 internal import APIServer
-internal import ControllerRuntime
 package import EtcdAPI
 internal import EtcdWire
 package import KubernetesClient
