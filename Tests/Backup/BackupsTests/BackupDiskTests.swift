@@ -111,7 +111,7 @@ import Testing
     @Test func anErrorKeepsTheWordsOfTheStore() throws {
         self.bucket.fill("x", Self.bytes(10))
         let file = try self.disk.open("s3://bucket/x", .read)
-        self.bucket.fail(BackupError(.denied, "s3://bucket/x: the key may not read this: AccessDenied"))
+        self.bucket.fail(BackupError(.denied, at: "s3://bucket/x", "the key may not read this: AccessDenied"))
         let error = #expect(throws: DiskError.self) { try file.read(at: 0, count: 1) }
         #expect(error?.description == "s3://bucket/x: read: the key may not read this: AccessDenied")
         #expect(throws: DiskError.self) { try self.disk.stat("s3://bucket/x") }
