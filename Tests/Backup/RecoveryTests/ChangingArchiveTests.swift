@@ -117,6 +117,23 @@ struct ChangingArchiveTests {
         #expect(counts[1...3] == [1, 1, 1])
     }
 
+    @Test("The search for a recent deletion opens earlier segments only to replay them")
+    func recentDeletion() async throws {
+        let disk = SimulatedDisk(seed: 1)
+        let backups = try await Self.backups(on: disk)
+        let opened = Mutex<[String]>([])
+        let observed = ObservedDisk(disk) { access in
+            if case .open(let path) = access { opened.withLock { $0.append(path) } }
+        }
+        var input = HistoryInput([backups.path])
+        input.ignoresKeyLists = true
+        let history = try HistoryReader(input, scratch: "/out", disk: observed)
+        let found = try history.explainedState(at: .beforeDelete("k"))
+        #expect(found.state.revision == 11)
+        let counts = try backups.segments().map { segment in opened.withLock { $0.count { $0 == segment } } }
+        #expect(counts[1...2] == [1, 1])
+    }
+
     @Test("Damage that may hide a later deletion refuses a restore to before the deletion, unless it is allowed")
     func deletionBeforeDamage() async throws {
         let disk = SimulatedDisk(seed: 1)

@@ -167,6 +167,23 @@ struct UndeletionTests {
         #expect(Self.names(early.missing) == ["/o/2"] && Self.names(early.deletedLater) == ["/o/3"])
     }
 
+    @Test("A lease revocation is the last deletion only if the key had that lease", arguments: [false, true], [0, 3, 40])
+    func revokedLease(isLeased: Bool, laterWrites: Int) throws {
+        var history = try History()
+        try history.add(.leaseGrant(LeaseGrantRequest(ttl: 60, id: 5)))
+        try history.put("/o/1")  // 2
+        try history.delete("/o/1")  // 3
+        try history.put("/o/1", lease: isLeased ? 5 : 0)  // 4
+        for _ in 5...40 { try history.put("/other") }
+        try history.add(.leaseRevoke(LeaseRevokeRequest(id: 5)))
+        for _ in 0..<laterWrites { try history.put("/other") }
+        let now = try history.database()
+        let question = Self.question(.beforeDelete("/o/1"))
+        let found = try Undeletion.fromBackups(question, of: now, sources: ["/m"], scratch: "/then", disk: history.disk)
+        let expected: Int64 = isLeased ? 40 : 2
+        #expect(found.revision == expected)
+    }
+
     @Test("Any moment of any history: exactly what is missing, whatever its bytes are")
     func anyMoment() throws {
         for seed in UInt64(1)...20 {

@@ -135,25 +135,32 @@ private struct LogSearch {
     /// The last entry of a part of the WAL that may begin to delete the key. Reading entries costs less than replaying them.
     func lastCandidate(isLeased: Bool, after index: UInt64, before end: UInt64) throws(RecoveryError) -> UInt64? {
         guard let entries = self.part.entries, entries.lowerBound <= index + 1, index < end else { return nil }
-        var last = min(end - 1, entries.upperBound)
-        guard index < last else { return nil }
+        let limit = min(end - 1, entries.upperBound)
+        guard index < limit else { return nil }
         // From the end, in growing pieces: what comes before the candidate is then read only once, by the replay.
-        var count = self.isNeverLeased ? (last - index) / 15 + 1 : last - index
+        var last = limit
+        var count = (limit - index) / 15 + 1
+        let initial = DeletionFilter(keys: self.keys, mayBeLeased: isLeased)
         while index < last {
-            count = min(count, last - index)
-            let filter = DeletionFilter(keys: self.keys, mayBeLeased: isLeased)
-            if let found = try self.lastMatch(of: filter, after: last - count, through: last) { return found }
-            last -= count
+            let start = last - min(count, last - index)
+            // Pieces overlap by one entry, so that the checksum chain is also checked where a piece begins with a segment.
+            let piece = try self.scan(with: initial, after: start, through: last < limit ? last + 1 : limit)
+            if let revoke = piece.unmatchedRevoke, !self.isNeverLeased, index < start {
+                // Any earlier entry may have attached a key to that lease.
+                let earlier = try self.scan(with: initial, after: index, through: start + 1)
+                return earlier.mayBeLeased ? revoke : (piece.candidate ?? earlier.candidate)
+            }
+            if let candidate = piece.candidate { return candidate }
+            last = start
             count += min(count, last - index)
         }
         return nil
     }
 
-    private func lastMatch(
-        of initial: DeletionFilter, after index: UInt64, through last: UInt64
-    ) throws(RecoveryError) -> UInt64? {
+    private func scan(
+        with initial: DeletionFilter, after index: UInt64, through last: UInt64
+    ) throws(RecoveryError) -> DeletionFilter {
         var filter = initial
-        var candidate: UInt64?
         var stream = EntryStream(self.part, after: index)
         stream.prefetches = true
         var interval = ProgressInterval()
@@ -163,9 +170,9 @@ private struct LogSearch {
                 let (done, total) = (Int64(clamping: entry.index - index), Int64(clamping: last - index))
                 self.part.progress?(RecoveryProgress(.reading, stream.file, done: done, total: total, unit: .entries))
             }
-            if filter.matches(entry, isRevisionRecord: self.part.evidence.hasRevisionRecords) { candidate = entry.index }
+            filter.add(entry, isRevisionRecord: self.part.evidence.hasRevisionRecords)
         }
-        return candidate
+        return filter
     }
 
     /// Replays entries onto a copy of the newest database before them. Compactions are applied, so the copy grows no larger
@@ -192,8 +199,18 @@ private struct DeletionFilter {
     let keys: KeyRange
     /// Revoking a lease deletes keys that the entry does not name.
     var mayBeLeased: Bool
+    /// The index of the last entry that matched.
+    var candidate: UInt64?
+    /// The index of the last lease revocation after ``candidate``. It would match if the keys were known to have had a lease.
+    var unmatchedRevoke: UInt64?
 
-    mutating func matches(_ entry: RaftEntry, isRevisionRecord: Bool) -> Bool {
+    mutating func add(_ entry: RaftEntry, isRevisionRecord: Bool) {
+        guard self.matches(entry, isRevisionRecord: isRevisionRecord) else { return }
+        self.candidate = entry.index
+        self.unmatchedRevoke = nil
+    }
+
+    private mutating func matches(_ entry: RaftEntry, isRevisionRecord: Bool) -> Bool {
         if isRevisionRecord {
             let events = try? RevisionRecord(decoding: entry.data).events
             return events?.contains { self.keys.contains($0.kv.key) && KeyChangeKind($0).isDeletion } ?? true
@@ -203,7 +220,9 @@ private struct DeletionFilter {
         case .put(let put): return self.matches(.put(put))
         case .deleteRange(let delete): return self.matches(.deleteRange(delete))
         case .txn(let txn): return self.matches(.txn(txn))
-        case .leaseRevoke: return self.mayBeLeased
+        case .leaseRevoke:
+            if !self.mayBeLeased { self.unmatchedRevoke = entry.index }
+            return self.mayBeLeased
         default: return false
         }
     }
