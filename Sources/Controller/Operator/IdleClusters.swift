@@ -222,7 +222,19 @@ extension StatusResponse {
 extension Decision {
     fileprivate func changesNothing(in old: EtcdClusterStatus) -> Bool {
         self.action == nil && self.requeueAfter >= DecisionBuilder.steadyInterval && self.events.isEmpty
-            && self.snapshots.isEmpty && self.restores.isEmpty && self.status.withoutMeasurements == old.withoutMeasurements
+            && self.snapshots.isEmpty && self.restores.isEmpty && self.status.idleState == old.idleState
+    }
+}
+
+extension EtcdClusterStatus {
+    /// Without measurements, and without the health checks that found no problem. Those go from Unknown to False in the first
+    /// minutes of every cluster, which is no reason to observe it more often.
+    fileprivate var idleState: EtcdClusterStatus {
+        var status = self.withoutMeasurements
+        status.conditions.removeAll { condition in
+            condition.status != .true && TroubleKind.all.contains { $0.type == condition.type }
+        }
+        return status
     }
 }
 

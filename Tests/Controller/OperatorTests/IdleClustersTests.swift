@@ -113,6 +113,15 @@ struct IdleClustersTests {
         #expect(self.idle.record(input, decide(input)) != nil)
     }
 
+    @Test("A cluster stays idle when its health checks finish measuring and report no problem")
+    func healthChecks() {
+        var play = Play()
+        #expect(self.settle(&play))
+        #expect(play.status.conditions[.slowLog]?.reason == "Measuring")
+        for _ in 0..<20 { #expect(self.turn(&play)) }
+        #expect(play.status.conditions[.slowLog]?.reason == "NoFigures")
+    }
+
     @Test("A spec change ends the polling")
     func specChange() {
         var play = Play()
