@@ -80,7 +80,8 @@ package enum Controller {
                 zones: { Zones(disk: disk).rules($0) })
             return APIService(
                 store: StalenessReportingStore(memory.client), clock: clock, metrics: registry,
-                planner: Plans(plans: plans, files: files, archives: everywhere, drills: drills),
+                planner: Plans(
+                    plans: plans, files: files, objects: ObjectReader(memory.client), archives: everywhere, drills: drills),
                 authorities: authorities, undeleter: executor, objects: executor, trends: controller.trends,
                 readiness: { memory.obstacles(to: controller).map(\.detail) },
                 listen: listener.address, security: listener.security, key: listener.key, version: Version.number,
@@ -351,6 +352,7 @@ package enum Controller {
 private struct Plans: PlanProvider {
     let plans: ClusterPlans
     let files: SpecFiles
+    let objects: ObjectReader
     /// Reads by path what is in any backup store.
     let archives: any Disk
     let drills: any DrillService
@@ -361,7 +363,7 @@ private struct Plans: PlanProvider {
     }
 
     func output(ofDrill drill: ResourceIdentity) -> Node? { self.drills.output(of: drill) }
-    func catchUp() async { await self.files.catchUp() }
+    func catchUp() async { await self.files.catchUp(with: self.objects) }
     func refusal(of cluster: ResourceIdentity) async -> String? { await self.files.refusal(of: cluster) }
     func backups(of cluster: EtcdCluster) async throws -> BackupReport {
         try await self.plans.backups(of: cluster, disk: self.archives)

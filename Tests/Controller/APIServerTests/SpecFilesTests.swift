@@ -5,6 +5,7 @@ import EmbeddedStore
 import Operator
 import Platform
 import Resources
+import TestSupport
 import Testing
 
 @testable import APIServer
@@ -247,6 +248,26 @@ struct SharedSpecFilesTests {
         try await machines.lead("c", "")
         try await machines.lead("b", spec("orders", "replicas: 1"))
         #expect(try await replicas() == 7)
+        try await desk.store.close()
+    }
+
+    @Test("A standby controller waits for the leader to read an edit")
+    func standbyWaits() async throws {
+        let machines = try await Machines()
+        let (desk, clock) = (machines.desk, TestClock.skippingSleeps())
+        try await machines.lead("a", spec("orders", "replicas: 1"))
+        let standby = SpecFiles(
+            ["/a"], isRecursive: false, machine: "b", writers: desk.writers, disk: desk.disk, clock: clock, log: desk.log.logger
+        )
+        for replicas in [3, 1] {
+            try desk.put(Array(spec("orders", "replicas: \(replicas)").utf8), to: "/a/c.yaml")
+            let deadline: Duration = clock.uptime() + .seconds(5)
+            await standby.catchUp(with: desk.objects.reader)
+            #expect(clock.uptime() == deadline)
+            await desk.look()
+            await standby.catchUp(with: desk.objects.reader)
+            #expect(clock.uptime() == deadline)
+        }
         try await desk.store.close()
     }
 

@@ -22,7 +22,7 @@ public actor SpecFiles {
     private var told: [ResourceIdentity: String] = [:]
     /// Why what the files say of an object is not followed.
     private var problems: [ResourceIdentity: String] = [:]
-    /// Only the controller that leads reads its files.
+    /// Only the controller that leads applies its files.
     private var isFollowing = false
     private var isReading = false
 
@@ -196,6 +196,20 @@ public actor SpecFiles {
         let deadline = self.clock.uptime() + Self.timeout
         while self.isFollowing, self.isReading || !self.folder.unread().isEmpty, self.clock.uptime() < deadline {
             guard (try? await self.clock.sleep(for: .milliseconds(50))) != nil else { return }
+        }
+    }
+
+    /// Like ``catchUp()``, but a standby controller waits until the leader has read the cluster specs that its own files have.
+    package func catchUp(with objects: ObjectReader) async {
+        guard !self.isFollowing else { return await self.catchUp() }
+        let deadline = self.clock.uptime() + Self.timeout
+        let clusters = self.folder.currentDocuments().filter { $0.identity.kind == EtcdCluster.kind && $0.resource != nil }
+        for (identity, documents) in Dictionary(grouping: clusters, by: \.identity) {
+            while self.clock.uptime() < deadline {
+                let record = try? await objects.get(SpecRecord.self, key: SpecRecord(identity).storeKey)
+                if documents.contains(where: { record?.isLatest($0.statement) == true }) { break }
+                guard (try? await self.clock.sleep(for: .milliseconds(50))) != nil else { return }
+            }
         }
     }
 

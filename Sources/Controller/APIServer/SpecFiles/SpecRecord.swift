@@ -60,6 +60,12 @@ struct SpecRecord: StoredObject, Hashable {
         self.statements.contains { $0.says == says } || self.words.contains { $0.says == says }
     }
 
+    /// Whether this is what a leader most recently applied, read or refused.
+    func isLatest(_ says: SpecStatement) -> Bool {
+        if self.statements.last?.says == says { return true }
+        return self.words.last.map { $0.says == says || $0.refused == says } ?? false
+    }
+
     /// Whether some file has given this order before, whatever its labels.
     func knows(order: SpecStatement) -> Bool {
         self.statements.contains { $0.says.spec == order.spec } || self.words.contains { $0.says?.spec == order.spec }
