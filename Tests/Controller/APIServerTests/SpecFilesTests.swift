@@ -271,6 +271,22 @@ struct SharedSpecFilesTests {
         try await desk.store.close()
     }
 
+    @Test("A first takeover applies a file only if it was edited since the controller started", arguments: [3, 5])
+    func editDuringTakeover(replicas: Int) async throws {
+        let machines = try await Machines()
+        let desk = machines.desk
+        try await machines.lead("a", spec("orders", "replicas: 1"))
+        try desk.put(Array(spec("orders", "replicas: 3").utf8), to: "/b/c.yaml")
+        let standby = SpecFiles(
+            ["/b"], isRecursive: false, machine: "b", writers: desk.writers, disk: desk.disk, clock: desk.clock,
+            log: desk.log.logger)
+        try desk.put(Array(spec("orders", "replicas: \(replicas)").utf8), to: "/b/c.yaml")
+        await standby.readChanges(desk.objects)
+        let expected = replicas == 3 ? 1 : 5
+        #expect(try await desk.cluster()?.spec.replicas == expected)
+        try await desk.store.close()
+    }
+
     @Test("What was done or deleted under one is not done again by another")
     func orders() async throws {
         let machines = try await Machines()

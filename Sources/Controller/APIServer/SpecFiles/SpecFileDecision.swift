@@ -22,6 +22,8 @@ struct SpecFileDecision<Object: AdmittedResource> {
         var mayBePending = false
         /// Set if the writer of the object's file is overdue.
         var writerProblem: SpecFileNote.Problem?
+        /// The object's documents when the controller started.
+        var initialDocuments: [ManifestDocument] = []
     }
 
     enum Action: Hashable {
@@ -97,6 +99,12 @@ struct SpecFileDecision<Object: AdmittedResource> {
 
     private mutating func follow(_ document: ManifestDocument, _ question: Question) {
         let says = document.statement
+        // A first takeover only records the file. Record it as it was at the start, so that an edit since then is applied.
+        if self.record.word(of: question.machine) == nil, !self.record.statements.isEmpty, !self.record.knows(says),
+            let initial = question.initialDocuments.first(where: { $0.file == document.file }), initial.statement != says
+        {
+            _ = self.record.hear(initial.statement, in: document.file, on: question.machine, isNoted: true)
+        }
         let isRefusedAlready = self.record.word(of: question.machine)?.refused == says
         let isOldOrder = Object.isOrder && self.record.knows(order: says)
         var heard = self.record

@@ -13,6 +13,8 @@ public actor SpecFiles {
     private let clock: any WallClock
     private let log: Logger
     private let makeFolder: @Sendable () -> SpecFolder
+    /// The valid documents at this controller's start; empty unless it shares the state store.
+    private let initialDocuments: [ManifestDocument]
     private var folder: SpecFolder
     /// When the objects are compared with the files although no file has changed: they may have been made anew.
     private var nextReview: Duration?
@@ -58,7 +60,9 @@ public actor SpecFiles {
         self.clock = clock
         self.log = log
         self.makeFolder = { SpecFolder(sources, isRecursive: isRecursive, writers: writers, disk: disk, log: log) }
-        self.folder = SpecFolder(sources, isRecursive: isRecursive, writers: writers, disk: disk, log: log)
+        let folder = SpecFolder(sources, isRecursive: isRecursive, writers: writers, disk: disk, log: log)
+        self.initialDocuments = machine.isEmpty ? [] : folder.currentDocuments().filter { $0.resource != nil }
+        self.folder = folder
     }
 
     /// The clusters in spec files and directories, as they would be created. Nothing is applied, and errors are not reported.
@@ -163,6 +167,7 @@ public actor SpecFiles {
             var question = SpecFileDecision<Object>.Question(
                 existing: existing, record: record, documents: documents, machine: self.machine, isNoted: isNoted,
                 now: self.clock.now(), uid: newUID())
+            question.initialDocuments = self.initialDocuments.filter { $0.identity == identity }
             if let file = documents.first?.file ?? SpecFileNote(existing?.metadata.annotations[SpecFileNote.annotation])?.file {
                 question.mayBePending = self.folder.mayBePending(lastSeenIn: file)
                 question.writerProblem = self.folder.writerProblem(of: file)
