@@ -49,6 +49,18 @@ struct OneTimeRequestTests {
         return restore
     }
 
+    @Test("A resumed restore reports the data that it moved aside, and not that of an earlier one of its name")
+    func resumedRestore() {
+        var play = Self.play()
+        play.model.removed.append(RemovedData(path: "/earlier", member: "orders-1", label: "r", movedAt: play.now, bytes: 1))
+        play.now = play.now + .seconds(2)
+        play.requests.restores = [Self.restore(given: play.now)]
+        let hasMoved = play.run { !$0.model.movedAside.isEmpty }
+        play.memory = ClusterMemory()
+        let report = Self.endings(&play)["r"]?.report
+        #expect(hasMoved && report?.movedAside == play.model.movedAside)
+    }
+
     /// Takes turns, and returns what each restore that ended in them ended with.
     private static func endings(_ play: inout Play, turns: Int = 30) -> [String: EtcdRestoreStatus] {
         var endings: [String: EtcdRestoreStatus] = [:]

@@ -233,7 +233,13 @@ extension RestoreRules {
     mutating func continueRestore() -> RuleResult? {
         guard let operation = self.operation, case .restore(var restoration) = operation.change else { return nil }
         if !restoration.discardsMembers, self.holdsOldMembers {
-            restoration.movedAside += self.memory.movedAside.filter { !restoration.movedAside.contains($0) }
+            // A restart loses the result of the last move, but the runtime records its label and its time, in whole seconds.
+            let (label, start) = (restoration.label, operation.startedAt.seconds)
+            let moved = (self.input.observed.removed?.data ?? []).filter { $0.label == label && $0.movedAt.seconds >= start }
+            let listed = moved.filter { self.view[$0.member]?.process == nil }
+            for path in self.memory.movedAside + listed.map(\.path) where !restoration.movedAside.contains(path) {
+                restoration.movedAside.append(path)
+            }
         }
         self.state.movedAside = []
         // The members are looked at once more before they are stopped.
