@@ -82,6 +82,6 @@ extension RecoveryWindow {
         // Rounded up, so that the time as printed is in the window.
         let start = self.earliest.roundedUp
         let revisions = self.byRevision.map { " Earlier writes can be restored by revision, from \($0.revision) on." }
-        return " The recovery window starts at \(start).\(revisions ?? "")"
+        return " The latest continuous recovery window starts at \(start).\(revisions ?? "")"
     }
 }

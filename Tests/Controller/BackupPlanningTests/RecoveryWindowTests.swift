@@ -44,6 +44,7 @@ struct RecoveryWindowTests {
         #expect(window.earliest == start + .seconds(400) && window.latest == input.now && window.byRevision?.time == start)
         #expect(report.stretches.last.map { $0.earliest...$0.latest } == window.earliest...window.latest)
         #expect(report.revisionOnly == [RecoveryWindow(earliest: start + .seconds(300), latest: window.earliest)])
+        #expect(window.summary.contains("The latest continuous recovery window starts at \(window.earliest)."))
 
         let idle = try Self.afterOutage(writes: 0)
         #expect(decide(idle.input).status.backup.recoveryWindow == RecoveryWindow(earliest: idle.start, latest: idle.input.now))
