@@ -7,13 +7,18 @@ public enum Manifests {
         #filePath.split(separator: "/").dropLast(4).reduce(into: "") { $0 += "/\($1)" } + "/manifests"
 
     /// The `CustomResourceDefinition`s of all kinds of `quorate.dev`, by file name.
-    public static func definitions() -> [Node] {
+    public static func definitions() -> [Node] { self.parsedDefinitions }
+
+    private static let parsedDefinitions: [Node] = Manifests.readDefinitions()
+
+    private static func readDefinitions() -> [Node] {
         let root = self.directory
         let names = (try? RealDisk().list(root)) ?? []
         // One definition may stand in several files.
         var seen: Set<String> = []
         return names.sorted().filter { $0.hasSuffix(".yaml") }.flatMap { Self.read("\(root)/\($0)") }
             .filter { $0["kind"]?.string == "CustomResourceDefinition" && seen.insert($0.name).inserted }
+            .map(\.canonical)
     }
 
     /// All documents of one file, such as `install.yaml`.
