@@ -35,13 +35,34 @@ extension Node {
     }
 
     /// With the keys of all mappings in their order: so documents are equal however they were written.
-    var canonical: Node {
+    var canonical: Node { self.reordered() ?? self }
+
+    /// Nil if all keys are in order already. Most are, and rebuilding a CRD's schema is slow in a debug build.
+    private func reordered() -> Node? {
         switch self.value {
-        case .mapping(let mapping):
+        case .mapping(var mapping):
+            var isChanged = false
+            var isSorted = true
+            var previous = ""
+            for entry in mapping.entries {
+                if entry.key < previous { isSorted = false }
+                previous = entry.key
+                guard let value = entry.value.reordered() else { continue }
+                mapping[entry.key] = value
+                isChanged = true
+            }
+            if isSorted { return isChanged ? Node.mapping(mapping) : nil }
             let entries = mapping.entries.sorted { $0.key < $1.key }
-            return .mapping(Mapping(entries.map { ($0.key, $0.value.canonical) }))
-        case .sequence(let elements): return .sequence(elements.map(\.canonical))
-        default: return self
+            return Node.mapping(Mapping(entries.map { ($0.key, $0.value) }))
+        case .sequence(var elements):
+            var isChanged = false
+            for index in 0..<elements.count {
+                guard let element = elements[index].reordered() else { continue }
+                elements[index] = element
+                isChanged = true
+            }
+            return isChanged ? Node.sequence(elements) : nil
+        default: return nil
         }
     }
 
