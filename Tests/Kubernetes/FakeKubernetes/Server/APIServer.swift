@@ -11,6 +11,8 @@ struct APIServer {
     let isOld: Bool
     /// Those that are built in, and those that definitions make.
     private(set) var kinds: [ServedKind]
+    /// The resource versions of the CRDs from which ``kinds`` was built.
+    private var definitionVersions: [String] = []
     /// Of the objects that somebody wrote through the API.
     var owners: [ObjectKey: FieldOwners] = [:]
     /// What lists still have to tell, by their `continue`.
@@ -29,9 +31,12 @@ struct APIServer {
         self.kinds = ServedKind.builtIn(isOld: isOld)
     }
 
-    /// Reads the definitions again.
+    /// Reads the definitions again if they have changed.
     mutating func learnKinds() {
         let definitions = self.table.all(ServedKind.definitions)
+        let versions: [String] = definitions.map { $0.object.resourceVersion ?? "" }
+        guard versions != self.definitionVersions else { return }
+        self.definitionVersions = versions
         self.kinds = ServedKind.builtIn(isOld: self.isOld) + definitions.flatMap { ServedKind.defined(by: $0.object) }
     }
 
