@@ -1,4 +1,5 @@
 internal import Platform
+internal import Synchronization
 internal import YAML
 
 /// Reads a value by its schema: drops unknown fields, fills in defaults, and notes each fault.
@@ -72,13 +73,24 @@ struct SchemaReader {
         }
         guard let text = value.string else { return }
         self.checkSize(text.unicodeScalars.count, limit("minLength"), limit("maxLength"), path)
-        if let pattern = schema.node["pattern"]?.string, (try? Regex(pattern))?.firstMatchExists(in: text) == false {
+        if let pattern = schema.node["pattern"]?.string, Self.violates(pattern, text) {
             self.fault("FieldValueInvalid", path, "Invalid value: \"\(text)\": should match '\(pattern)'")
         }
         if !Self.hasFormat(text, schema.node["format"]?.string) {
             self.fault(
                 "FieldValueTypeInvalid", path, "Invalid value: \"\(text)\": is no \(schema.node["format"]?.string ?? "")")
         }
+    }
+
+    /// Results by pattern and text. Every update validates the same values again, and compiling a pattern is slow.
+    private static let violations = Mutex<[[String]: Bool]>([:])
+
+    private static func violates(_ pattern: String, _ text: String) -> Bool {
+        let key = [pattern, text]
+        if let known = Self.violations.withLock({ $0[key] }) { return known }
+        let isViolated = (try? Regex(pattern))?.firstMatchExists(in: text) == false
+        Self.violations.withLock { $0[key] = isViolated }
+        return isViolated
     }
 
     private static func hasFormat(_ text: String, _ format: String?) -> Bool {
