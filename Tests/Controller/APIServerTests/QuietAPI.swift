@@ -28,7 +28,7 @@ struct QuietAPI: Sendable {
     static let json = "application/json-patch+json"
 
     static func run(_ body: (QuietAPI) async throws -> Void) async throws {
-        let store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 1))
+        let store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 1), configuration: .small)
         let api = API(
             store: store, clock: SystemClock(), metrics: MetricsRegistry(), planner: EchoPlanner(), readiness: { [] },
             version: "0", logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })

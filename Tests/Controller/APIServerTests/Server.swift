@@ -55,7 +55,7 @@ struct Server: Sendable {
         connections: Int? = nil, disk: SimulatedDisk = SimulatedDisk(seed: 2),
         _ body: @escaping @Sendable (Server) async throws -> Value
     ) async throws -> Value {
-        let store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 1))
+        let store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 1), configuration: .small)
         let (addresses, source) = AsyncStream.makeStream(of: ListenAddress.self)
         let (metrics, unready) = (MetricsRegistry(), Mutable<[String]>([]))
         var console = APIService(

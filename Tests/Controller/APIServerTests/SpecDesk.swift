@@ -25,7 +25,7 @@ final class SpecDesk {
     let writers = FakeWriters()
 
     init(_ sources: [String] = ["/specs"]) async throws {
-        self.store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 2))
+        self.store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 2), configuration: .small)
         self.client = FaultyStore(self.store)
         self.objects = ObjectStore(self.client)
         try self.disk.makeDirectory("/specs")

@@ -38,7 +38,7 @@ final class KubernetesDesk {
         self.policy = policy
         self.server = FakeKubernetes(clock: self.clock)
         self.server.install(Manifests.definitions())
-        self.store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 1))
+        self.store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 1), configuration: .small)
         self.client = FaultyStore(self.store)
         self.pushed = Self.push(self.client, to: self.server, self.policy, self.clock, self.log)
         try await self.pushed.load()
@@ -56,7 +56,7 @@ final class KubernetesDesk {
     /// The pod is lost with its store, and another one begins.
     func restart(selected: Set<String> = [], reconnects: Bool = true, mounts: Mounts? = nil) async throws {
         if reconnects { self.server.reconnect() }
-        self.store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 2))
+        self.store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 2), configuration: .small)
         self.client = FaultyStore(self.store)
         self.pushed = Self.push(
             self.client, to: self.server, self.policy, self.clock, self.log, selected: selected, mounts: mounts)
