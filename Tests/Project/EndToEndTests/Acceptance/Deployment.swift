@@ -4,6 +4,8 @@ internal import Resources
 protocol Deployment: AnyObject {
     /// The command that reaches the controller, for ``Workspace/run(_:exitCode:)``.
     var cli: [String] { get }
+    /// Nil if waits poll through ``cli``.
+    var controllerAPI: ControllerAPI? { get }
     /// The command whose `apply -f` submits a manifest.
     var applier: [String] { get }
     /// The value of `spec.runtime`.
@@ -29,6 +31,7 @@ protocol Deployment: AnyObject {
 }
 
 extension Deployment {
+    var controllerAPI: ControllerAPI? { nil }
     var applier: [String] { self.cli }
     var tlsSpec: String { "{}" }
 

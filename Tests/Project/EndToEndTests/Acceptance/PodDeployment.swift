@@ -28,6 +28,13 @@ final class PodDeployment: Deployment {
     /// This process cannot resolve the names of pods.
     var tlsSpec: String { "{ipAddresses: \(Self.slots.map(self.machines.address))}" }
 
+    var controllerAPI: ControllerAPI? {
+        guard let secret = self.cluster?.api.object(.secret, "quorate-system", "quorate-console"),
+            let encoded = secret["data"]?["key"]?.string, let key = Base64.decode(encoded.utf8)
+        else { return nil }
+        return ControllerAPI(url: "http://\(self.machines.address(of: "c")):7300", key: String(decoding: key, as: UTF8.self))
+    }
+
     func start() async throws {
         let pods = try ProcessPods(on: self.machines, Self.slots, in: self.workspace.site)
         let api = FakeKubernetes(

@@ -12,6 +12,7 @@ final class ProcessDeployment: Deployment {
     }
 
     var cli: [String] { self.workspace.localCLI }
+    var controllerAPI: ControllerAPI? { ControllerAPI.local(self.workspace.socket) }
     var runtimeSpec: String { "{process: {}}" }
 
     func start() throws { try self.startController() }

@@ -20,8 +20,8 @@ extension Story {
         }
         var isDestroyed = false
         defer { if !isDestroyed { destroySecond() } }
-        let first = StorySite(workspace: self.workspace, cli: self.deployment.cli)
-        let second = StorySite(workspace: self.workspace, cli: ["QUORATE_SERVER=\(socket)", "quorate"])
+        let first = StorySite(workspace: self.workspace, cli: self.deployment.cli, api: .local(self.workspace.socket))
+        let second = StorySite(workspace: self.workspace, cli: ["QUORATE_SERVER=\(socket)", "quorate"], api: .local(socket))
         _ = try await poll(every: Self.interval, "the second controller responds") { try? await second.run("get", "ec") }
 
         // Both sites get the same manifest, with the stores exchanged. The second has one member and no copies.
@@ -42,7 +42,9 @@ extension Story {
 
         let write = try await self.clients.nextWrite()
         _ = try await poll(every: Self.interval, "the standby reports a point after the write") {
-            try await first.cluster().status.standby?.sourceTime.flatMap { $0 > write.acknowledgedAt + .seconds(1) ? $0 : nil }
+            try await first.api.cluster().status.standby?.sourceTime.flatMap {
+                $0 > write.acknowledgedAt + .seconds(1) ? $0 : nil
+            }
         }
         destroySecond()
         isDestroyed = true
@@ -89,6 +91,7 @@ extension Story {
 private struct StorySite: Sendable {
     let workspace: Workspace
     let cli: [String]
+    let api: ControllerAPI
 
     @discardableResult
     func run(_ arguments: String..., exitCode: Int32 = 0) async throws -> String {
@@ -113,10 +116,15 @@ private struct StorySite: Sendable {
     /// As `kubectl wait --for=condition=TYPE` does.
     @discardableResult
     func wait(for type: String) async throws -> EtcdCluster {
-        try await poll(within: Story.timeout, every: Story.interval, "\(self.cli[0]) has the condition \(type)") {
-            let cluster = try await self.cluster()
+        func isMet(_ cluster: EtcdCluster) -> Bool {
             let condition = cluster.condition(type)
-            return condition?.status == .true && condition?.observedGeneration == cluster.metadata.generation ? cluster : nil
+            return condition?.status == .true && condition?.observedGeneration == cluster.metadata.generation
+        }
+        let what = "\(self.cli[0]) has the condition \(type)"
+        return try await poll(within: Story.timeout, every: Story.interval, what) { () async throws -> EtcdCluster? in
+            guard isMet(try await self.api.cluster()) else { return nil }
+            let cluster = try await self.cluster()
+            return isMet(cluster) ? cluster : nil
         }
     }
 }

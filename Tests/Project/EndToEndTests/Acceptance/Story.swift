@@ -157,8 +157,9 @@ final class Story {
 
     @discardableResult
     func wait(until what: String, _ condition: (EtcdCluster) -> Bool) async throws -> EtcdCluster {
-        // Each attempt starts a process, and most waits take several seconds.
-        try await poll(within: Self.timeout, every: Self.interval * 2, what) {
+        try await poll(within: Self.timeout, every: Self.interval * 2, what) { () async throws -> EtcdCluster? in
+            // Most waits take several seconds, so the CLI is started only to confirm what the API reports.
+            if let current = try await self.deployment.controllerAPI?.cluster(), !condition(current) { return nil }
             let cluster = try await self.cluster()
             return condition(cluster) ? cluster : nil
         }
