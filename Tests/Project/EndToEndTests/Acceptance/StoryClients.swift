@@ -96,6 +96,7 @@ final class StoryClients: Sendable {
 
     /// Runs until the task is cancelled.
     func runWriter() async {
+        var nextRefresh = ContinuousClock.now
         while !Task.isCancelled {
             do {
                 try await self.write(timeout: .seconds(3))
@@ -103,7 +104,10 @@ final class StoryClients: Sendable {
             } catch {
                 self.route.withLock { $0.failures += 1 }
                 try? await Task.sleep(for: Story.interval)
+                // Resolving may start a process, and an outage lasts for many attempts.
+                guard ContinuousClock.now >= nextRefresh else { continue }
                 await self.refreshEndpoints()
+                nextRefresh = ContinuousClock.now + Duration.seconds(1)
             }
         }
     }
