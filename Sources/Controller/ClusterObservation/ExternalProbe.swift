@@ -38,7 +38,7 @@ package struct ExternalProbe: Sendable {
             external.otherClusters[probe.name] = probe.status?.header.clusterID
         }
         probes = probes.map { $0.checked(against: clusterID) }
-        external.failure = probes.first { $0.failure != nil }.map { "\($0.name): \($0.failure ?? "")" }
+        external.failure = probes.first { $0.failure != nil }.map { $0.message($0.failure ?? "") }
         if external.failure == nil, probes.allSatisfy({ $0.status?.isLearner == true }) {
             external.failure = "only learners respond, and they serve no linearizable reads: add a voting member's endpoint"
         }
@@ -132,7 +132,7 @@ package struct ExternalProbe: Sendable {
             external.isCompactedByKubernetes = !read.kvs.isEmpty
             external.failure = nil
         } catch {
-            external.failure = "\(member.name): \(error)"
+            external.failure = member.message(error.description)
             observed.userRefusal = error.needsUser ? error.description : nil
             return
         }
@@ -222,6 +222,9 @@ package struct ExternalProbe: Sendable {
 }
 
 extension MemberProbe {
+    /// Names the endpoint once: connection errors begin with it, and etcd's errors do not.
+    fileprivate func message(_ failure: String) -> String { "\(self.name): \(failure.trimmingPrefix("\(self.name): "))" }
+
     /// Turns the response of another cluster into a failure.
     fileprivate func checked(against clusterID: UInt64?) -> MemberProbe {
         guard let id = self.status?.header.clusterID, id != clusterID else { return self }

@@ -55,6 +55,15 @@ extension EndToEnd {
             }
         }
 
+        @Test("diagnose does not repeat an unreachable endpoint")
+        func unreachableEndpoint() async throws {
+            let directory = try TemporaryDirectory()
+            defer { withExtendedLifetime(directory) {} }
+            let url = "unix://\(directory.path)/etcd.sock"
+            let result = try await Quorate.run(["diagnose", "--endpoints", url, "-o", "json"], in: directory.path)
+            #expect(result.text.contains("etcd.sock: ") && !result.text.contains("etcd.sock: unix"), "\(result.text)")
+        }
+
         /// The revision at which the present leader was elected.
         private static func term(_ stage: Stage, at url: String) async throws -> Int64? {
             let request = RangeRequest(key: Array(ObjectKey.election.utf8))
