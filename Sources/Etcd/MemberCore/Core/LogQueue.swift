@@ -22,6 +22,8 @@ struct LogQueue {
     private(set) var recordedSnapshot: UInt64
     /// How many of the pending writes record a leader's snapshot.
     private var receivedSnapshots = 0
+    /// The last acknowledgement of entries that was queued.
+    private var acknowledged: (term: UInt64, index: UInt64) = (0, 0)
 
     init(hardState: HardState, snapshot: UInt64) {
         self.hardState = hardState
@@ -38,6 +40,8 @@ struct LogQueue {
 
     /// - Returns: The write with its number, for the ``LogWriter``.
     mutating func add(_ write: consuming LogWrite, responses: [RaftMessage], at uptime: Duration) -> LogWrite {
+        let responses = self.isCommitNotice(write, responses) ? [] : responses
+        if let last = responses.last(where: \.isAcknowledgement) { self.acknowledged = (last.term, last.index) }
         self.lastNumber += 1
         write.number = self.lastNumber
         write.isAwaited = !responses.isEmpty || write.snapshot != nil
@@ -52,6 +56,17 @@ struct LogQueue {
         return numbered
     }
 
+    /// Whether the write only advances the commit index, and its responses only repeat the last acknowledgement.
+    ///
+    /// After a follower has acknowledged entry 7, the leader sends it an empty append with commit index 7. Acknowledging 7 again
+    /// tells the leader nothing, and would be a quarter of a single client's Raft messages. If the first acknowledgement was
+    /// lost, the leader repeats the append after each heartbeat. That no longer advances the commit index, so it gets a response.
+    private func isCommitNotice(_ write: LogWrite, _ responses: [RaftMessage]) -> Bool {
+        guard !write.hasData, let state = write.hardState, state.commit > self.hardState.commit else { return false }
+        guard (state.term, state.vote) == (self.hardState.term, self.hardState.vote) else { return false }
+        return responses.allSatisfy { $0.isAcknowledgement && ($0.term, $0.index) == self.acknowledged }
+    }
+
     /// For a planted bug.
     mutating func skipSyncs() { self.durableNumber = self.lastNumber }
 
@@ -64,4 +79,8 @@ struct LogQueue {
         case nil: break
         }
     }
+}
+
+extension RaftMessage {
+    fileprivate var isAcknowledgement: Bool { self.kind == .appendResponse && !self.reject }
 }

@@ -13,6 +13,7 @@ internal import Store
 /// - Vote request: the candidate's term, its vote, and the log that the request describes.
 /// - Vote and pre-vote response, also a refusal: the term, the vote and the log.
 /// - Append response, also a refusal or the response to a snapshot: the term, and the entries or the installed snapshot.
+///   ``LogQueue`` drops one that only repeats an acknowledgement for a new commit index.
 /// - Append, heartbeat, snapshot, `timeoutNow`, read index response: the leader's term and vote, which were durable before it
 ///   asked for votes. The entries of an append need not be: the leader counts itself towards a quorum only when they are.
 /// - Pre-vote request: nothing. It changes no state, and the election that follows waits.
