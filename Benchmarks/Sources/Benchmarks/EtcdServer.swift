@@ -11,6 +11,12 @@ final class EtcdServer {
         case etcd, quorate
     }
 
+    /// What else the TLS port that receives the load serves.
+    enum TLS: String {
+        case sharedPort = "TLS, gRPC and HTTP on one port"
+        case grpcPort = "TLS, HTTP on a separate port"
+    }
+
     let engine: Engine
     private let directory: String
     private let program: String
@@ -22,8 +28,8 @@ final class EtcdServer {
     private var ports: [Int]
     /// The port of the member that led when the cluster was up: the load goes there.
     private(set) var port: Int
-    /// Whether the load goes over TLS. Everything else goes in clear text.
-    private let isSecure: Bool
+    /// Nil if the load is in plaintext, as all other traffic is.
+    private let tls: TLS?
 
     /// The initial rule for the syncs of every member; nil if they are not intercepted.
     private let syncRule: SyncDelay.Rule?
@@ -39,7 +45,7 @@ final class EtcdServer {
     var dataDirectory: String { self.directory + "/data" }
 
     init(
-        _ settings: Settings, engine: Engine = .etcd, members: Int = 1, isSecure: Bool = false, options: [String] = [],
+        _ settings: Settings, engine: Engine = .etcd, members: Int = 1, tls: TLS? = nil, options: [String] = [],
         syncDelay: SyncDelay.Rule? = nil
     ) async throws {
         let directory = settings.directory + "/" + engine.rawValue
@@ -51,7 +57,7 @@ final class EtcdServer {
         self.options = options
         self.syncRule = syncDelay
         self.directory = directory
-        self.isSecure = isSecure
+        self.tls = tls
         self.program = try engine == .etcd ? settings.etcd + "/etcd" : settings.quorate()
         self.connection = self.connector.connect(to: self.ports.map { "http://127.0.0.1:\($0)" }, timeout: .seconds(5))
         self.port = self.ports[0]
@@ -66,13 +72,13 @@ final class EtcdServer {
 
     /// Ours and etcd's, beside each other on one disk.
     static func both(
-        _ settings: Settings, members: Int = 1, isSecure: Bool = false, syncDelay: SyncDelay.Rule? = nil
+        _ settings: Settings, members: Int = 1, tls: TLS? = nil, syncDelay: SyncDelay.Rule? = nil
     ) async throws -> [EtcdServer] {
         var servers: [EtcdServer] = []
         for engine in Engine.allCases {
             servers.append(
                 try await EtcdServer(
-                    settings, engine: engine, members: members, isSecure: isSecure, options: [self.quota], syncDelay: syncDelay)
+                    settings, engine: engine, members: members, tls: tls, options: [self.quota], syncDelay: syncDelay)
             )
         }
         return servers
@@ -82,14 +88,17 @@ final class EtcdServer {
         let port = self.ports[number]
         let cluster = self.ports.enumerated().map { "m\($0.offset)=http://127.0.0.1:\($0.element + 1)" }
         let (client, peer) = ("http://127.0.0.1:\(port)", "http://127.0.0.1:\(port + 1)")
-        let secure = self.isSecure ? ",https://127.0.0.1:\(port + Self.secureOffset)" : ""
-        var arguments = (self.engine == .etcd ? [] : ["member"]) + (self.isSecure ? ["--auto-tls"] : [])
+        let secure = self.tls != nil ? ",https://127.0.0.1:\(port + Self.secureOffset)" : ""
+        var arguments = (self.engine == .etcd ? [] : ["member"]) + (self.tls != nil ? ["--auto-tls"] : [])
         arguments += [
             "--name=m\(number)", "--data-dir=\(self.directory)/data\(number == 0 ? "" : String(number))",
             "--listen-client-urls=\(client)\(secure)", "--advertise-client-urls=\(client)", "--listen-peer-urls=\(peer)",
             "--initial-advertise-peer-urls=\(peer)", "--initial-cluster=\(cluster.joined(separator: ","))",
             "--initial-cluster-state=\(state)", "--log-level=error",
         ]
+        if self.tls == .grpcPort {
+            arguments.append("--listen-client-http-urls=http://127.0.0.1:\(port + Self.secureOffset + 1)")
+        }
         let process = Process()
         process.executableURL = URL(fileURLWithPath: self.program)
         process.arguments = arguments + self.options
@@ -251,7 +260,7 @@ final class EtcdServer {
 
     /// Sends one request over and over; see ``H2Load/run(_:body:server:connections:streams:seconds:log:)``.
     func load(_ method: String, body: String, connections: Int, streams: Int, seconds: Double) throws -> Load {
-        let server = self.isSecure ? "https://127.0.0.1:\(self.port + Self.secureOffset)" : "http://127.0.0.1:\(self.port)"
+        let server = self.tls != nil ? "https://127.0.0.1:\(self.port + Self.secureOffset)" : "http://127.0.0.1:\(self.port)"
         return try H2Load.run(
             method, body: body, server: server, connections: connections, streams: streams, seconds: seconds,
             log: self.directory + "/h2load.log")

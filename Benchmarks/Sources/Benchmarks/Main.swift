@@ -100,10 +100,9 @@ struct Failure: Error, CustomStringConvertible {
 let all: [any Benchmark.Type] = [
     PutBenchmark.self, WatchBenchmark.self, CreateBenchmark.self, ResyncBenchmark.self, SnapshotBenchmark.self,
     ReplayBenchmark.self, BoltBenchmark.self, ArchiveBenchmark.self, ServeBenchmark.self, ServeSecureBenchmark.self,
-    ServeThreeBenchmark.self, ListBenchmark.self, FanoutBenchmark.self, OneBenchmark.self, GrowthBenchmark.self,
-    ResumeBenchmark.self, CeilingBenchmark.self, MillionBenchmark.self, KubernetesBenchmark.self, SlowDatabaseBenchmark.self,
-    TxnRangesBenchmark.self,
-    IdleBenchmark.self,
+    ServeSecureGRPCBenchmark.self, ServeThreeBenchmark.self, ListBenchmark.self, FanoutBenchmark.self, OneBenchmark.self,
+    GrowthBenchmark.self, ResumeBenchmark.self, CeilingBenchmark.self, MillionBenchmark.self, KubernetesBenchmark.self,
+    SlowDatabaseBenchmark.self, TxnRangesBenchmark.self, IdleBenchmark.self,
 ]
 
 @main

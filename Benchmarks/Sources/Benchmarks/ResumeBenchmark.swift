@@ -16,35 +16,38 @@ enum ResumeBenchmark: Benchmark {
                 },
             notes: [
                 "Medians of \(settings.rounds) rounds in turns, until the last event has arrived. Every change has one watch.",
-                "Meanwhile a read and a put are due every 5 ms, and are timed from then. CPU time includes them.",
+                "Meanwhile one client reads and one puts. CPU time includes them.",
+                "Fixed rate: a request is due every 5 ms, and is timed from then. Waiting: each follows the previous response.",
             ])
+        let methods: [(name: String, interval: Duration?)] = [("fixed rate", .milliseconds(5)), ("waiting", nil)]
         for (watches, changes) in [(500, 10_000), (5000, 100_000)] {
-            let title = "\(watches) watches, \(changes) changes"
-            guard settings.selects(title) else { continue }
-            let servers = try await EtcdServer.both(settings)
-            for server in servers { try await server.fill(keys: changes, value: 100) }
-            var rounds: [[[Double]]] = servers.map { _ in [] }
-            for _ in 0..<settings.rounds {
-                for (index, server) in servers.enumerated() { rounds[index].append(try self.resume(watches, changes, server)) }
+            for (method, interval) in methods {
+                let title = "\(watches) watches, \(changes) changes, \(method)"
+                guard settings.selects(title) else { continue }
+                let servers = try await EtcdServer.both(settings)
+                for server in servers { try await server.fill(keys: changes, value: 100) }
+                let rounds = try (0..<settings.rounds).map { _ in
+                    try servers.map { try self.resume(watches, changes, $0, interval: interval) }
+                }
+                let medians = servers.indices.flatMap { server in
+                    columns.indices.map { column in rounds.map { $0[server][column] }.median }
+                }
+                table.add([title] + medians.map { $0.formatted(2) })
+                for server in servers { await server.stop() }
             }
-            table.add(
-                [title]
-                    + rounds.flatMap { rounds in columns.indices.map { column in rounds.map { $0[column] }.median.formatted(2) }
-                    })
-            for server in servers { await server.stop() }
         }
         return table
     }
 
     /// - Returns: The values of the table's columns.
-    private static func resume(_ watches: Int, _ changes: Int, _ server: EtcdServer) throws -> [Double] {
+    private static func resume(_ watches: Int, _ changes: Int, _ server: EtcdServer, interval: Duration?) throws -> [Double] {
         let keys = changes / watches
         let requests = (0..<watches).map {
             WatchCreateRequest(key: EtcdServer.key($0 * keys), rangeEnd: EtcdServer.key(($0 + 1) * keys), startRevision: 2)
         }
         let probes = [
-            Callers(1, port: server.port, "KV/Range", RangeRequest(key: PutRequest.small.key), interval: .milliseconds(5)),
-            Callers(1, port: server.port, "KV/Put", PutRequest.small, interval: .milliseconds(5)),
+            Callers(1, port: server.port, "KV/Range", RangeRequest(key: PutRequest.small.key), interval: interval),
+            Callers(1, port: server.port, "KV/Put", PutRequest.small, interval: interval),
         ]
         let (reader, cpu, start) = (WatchReader(), server.cpuSeconds, ContinuousClock.now)
         let share = watches / self.connections

@@ -11,13 +11,26 @@ enum ServeBenchmark: Benchmark {
     }
 }
 
-/// One member that serves over TLS.
+/// One member that serves gRPC and HTTP on one TLS port, as by default. etcd then passes gRPC through Go's slower `net/http`.
 enum ServeSecureBenchmark: Benchmark {
     static let name = "serve-tls"
 
     static func run(_ settings: Settings) async throws -> Table {
+        try await self.run(settings, tls: .sharedPort)
+    }
+
+    fileprivate static func run(_ settings: Settings, tls: EtcdServer.TLS) async throws -> Table {
         let (puts, ranges) = ([(1, 1), (64, 1), (50, 20)], [(1, 1), (50, 20)])
-        return try await ServeComparison.run(settings, members: 1, isSecure: true, puts: puts, ranges: ranges)
+        return try await ServeComparison.run(settings, members: 1, tls: tls, puts: puts, ranges: ranges)
+    }
+}
+
+/// One member that serves only gRPC on its TLS port, which is etcd's faster configuration.
+enum ServeSecureGRPCBenchmark: Benchmark {
+    static let name = "serve-tls-grpc"
+
+    static func run(_ settings: Settings) async throws -> Table {
+        try await ServeSecureBenchmark.run(settings, tls: .grpcPort)
     }
 }
 
@@ -36,11 +49,12 @@ private enum ServeComparison {
     typealias InFlight = (connections: Int, streams: Int)
 
     static func run(
-        _ settings: Settings, members: Int, isSecure: Bool = false, puts: [InFlight], ranges: [InFlight]
+        _ settings: Settings, members: Int, tls: EtcdServer.TLS? = nil, puts: [InFlight], ranges: [InFlight]
     ) async throws -> Table {
-        let servers = try await EtcdServer.both(settings, members: members, isSecure: isSecure)
+        let servers = try await EtcdServer.both(settings, members: members, tls: tls)
+        let transport = tls.map { ", \($0.rawValue)" } ?? ""
         var table = Table(
-            title: "\(members == 1 ? "One member" : "\(members) members")\(isSecure ? ", TLS" : ""), 256-byte values, durable",
+            title: "\(members == 1 ? "One member" : "\(members) members")\(transport), 256-byte values, durable",
             columns: Comparison.columns(settings), notes: ["Connections x streams in flight."] + Comparison.notes(settings))
         for (connections, streams) in puts {
             let row = try await Comparison.row("put \(connections) x \(streams)", servers, settings) {
