@@ -217,6 +217,12 @@ final class CoreCluster {
 
     func step() throws {
         self.uptime += Self.heartbeat
+        _ = try self.exchangeMessages()
+    }
+
+    /// A step in which no time passes, so that the leader sends no heartbeat.
+    /// - Returns: The messages that were due, including those that were lost.
+    func exchangeMessages() throws -> [RaftMessage] {
         for number in self.machines.indices { self.listen(number) }
         for number in self.machines.indices {
             let machine = self.machines[number]
@@ -240,6 +246,7 @@ final class CoreCluster {
         for (_, from, message) in due {
             if let to = self.connected(from, message.to) { self.machines[to].events.append(.message(message)) }
         }
+        return due.map { $0.message }
     }
 
     /// Commits a member's database, and makes it durable.
