@@ -113,11 +113,13 @@ def aged(environment: Environment, segments: int, snapshots: int) -> AgedResults
     lags: list[float] = []
     with environment.measure_controller("retention of a day's segments") as cost:
         environment.apply(archive={}, retention={"keepLast": snapshots - -(-snapshots // (DAYS + 1))})
+        wait_for("the grace period", lambda: environment.cluster()["status"]["backup"].get("pendingRemovals"))
+        environment.run(environment.program, "backups", CLUSTER, "--apply-retention", "--approve")
         deadline = time.monotonic() + 600
         while not lags or oldest in environment.bucket.index:
             lags.append(environment.lag())
             if time.monotonic() > deadline:
-                raise BenchmarkError(f"retention did not remove {oldest} after {cost}")
+                raise BenchmarkError(f"retention did not remove {oldest} within ten minutes")
     return AgedResults(first_upload, backups, max(lags), archiver)
 
 
