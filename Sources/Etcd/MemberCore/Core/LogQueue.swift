@@ -59,8 +59,8 @@ struct LogQueue {
     /// Whether the write only advances the commit index, and its responses only repeat the last acknowledgement.
     ///
     /// After a follower has acknowledged entry 7, the leader sends it an empty append with commit index 7. Acknowledging 7 again
-    /// tells the leader nothing, and would be a quarter of a single client's Raft messages. If the first acknowledgement was
-    /// lost, the leader repeats the append after each heartbeat. That no longer advances the commit index, so it gets a response.
+    /// would be a quarter of a single client's Raft messages. A leader that missed the first acknowledgement, or is probing,
+    /// repeats the append after each heartbeat. That no longer advances the commit index, so it gets a response.
     private func isCommitNotice(_ write: LogWrite, _ responses: [RaftMessage]) -> Bool {
         guard !write.hasData, let state = write.hardState, state.commit > self.hardState.commit else { return false }
         guard (state.term, state.vote) == (self.hardState.term, self.hardState.vote) else { return false }
