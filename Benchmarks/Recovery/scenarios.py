@@ -111,7 +111,7 @@ def aged(environment: Environment, segments: int, snapshots: int) -> AgedResults
     # The oldest snapshots all hold the state of the first day. Without them, that day's segments are not needed.
     (oldest,) = [key for key in environment.bucket.keys if f"/{segments // DAYS - 1:016x}-" in key and key.endswith(".wal")]
     lags: list[float] = []
-    with environment.measure_controller("retention of a day's segments") as cost:
+    with environment.measure_controller("retention of a day's segments"):
         environment.apply(archive={}, retention={"keepLast": snapshots - -(-snapshots // (DAYS + 1))})
         wait_for("the grace period", lambda: environment.cluster()["status"]["backup"].get("pendingRemovals"))
         environment.run(environment.program, "backups", CLUSTER, "--apply-retention", "--approve")
