@@ -93,10 +93,16 @@ package struct Context: Sendable {
         }
         if end.status.lastRestore != start.status.lastRestore {
             let events = try await self.client.events(kind: EtcdCluster.kind, name: name)
-            let details = events.last { $0.reason == "RecoverySucceeded" }?.message ?? "For details:  quorate describe \(name)"
+            let details =
+                Self.lastRecovery(in: events, uid: end.metadata.uid)?.message ?? "For details:  quorate describe \(name)"
             self.print("\(start.reference) was restored from its backups. \(details)")
         }
         self.print("\(start.reference) is ready")
+    }
+
+    /// The event of a cluster's newest restore. Events are not listed by time, and outlive a deleted cluster.
+    static func lastRecovery(in events: [Event], uid: String) -> Event? {
+        events.filter { $0.reason == "RecoverySucceeded" && $0.uid == uid }.max { $0.lastSeen < $1.lastSeen }
     }
 }
 
