@@ -42,6 +42,13 @@ extension Format where Value == String {
                     let name = quoted(String(text.prefix { $0 != "/" }))
                     reading.warn(
                         node.mark, "\(node.shown): \(name) is not expanded, and is used as a name; write an absolute path")
+                } else if [text.unicodeScalars.first, text.unicodeScalars.last].contains(where: {
+                    $0?.properties.isWhitespace == true || $0?.properties.isDefaultIgnorableCodePoint == true
+                }) {
+                    reading.warn(
+                        node.mark,
+                        "\(node.shown): starts or ends with an invisible character, such as a non-breaking space, "
+                            + "which becomes part of the name; retype the value")
                 }
                 return text
             }, write: plain.write)

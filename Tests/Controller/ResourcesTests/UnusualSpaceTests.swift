@@ -23,6 +23,21 @@ struct UnusualSpaceTests {
         #expect(self.messages(spec).contains { $0.contains(hint) })
     }
 
+    @Test(
+        "One at either end of a path gets a warning",
+        arguments: [("\u{A0}/backups", true), ("/backups\u{A0}", true), ("\u{200B}/backups", true), ("/my backups", false)])
+    func path(value: String, warns: Bool) {
+        let text = """
+            apiVersion: quorate.dev/v1alpha1
+            kind: EtcdCluster
+            metadata: {name: a}
+            spec: {backup: {store: {directory: {path: \(value)}}}}
+            """
+        let reading = Manifest.read(Array(text.utf8), file: "a.yaml", skipsForeign: false)
+        #expect(reading.errors.isEmpty)
+        #expect(reading.warnings.contains { $0.message.contains("invisible character") } == warns)
+    }
+
     @Test("One in a comment is neither refused nor blamed")
     func comment() {
         #expect(self.messages("  replicas: 3 # a~b").isEmpty)
