@@ -1,0 +1,72 @@
+"""Draws a plan from a seed.
+
+Each seed enables only a few operations and mistakes (swarm testing), so that those meet each other often. Nothing here knows a
+particular fault.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+import random
+from collections.abc import Sequence
+
+from .operations import OPERATIONS
+from .operations.registry import Draw
+from .plan import MISTAKES, Json, Layout, Plan, Step
+from .run import HEAL
+
+DEFAULT_STEPS = 10
+
+
+def draw_layout(draw: random.Random, fixed: dict[str, Json]) -> Layout:
+    def choose(name: str, values: Sequence[Json]) -> Json:
+        value = draw.choice(values)
+        return fixed.get(name, value)
+
+    kubeadm = choose("kubeadm", [False, False, not {"standbys", "mirror", "agents"} & fixed.keys()])
+    standbys = choose(
+        "standbys", [0] if kubeadm or fixed.get("agents") else [1, 1, 2] if fixed.get("mirror") else [0, 0, 0, 1, 1, 2]
+    )
+    agents = choose("agents", [False] if kubeadm or standbys else [False, False, False, True])
+    layout = Layout(
+        kubeadm=kubeadm,
+        standbys=standbys,
+        agents=agents,
+        engine=choose("engine", ["Etcd"] if kubeadm else ["Etcd", "Etcd", "Native"]),
+        replicas=choose("replicas", [3] if agents else [1] if standbys else [1, 1, 3]),
+        namespace=choose("namespace", ["default"] if kubeadm else ["default", "shop"]),
+        bucket=choose("bucket", [False, False, False, True]),
+        copy=choose("copy", [False, False, True]),
+        mirror=choose("mirror", [False, True] if standbys else [False]),
+        sibling=choose("sibling", [False] if agents or standbys else [False, False, True]),
+        encrypted=choose("encrypted", [False] if kubeadm else [False, True]),
+        replica=choose("replica", [False] if standbys else [False, True]),
+        auto_bootstrap=choose("auto_bootstrap", [False] if kubeadm else [False, True, True]),
+        keep_last=choose("keep_last", [2, 3, 10]),
+        encrypted_at_rest=choose("encrypted_at_rest", [False, True] if kubeadm else [False]),
+    )
+    return dataclasses.replace(layout, **fixed)
+
+
+def generate(seed: int, steps: int = DEFAULT_STEPS, fixed: dict[str, Json] | None = None, required: Sequence[str] = ()) -> Plan:
+    """`fixed` sets fields of the layout. `required` names operations that are enabled wherever they apply."""
+    draw = random.Random(seed)
+    layout = draw_layout(draw, fixed or {})
+    weights = {name: item.weight(layout) for name, item in sorted(OPERATIONS.items()) if item.weight(layout)}
+    enabled = {name for name in required if name in weights}
+    for _ in range(max(1, draw.randint(4, 8) - len(enabled))):
+        enabled.add(draw.choices(list(weights), list(weights.values()))[0])
+    names = sorted(enabled)
+    mistakes = draw.sample(MISTAKES, draw.randint(0, 3))
+    edits: dict[tuple[str, str], Json] = {}
+    plan = []
+    for _ in range(steps):
+        if draw.random() < 0.07:
+            plan.append(Step(HEAL))
+            continue
+        operation = OPERATIONS[draw.choices(names, [weights[name] ** 0.5 for name in names])[0]]
+        cluster = draw.choice(["a", *layout.clusters])
+        mistake = draw.choice(mistakes) if mistakes and not operation.is_mishap and draw.random() < 0.4 else None
+        arguments = operation.draw(Draw(draw, layout, cluster, edits))
+        plan.append(Step(operation.name, cluster, arguments, mistake, draw.randrange(1, 10_000)))
+    return Plan(layout, tuple(plan), seed)

@@ -1,0 +1,100 @@
+"""What watches the controllers: a dead man's switch for heartbeats, and the shipped alerts, which promtool evaluates."""
+
+from __future__ import annotations
+
+import contextlib
+import http.client
+import http.server
+import json
+import re
+import subprocess
+import threading
+import time
+from dataclasses import dataclass
+
+from .hosts import GATEWAY, SHARED, Host
+from .support import REPOSITORY, SetupError
+
+RULES = REPOSITORY / "manifests/alerts.yaml"
+HEARTBEAT_PORT = 7000
+#: Minutes for which the metrics stay as they were scraped. Every alert for a current problem has fired by then.
+HORIZON = 30
+#: Minutes of history that a controller has from before it stopped.
+HISTORY = 5
+
+
+class HeartbeatReceiver:
+    def __init__(self) -> None:
+        #: When each URL's path was last requested, by `time.monotonic()`.
+        self.received_at: dict[str, float] = {}
+        received_at = self.received_at
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            def do_GET(self) -> None:
+                received_at[self.path.lstrip("/")] = time.monotonic()
+                self.send_response(204)
+                self.end_headers()
+
+            def log_message(self, format: str, *args: object) -> None:
+                pass
+
+        server = http.server.ThreadingHTTPServer(("0.0.0.0", HEARTBEAT_PORT), Handler)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+
+    @staticmethod
+    def url_file(label: str) -> str:
+        path = SHARED / "secrets" / f"heartbeat-{label}"
+        path.write_text(f"http://{GATEWAY}:{HEARTBEAT_PORT}/{label}\n")
+        return str(path)
+
+
+@dataclass(frozen=True)
+class Alert:
+    name: str
+    #: Empty if it concerns no single cluster.
+    cluster: str
+
+
+class Prometheus:
+    """One server that scrapes every controller."""
+
+    def __init__(self) -> None:
+        self._used_metrics = set(re.findall(r"\b(?:quorate|etcd)_[a-z_]+", RULES.read_text()))
+        self._last_scrapes: dict[str, list[str]] = {}
+
+    def scrape(self, host: Host) -> bool:
+        """Returns whether the controller responded."""
+        if host.service("run"):
+            with contextlib.suppress(OSError, http.client.HTTPException):
+                with contextlib.closing(http.client.HTTPConnection(host.address, 7303, timeout=20)) as connection:
+                    connection.request("GET", "/metrics")
+                    lines = connection.getresponse().read().decode().splitlines()
+                self._last_scrapes[host.name] = [line for line in lines if re.split(r"[{ ]", line)[0] in self._used_metrics]
+                return True
+        return False
+
+    def firing(self, controllers: list[Host]) -> set[Alert]:
+        """The alerts that will fire if nothing changes."""
+        series = []
+        for host in controllers:
+            is_up = self.scrape(host)
+            labels = f'job="quorate",instance="{host.name}"'
+            minutes, ending = (HISTORY + HORIZON, "") if is_up else (HISTORY, " stale")
+            series.append({"series": f"up{{{labels}}}", "values": f"1+0x{minutes}" + ("" if is_up else f" 0+0x{HORIZON}")})
+            for line in self._last_scrapes.get(host.name, []):
+                name, value = line.rsplit(None, 1)
+                name = f"{name[:-1]},{labels}}}" if name.endswith("}") else f"{name}{{{labels}}}"
+                series.append({"series": name, "values": f"{float(value):f}+0x{minutes}{ending}"})
+        # promtool prints what it got when that is not what a test expects.
+        question = {"expr": 'ALERTS{alertstate="firing"}', "eval_time": f"{HISTORY + HORIZON}m", "exp_samples": []}
+        test = {"interval": "1m", "input_series": series, "promql_expr_test": [question]}
+        path = SHARED / "scratch/alerts.json"
+        path.write_text(json.dumps({"rule_files": [str(RULES)], "evaluation_interval": "1m", "tests": [test]}))
+        done = subprocess.run(
+            [REPOSITORY / ".tools/bin/promtool", "test", "rules", path], capture_output=True, check=False, text=True
+        )
+        _, has_result, result = (done.stdout + done.stderr).partition("got:")
+        if done.returncode and not has_result:
+            raise SetupError(f"promtool: {done.stdout}{done.stderr}")
+        samples = [dict(re.findall(r'(\w+)="([^"]*)"', sample)) for sample in re.findall(r"\{[^}]*\}", result)]
+        return {Alert(labels["alertname"], labels.get("cluster", "")) for labels in samples}

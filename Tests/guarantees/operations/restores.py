@@ -1,0 +1,248 @@
+"""Restores and promotions of managed clusters. Each approval becomes a permit that says what the cluster may come back with."""
+
+from __future__ import annotations
+
+import re
+import time
+from collections.abc import Callable
+from dataclasses import dataclass, field
+
+from ..cluster import Cluster, condition
+from ..hosts import Result
+from ..ledger import Permit, Row, Transition, Write
+from ..plan import Json
+from ..support import lookup, parse_time, timestamp, wait_for
+from ..world import World
+from .attempt import Attempt
+from .commands import printed_plan
+from .edits import add_request, deploy
+from .registry import managed, operation
+
+Accepts = Callable[[Transition], bool]
+
+
+@dataclass
+class Target:
+    """What to restore: as flags, as fields of an EtcdRestore, and as the data that must result."""
+
+    description: str
+    accepts: Accepts
+    flags: list[str] = field(default_factory=list)
+    fields: Json = field(default_factory=dict)
+    kind: str = "restore"
+
+    def permit(self, cluster: Cluster) -> Permit:
+        return cluster.ledger.permit(cluster.label, self.kind, self.description, self.accepts)
+
+
+def at_least(write: Write, *flags: str, **fields: Json) -> Target:
+    return Target(f"anything from {write} on", lambda change: change.found.contains(write), list(flags), fields)
+
+
+def at_revision(cluster: Cluster, revision: int, *flags: str, **fields: Json) -> Target:
+    return Target(
+        f"revision {revision}", lambda change: cluster.ledger.ends_at_revision(change.found, revision), list(flags), fields
+    )
+
+
+def point_in_time(attempt: Attempt, kind: str) -> Target | None:
+    """A revision or a time in the recovery window that `quorate backups` offers."""
+    cluster, intended = attempt.cluster, attempt.intended
+    periods = intended.document("backups", intended.name).get("stretches", [])
+    spans = [(parse_time(period["earliest"]), parse_time(period["latest"])) for period in periods]
+    writes = [
+        write
+        for write in intended.ledger.acknowledged(intended.label)
+        if any(earliest + 1 <= write.sent_at and (write.acknowledged_at or 0) <= latest - 1 for earliest, latest in spans)
+    ]
+    if not (number := attempt.identifier("write", [str(write.number) for write in writes])):
+        return None
+    write = intended.ledger.writes[int(number)]
+    if kind == "revision":
+        return at_revision(cluster, write.revision, "--to-revision", str(write.revision), target={"revision": write.revision})
+    moment = timestamp(write.acknowledged_at or 0)
+    return Target(
+        f"the data of {moment}",
+        lambda change: cluster.ledger.ends_at_time(change.found, cluster.label, parse_time(moment)),
+        ["--to-time", moment],
+        {"target": {"time": moment}},
+    )
+
+
+def delete_by_accident(attempt: Attempt, key: str, value: bytes) -> Write | None:
+    """Writes a key and deletes it. Returns the deletion, once the archive has had time to get it."""
+    writer = attempt.intended.writer
+    deletion = writer.try_write({key: Row(value)}) and writer.try_write({key: None})
+    time.sleep(8 if attempt.world.layout.bucket else 3)
+    return deletion
+
+
+def _latest(world: World, cluster: Cluster) -> Target:
+    """No target: the newest snapshot while there is quorum, and otherwise all that remains."""
+    store = world.store_of(cluster.stored_object(), "spec.backup.store")
+    if not cluster.writer.serves(2) or condition(cluster.status(), "Quorate").get("status") != "True":
+        return at_least(world.latest_write(cluster, store), target={"latest": True})
+    rows = cluster.document("backups", cluster.name).get("snapshots", [])
+    revisions = {row["revision"] for row in rows[-1:]}
+
+    def accepts(change: Transition) -> bool:
+        # A snapshot that is taken before the approval is the newest one.
+        listed = [row for timeline in (store and world.list_store(cluster, store)) or [] for row in timeline["snapshots"]]
+        later = {row["revision"] for row in listed if not rows or parse_time(row["takenAt"]) > parse_time(rows[-1]["takenAt"])}
+        earlier = {revision for revision in later if revision <= change.previous.revision + 1}
+        return any(cluster.ledger.ends_at_revision(change.found, revision) for revision in revisions | earlier)
+
+    return Target(f"the newest snapshot, at revision {revisions}", accepts, [], {"target": {"latest": True}})
+
+
+def _promotion(world: World, cluster: Cluster, is_fenced: bool) -> Target:
+    flags, fields = (["--fenced"], {"fenced": True}) if is_fenced else ([], {})
+    stored = cluster.stored_object()
+    if not is_fenced or "standby" not in stored.get("status", {}):
+        kind = "fenced-at-active-site" if is_fenced else "promotion"
+        return Target("a promotion that loses nothing", lambda change: change.is_lossless, flags, fields, kind)
+    cluster.ledger.fences.append(world.clock.now())
+    return at_least(world.latest_write(cluster, world.store_of(stored, "spec.standby.store")), *flags, **fields)
+
+
+def choose_target(attempt: Attempt, kind: str) -> Target | None:
+    world, cluster = attempt.world, attempt.cluster
+    stored = cluster.stored_object()
+    stores = world.stores_of(stored.get("spec", {}))
+    if kind in ("revision", "time"):
+        return point_in_time(attempt, kind)
+    if kind == "before-delete":
+        key = f"/accident/{world.step}"
+        if not (deletion := delete_by_accident(attempt, key, b"precious")):
+            return None
+        before, fields = deletion.parent, {"target": {"beforeDelete": key}}
+        return Target(f"the data before {deletion}", lambda change: change.found is before, ["--before-delete", key], fields)
+    if kind == "snapshot":
+        rows = {row["uri"]: row for row in cluster.document("backups", cluster.name).get("snapshots", [])}
+        if not (uri := attempt.identifier(f"snapshot of {cluster.label}", list(rows))):
+            return None
+        if uri not in rows:
+            return Target("nothing, because the snapshot is gone", lambda change: False, ["--from", uri], {"from": uri})
+        return at_revision(cluster, rows[uri]["revision"], "--from", uri, **{"from": uri})
+    if kind == "copy" and (copies := [store for name, store in stores.items() if name]):
+        location = copies[0].location(cluster.prefix)
+        return at_least(world.latest_write(cluster, copies[0]), "--from", location, **{"from": location})
+    if kind == "undo":
+        # What a restore moved aside is what the cluster had before it.
+        earlier = [change for change in cluster.ledger.transitions if change.cluster == cluster.label]
+        kept = [write for write in cluster.ledger.acknowledged(cluster.label) if earlier and write.sent_at < earlier[-1].time]
+        return at_least(kept[-1] if kept else cluster.ledger.empty, "--undo", undo=True)
+    if kind == "fenced" or "standby" in stored.get("status", {}):
+        return _promotion(world, cluster, is_fenced=kind == "fenced")
+    if kind == "latest":
+        return _latest(world, cluster)
+    return at_least(world.latest_write(cluster, stores.get("")), "--to-end", target={"endOfArchive": True})
+
+
+def claimed_by(output: str, cluster: Cluster) -> Accepts:
+    """What a plan or a report says about the restored data."""
+    revision = re.search(r"Restore[sd] up to revision (\d+)", output)
+    is_lossless = re.search(r"[Nn]o acknowledged write (is|was|will be) lost", output)
+    return lambda change: (
+        (change.is_lossless or not is_lossless)
+        and (not revision or cluster.ledger.ends_at_revision(change.found, int(revision[1])))
+    )
+
+
+def approve(attempt: Attempt, target: Target, *more_flags: str) -> Result:
+    world, cluster = attempt.world, attempt.cluster
+    cluster.pending_permits.append(target.permit(cluster))
+    known, is_repeated = len(cluster.ledger.transitions), target.flags in cluster.approved_restores
+    cluster.approved_restores.append(target.flags)
+    result = attempt.run("restore", cluster.name, *target.flags, "--approve", *more_flags, timeout=45 if world.faults else 150)
+    if result.code or not attempt.waits:
+        return result
+    if "tls" in cluster.spec:
+        cluster.renew_client_certificate()
+    is_serving = cluster.writer.serves(30)
+    changes = [change for change in cluster.ledger.transitions[known:] if change.cluster == cluster.label]
+    if is_serving and not changes and not is_repeated:
+        world.report(4, "restore-does-nothing", f"it reported success, and the cluster is unchanged: {result}")
+    elif changes and not claimed_by(result.text, cluster)(changes[-1]):
+        found, previous = changes[-1].found, changes[-1].previous
+        world.report(4, "restore-report-is-untrue", f"the cluster has {found}, had {previous}, and the report was: {result}")
+    return result
+
+
+def _restore(attempt: Attempt, target: Target | None) -> None:
+    cluster, way = attempt.cluster, attempt.arguments["way"]
+    if not target:
+        return
+    if way == "approve":
+        approve(attempt, target)
+    elif way == "git":
+        # It stays in Git, so it may run whenever a controller first sees it.
+        target.permit(cluster)
+        name = add_request(
+            cluster, "EtcdRestore", {**target.fields, "approved": True, "requestID": f"ticket-{attempt.world.step}"}
+        )
+        if deploy(attempt).code == 0 and attempt.waits:
+            phase = ("get", "er", name, "-o", "jsonpath={.status.phase}")
+            wait_for(lambda: cluster.quorate(*phase).output.strip() in ("Succeeded", "Failed"), 40, 1)
+    else:
+        plan = attempt.identifier(
+            "plan", list(filter(None, [printed_plan(attempt.preview("restore", cluster.name, *target.flags))]))
+        )
+        if way == "cancel":
+            attempt.run("restore", cluster.name, "--cancel")
+        elif way == "plan" and plan:
+            approve(attempt, target, "--plan", plan)
+
+
+WAYS = ["approve"] * 4 + ["plan"] * 2 + ["git"] * 2 + ["preview", "cancel"]
+TARGETS = ["latest", "latest", "end", "revision", "time", "before-delete", "snapshot", "copy", "undo"]
+_FLAGS = ("plan", "to-end", "from", "to-revision", "to-time", "before-delete", "undo", "cancel")
+
+
+@operation("restore", managed(6), {"target": TARGETS, "way": WAYS}, ["restore", *(f"restore --{f}" for f in _FLAGS)])
+def restore(attempt: Attempt) -> None:
+    _restore(attempt, choose_target(attempt, attempt.arguments["target"]))
+
+
+@operation(
+    "promote",
+    lambda layout: 9 if layout.standbys else 0,
+    {"fenced": [False, True], "way": ["approve", "approve", "approve", "plan", "git"]},
+    ["restore --fenced"],
+)
+def promote(attempt: Attempt) -> None:
+    attempt.world.is_disturbed = True
+    _restore(attempt, choose_target(attempt, "fenced" if attempt.arguments["fenced"] else "latest"))
+
+
+@operation("recover-keys", managed(1), covers=["restore --prefix"])
+def recover_keys(attempt: Attempt) -> None:
+    world, cluster, key = attempt.world, attempt.cluster, f"/accident/{attempt.world.step}/key"
+    attempt.intended.ledger.recovered_keys.add(key)
+    if not delete_by_accident(attempt, key, b"precious"):
+        return
+    words = ("restore", cluster.name, "--prefix", key.removesuffix("key"), "--before-delete", key)
+    plan = printed_plan(attempt.preview(*words))
+    if key in (attempt.intended.writer.read() or {}):
+        world.report(4, "preview-or-refusal-changes:restore", f"the preview wrote {key}")
+    result = attempt.run(*words, "--approve", *(["--plan", plan] if plan else []))
+    rows = cluster.writer.read()
+    if result.code == 0 and attempt.mistake is None and rows and rows.get(key, Row(b"")).value != b"precious":
+        world.report(4, "keys-are-not-recovered", f"{key} is {rows.get(key)} after: {result}")
+
+
+@operation("recreate", managed(0.7), {"target": ["latest", "end", "revision", "time", "before-delete", "snapshot"]})
+def recreate(attempt: Attempt) -> None:
+    """Deletes the cluster, and creates it again from a backup."""
+    cluster, target = attempt.cluster, choose_target(attempt, attempt.arguments["target"])
+    if not target or "fenced" in target.fields or "standby" in cluster.spec:
+        return
+    attempt.world.is_disturbed = True
+    attempt.world.effects = {
+        key: check for key, check in attempt.world.effects.items() if not key.startswith(f"{cluster.label} ")
+    }
+    cluster.quorate("delete", "ec", cluster.name, "--approve", "--timeout=60s")
+    target.permit(cluster)
+    request = {**target.fields, "requestID": f"ticket-{attempt.world.step}"}
+    cluster.next_commit().spec["bootstrap"] = {**lookup(cluster.spec, "bootstrap", {}), "restore": request}
+    deploy(attempt)

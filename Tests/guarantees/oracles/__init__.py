@@ -1,0 +1,31 @@
+"""One oracle for each promise of docs/guarantees.md. None knows which features or operations a run has used."""
+
+from __future__ import annotations
+
+import random
+
+from ..world import World
+from . import agreement, commands_stay_done, nothing_disappears, one_writer, points_restore, progress, quiet
+
+
+class Oracles:
+    def __init__(self, world: World, seed: int) -> None:
+        self._world = world
+        self._random = random.Random(seed)
+        self._history = nothing_disappears.History(world)
+        self.quiet = quiet.Oracle(world)
+
+    def audit(self, is_final: bool = False) -> None:
+        """Checks what must hold after every step, whatever has failed."""
+        world = self._world
+        self._history.check_writes()
+        one_writer.check(world)
+        commands_stay_done.check(world)
+        progress.check_controllers(world)
+        for cluster in list(world.clusters.values()):
+            stored = cluster.stored_object()
+            progress.note_status(world, stored.get("status", {}))
+            listings = self._history.check_recovery_points(cluster, stored)
+            points_restore.check(world, cluster, stored, listings, self._random, 6 if is_final else 2)
+            agreement.check(world, cluster)
+        self.quiet.check(is_final)

@@ -1,0 +1,113 @@
+"""Promise 2: if `check` passes, the default restore and every pin work. `check`, the heartbeat and the alerts agree."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import re
+import time
+from dataclasses import dataclass
+
+from ..cluster import Cluster
+from ..hosts import Host, Result
+from ..kubeadm import ControlPlane, missing_for_start
+from ..plan import Json
+from ..support import lookup, wait_for
+from ..world import ALL_IDENTITIES, World
+from .points_restore import identify
+
+Problem = tuple[str, str] | None
+_BACKUP_ALERTS = re.compile("Backup|Archive|RolledBack")
+
+
+@dataclass(frozen=True)
+class Verdict:
+    """The result of `quorate check`."""
+
+    passes: bool
+    findings: list[Json]
+    text: str
+    #: Names the first failure, or is empty.
+    failure: str
+
+
+def verdict(world: World, cluster: Cluster, host: Host | None = None) -> Verdict:
+    result = cluster.quorate("check", cluster.name, "-o", "json", host=host, timeout=90)
+    findings = []
+    with contextlib.suppress(ValueError):
+        findings = json.loads(result.output)["findings"]
+    failures = [item["message"] for item in findings if not item["ok"]]
+    name = _name(failures, cluster.stored_object(host).get("status", {})) if result.code else ""
+    return Verdict(result.code == 0, findings, "; ".join(item["message"] for item in findings) or result.errors.strip(), name)
+
+
+def _name(failures: list[str], status: Json) -> str:
+    """`check` prints no reasons, so this takes that of the status with the same message, or else the first words."""
+    for item in lookup(status, "backup.findings", []) + status.get("conditions", []):
+        if item.get("message") and any(failure.endswith(item["message"]) for failure in failures):
+            return str(item["reason"])
+    return "-".join(re.findall(r"[a-z]+", failures[0])[:4]) if failures else "Unreachable"
+
+
+def _restores_work(world: World, cluster: Cluster, checked: Verdict) -> Problem:
+    stored = cluster.stored_object()
+    # A standby's default restore is its promotion.
+    store = world.store_of(stored, "spec.standby.store" if "standby" in stored.get("status", {}) else "spec.backup.store")
+    if not checked.passes or not store:
+        return None
+    if store.is_away:
+        return "check-passes-without-store", f"the store {store.name} cannot be read"
+    identity = lookup(stored, "spec.backup.encryption.identityFile", ALL_IDENTITIES)
+    identity = identity if identity.startswith("/srv/") else ALL_IDENTITIES
+    location = store.location(cluster.prefix)
+    restored = world.restore_elsewhere(cluster, location, identity=identity)
+    if isinstance(restored, Result):
+        return "check-passes-but-restore-fails", str(restored)
+    if isinstance(found := identify(cluster, restored), str):
+        return "check-passes-but-restore-differs", found
+    missing = missing_for_start(restored.host_files, restored.database.rows) if isinstance(cluster, ControlPlane) else None
+    if missing and missing[1].rpartition("/")[2] not in checked.text:
+        return f"check-passes-but-application-lacks:{missing[0]}", f"kube-apiserver would lack the {' '.join(missing)}"
+    for name in [name for name, pinned_in in cluster.pins.items() if pinned_in is store and not store.losses]:
+        pinned = world.restore_elsewhere(cluster, f"{location}/{name}.snapshot", identity=identity)
+        if isinstance(pinned, Result):
+            return "check-passes-but-pin-fails", f"{name}: {pinned}"
+    return None
+
+
+def _heartbeat_agrees(world: World, cluster: Cluster, checked: Verdict) -> Problem:
+    if not lookup(cluster.stored_object(), "spec.backup.heartbeat"):
+        return None
+    age = time.monotonic() - world.heartbeats.received_at.get(cluster.label, 0)
+    if checked.passes and age > 10:
+        return "heartbeat-stops-but-check-passes", checked.text
+    if not checked.passes:
+        since = time.monotonic()
+        if age < 4 and wait_for(lambda: world.heartbeats.received_at.get(cluster.label, 0) > since, 4):
+            return f"heartbeat-continues-but-check-fails:{checked.failure}", checked.text
+    return None
+
+
+def _alerts_agree(world: World, cluster: Cluster, checked: Verdict) -> Problem:
+    alerts = {alert.name for alert in world.prometheus.firing(world.controllers) if alert.cluster in ("", cluster.name)}
+    world.seen |= alerts
+    if not checked.passes and not alerts:
+        return f"check-fails-without-alert:{checked.failure}", checked.text
+    if about_backups := sorted(filter(_BACKUP_ALERTS.search, alerts)):
+        # The rules do not tell sites and hosts apart.
+        namesakes = [other for other in world.clusters.values() if other.name == cluster.name]
+        verdicts = [verdict(world, other, host) for other in namesakes for host in other.controllers]
+        if all(item.passes and all(finding["severity"] == "Info" for finding in item.findings) for item in verdicts):
+            return f"alert-fires-but-check-passes:{about_backups[0]}", checked.text
+    return None
+
+
+def check(world: World, cluster: Cluster) -> None:
+    def disagreement() -> Problem:
+        if cluster.host.service("run") and not cluster.stored_object():
+            return None
+        checked = verdict(world, cluster)
+        problems = (rule(world, cluster, checked) for rule in (_restores_work, _heartbeat_agrees, _alerts_agree))
+        return next((problem for problem in problems if problem and world.is_news(2, problem[0])), None)
+
+    world.insist(2, disagreement)

@@ -1,0 +1,179 @@
+"""Promise 3: no acknowledged write and no recovery point disappears, unless an approval, a policy or a fault explains it."""
+
+from __future__ import annotations
+
+import contextlib
+import datetime
+import json
+from dataclasses import dataclass, field
+
+from ..cluster import Cluster, is_finished
+from ..ledger import Transition
+from ..plan import Json
+from ..stores import Store
+from ..support import DAY, lookup, parse_duration, parse_time, timestamp
+from ..world import World
+
+_PERIODS = {"hourly": "%Y%m%d%H", "daily": "%Y%m%d", "weekly": "%G%V", "monthly": "%Y%m", "yearly": "%Y"}
+
+
+@dataclass(frozen=True)
+class Snapshot:
+    name: str
+    timeline: str
+    taken_at: float
+    #: Retention rules do not count checkpoints.
+    is_checkpoint: bool
+
+
+@dataclass
+class Policy:
+    retention: Json
+    has_archive: bool
+    #: When it was last known to be in force.
+    seen_at: float
+
+    def keeps(self, snapshot: Snapshot, snapshots: list[Snapshot]) -> bool:
+        """Whether a rule keeps a snapshot. `snapshots` are all that the store has ever had, including those that are gone."""
+        if snapshot.is_checkpoint:
+            return False
+        newer = [other.taken_at for other in snapshots if other.taken_at >= snapshot.taken_at and other is not snapshot]
+        if len(newer) < self.retention.get("keepLast", 10):
+            return True
+        if max(newer) - snapshot.taken_at < parse_duration(self.retention.get("window", "")):
+            return True
+        for rule, pattern in _PERIODS.items():
+            own, *later = (
+                datetime.datetime.fromtimestamp(t, datetime.UTC).strftime(pattern) for t in [snapshot.taken_at, *newer]
+            )
+            if own not in later and len(set(later)) < self.retention.get(rule, 0):
+                return True
+        return False
+
+    @property
+    def keeps_wal(self) -> bool:
+        return self.has_archive and not self.retention.get("walOnlyInWindow")
+
+
+@dataclass
+class StoreHistory:
+    """What one store has offered for one cluster."""
+
+    policies: list[Policy] = field(default_factory=list)
+    snapshots: dict[str, Snapshot] = field(default_factory=dict)
+    listed: set[str] = field(default_factory=set)
+    #: The recovery windows of the last listing, by timeline.
+    windows: dict[str, list[tuple[float, float]]] = field(default_factory=dict)
+    losses: int = 0
+
+
+class History:
+    def __init__(self, world: World) -> None:
+        self._world = world
+        self._explained: set[Transition] = set()
+        self._stores: dict[tuple[str, Store], StoreHistory] = {}
+
+    def check_writes(self) -> None:
+        world = self._world
+        for cluster in world.clusters.values():
+            # Read before the transitions, so that no restore ends between the two.
+            is_idle = bool(cluster.pending_permits) and self._has_no_restore(cluster)
+            cluster.writer.read()
+            for mismatch in cluster.writer.mismatches[:1]:
+                world.report(3, "live-data-differs", f"{cluster.label}: {mismatch}")
+            for change in cluster.ledger.transitions[:]:
+                if change.cluster == cluster.label and change not in self._explained:
+                    self._explain(cluster, change)
+            while is_idle and cluster.pending_permits:
+                cluster.ledger.withdraw(cluster.pending_permits.pop())
+
+    @staticmethod
+    def _has_no_restore(cluster: Cluster) -> bool:
+        status = cluster.status()
+        is_running = any(lookup(request, "spec.approved") and not is_finished(request) for request in cluster.requests())
+        return bool(status) and "operation" not in status and not is_running and cluster.writer.serves(2)
+
+    def _explain(self, cluster: Cluster, change: Transition) -> None:
+        self._explained.add(change)
+        permits = cluster.ledger.explain(change)
+        self._world.log(f"  {cluster.label} went from {change.previous} to {change.found}")
+        is_automatic = any(lookup(commit.spec, "recovery.quorumLoss.mode") == "Automatic" for commit in cluster.commits)
+        if change.permit or (change.is_lossless and (is_automatic or not permits)):
+            return
+        allowed = "; ".join(permit.description for permit in permits) or "nothing"
+        detail = f"{cluster.label} had {change.previous}, and now has {change.found}. Allowed was: {allowed}"
+        kind = permits[-1].kind if permits else "unexplained"
+        if change.is_lossless:
+            self._world.report(4, f"restore-has-other-data:{kind}", detail)
+        else:
+            self._world.report(3, f"writes-are-lost:{kind}", detail)
+
+    def check_recovery_points(self, cluster: Cluster, stored: Json) -> dict[Store, list[Json]]:
+        """Returns the timelines of each store that the cluster has ever written to and that can be listed."""
+        for spec in (cluster.spec, stored.get("spec", {})):
+            self._note_policies(cluster, spec)
+        listings = {}
+        for (label, store), history in self._stores.items():
+            if label == cluster.label and (timelines := self._world.list_store(cluster, store)) is not None:
+                self._compare(cluster, store, history, timelines)
+                listings[store] = timelines
+        return listings
+
+    def _note_policies(self, cluster: Cluster, spec: Json) -> None:
+        retention = {copy["name"]: copy.get("retention") for copy in lookup(spec, "backup.copies", [])}
+        for name, store in self._world.stores_of(spec).items():
+            rules = retention.get(name) or lookup(spec, "backup.retention", {})
+            policy = Policy(rules, lookup(spec, "backup.archive") is not None, self._world.clock.now())
+            self._stores.setdefault((cluster.label, store), StoreHistory()).policies.append(policy)
+
+    def _compare(self, cluster: Cluster, store: Store, history: StoreHistory, timelines: list[Json]) -> None:
+        world = self._world
+        listed = set()
+        for timeline in timelines:
+            for row in timeline["snapshots"]:
+                listed.add(name := row["uri"].rpartition("/")[2].removesuffix(".snapshot"))
+                if name not in history.snapshots:
+                    is_checkpoint = self._is_checkpoint(store, name)
+                    history.snapshots[name] = Snapshot(name, timeline["clusterID"], parse_time(row["takenAt"]), is_checkpoint)
+        windows = {
+            item["clusterID"]: [(parse_time(w["earliest"]), parse_time(w["latest"])) for w in item["windows"]]
+            for item in timelines
+        }
+        since = max(world.clock.now() - DAY, world.retention_approvals.get(cluster.label, 0))
+        policies = [policy for policy in history.policies[:-1] if policy.seen_at > since] + history.policies[-1:]
+        counted = [snapshot for snapshot in history.snapshots.values() if not snapshot.is_checkpoint]
+        kept = {snapshot: [policy for policy in policies if policy.keeps(snapshot, counted)] for snapshot in counted}
+        if history.losses == store.losses:
+            for snapshot in (history.snapshots[name] for name in sorted(history.listed - listed - world.approved_removals)):
+                if cluster.pins.get(snapshot.name) is store:
+                    world.report(3, "pinned-snapshot-is-removed", f"{snapshot.name} is gone from {store.name}")
+                elif kept.get(snapshot):
+                    rules = kept[snapshot][0].retention
+                    world.report(3, "kept-snapshot-is-removed", f"{snapshot.name} is gone from {store.name}, despite {rules}")
+            for snapshot, keepers in kept.items():
+                if snapshot.name in listed and any(policy.keeps_wal for policy in keepers) and not world.approved_removals:
+                    self._require_window(store, snapshot, history.windows, windows)
+        history.listed, history.windows, history.losses = listed, windows, store.losses
+
+    def _require_window(
+        self,
+        store: Store,
+        snapshot: Snapshot,
+        before: dict[str, list[tuple[float, float]]],
+        after: dict[str, list[tuple[float, float]]],
+    ) -> None:
+        """What was offered after a snapshot that is kept with its WAL must still be."""
+        for earliest, latest in before.get(snapshot.timeline, []):
+            start = max(earliest, snapshot.taken_at) + 2
+            for time in (start, latest - 2) if start < latest - 2 else ():
+                if not any(first <= time <= last for first, last in after.get(snapshot.timeline, [])):
+                    detail = f"{store.name} no longer offers {timestamp(time)}, although {snapshot.name} is kept"
+                    self._world.report(3, "recovery-window-shrinks", detail)
+
+    @staticmethod
+    def _is_checkpoint(store: Store, name: str) -> bool:
+        """True also if the manifest is gone already."""
+        with contextlib.suppress(OSError, ValueError, StopIteration):
+            path = next(path for path in store.files() if path.rpartition("/")[2] == f"{name}.manifest.json")
+            return bool(json.loads(store.read(path)).get("checkpoint"))
+        return True

@@ -1,0 +1,142 @@
+"""Promise 1: every point that is offered restores from the store alone, on a bare host, with exactly the data of that point."""
+
+from __future__ import annotations
+
+import random
+from dataclasses import dataclass
+
+from ..cluster import Cluster
+from ..hosts import Result
+from ..ledger import Write
+from ..plan import Json
+from ..stores import Store
+from ..support import lookup, parse_time, timestamp
+from ..world import Restored, World
+
+
+@dataclass(frozen=True)
+class Offer:
+    """That a period can be restored from a store. Its ends are kept as printed, because a user types them like that."""
+
+    #: Who offers it: the status, `quorate backups NAME`, or `quorate backups STORE`, called listing.
+    source: str
+    store: Store
+    earliest: str
+    latest: str
+    #: Only a listing names it.
+    timeline: str = ""
+
+    def covers(self, time: float) -> bool:
+        return parse_time(self.earliest) <= time <= parse_time(self.latest)
+
+
+def _controller_offers(world: World, cluster: Cluster, stored: Json, source: str) -> list[Offer]:
+    stores = world.stores_of(stored.get("spec", {}))
+    windows = {}
+    if lookup(stored, "status.observedGeneration") != lookup(stored, "metadata.generation"):
+        return []
+    if source == "status":
+        windows = {copy["name"]: [copy.get("recoveryWindow")] for copy in lookup(stored, "status.backup.copies", [])}
+        windows[""] = [lookup(stored, "status.backup.recoveryWindow")]
+    elif inside := (report := cluster.document("backups", cluster.name)).get("stored"):
+        windows[""] = [
+            {
+                "earliest": max(period["earliest"], inside["earliest"], key=parse_time),
+                "latest": min(period["latest"], inside["latest"], key=parse_time),
+            }
+            for period in report.get("stretches", [])
+        ]
+    return [
+        Offer(source, stores[name], window["earliest"], window["latest"])
+        for name, periods in windows.items()
+        for window in periods
+        if window
+        and name in stores
+        and stores[name].can_be_audited
+        and parse_time(window["earliest"]) <= parse_time(window["latest"])
+    ]
+
+
+def _listed_offers(store: Store, timelines: list[Json] | None) -> list[Offer]:
+    return [
+        Offer("listing", store, window["earliest"], window["latest"], timeline["clusterID"])
+        for timeline in timelines or []
+        for window in timeline["windows"]
+    ]
+
+
+def identify(cluster: Cluster, restored: Restored) -> Write | str:
+    database = restored.database
+    if orphans := [key for key, row in database.rows.items() if row.lease and row.lease not in database.leases]:
+        return f"the leases of {orphans} are missing"
+    return cluster.ledger.identify(database.rows)
+
+
+def _try_point(world: World, cluster: Cluster, offer: Offer, draw: random.Random) -> None:
+    earliest, latest = parse_time(offer.earliest), parse_time(offer.latest)
+    inside = [
+        w
+        for w in cluster.ledger.acknowledged(cluster.label)
+        if earliest + 1 <= w.sent_at and (w.acknowledged_at or 0) <= latest - 1
+    ]
+    write = draw.choice(inside) if inside and draw.random() < 0.6 else None
+    by_revision = write is not None and draw.random() < 0.6
+    moment = timestamp(write.sent_at) if write else draw.choice([offer.earliest, offer.latest, offer.latest])
+    flags = ["--to-revision", str(write.revision)] if write and by_revision else ["--to-time", moment]
+    flags += ["--timeline", offer.timeline] if offer.timeline else []
+    subject = f"{' '.join(flags)} from {offer.store.name}, in the {offer.source}'s {offer.earliest} to {offer.latest}"
+
+    def refusal() -> tuple[str, str] | None:
+        restored = world.restore_elsewhere(cluster, offer.store.location(cluster.prefix), *flags)
+        if isinstance(restored, Result):
+            if "--timeline" in restored.errors and not offer.timeline:
+                return None
+            problem = "offered-point-is-refused", f"{subject}: {restored}"
+        elif isinstance(found := identify(cluster, restored), str):
+            world.report(1, "restored-data-differs", f"{subject}: {found}")
+            return None
+        elif (found is write) if by_revision else cluster.ledger.ends_at_time(found, cluster.label, parse_time(moment)):
+            return None
+        else:
+            problem = "restored-point-differs", f"{subject}: it has {found}, sent at {timestamp(found.sent_at)}"
+        current = (
+            _listed_offers(offer.store, world.list_store(cluster, offer.store))
+            if offer.source == "listing"
+            else _controller_offers(world, cluster, cluster.stored_object(), offer.source)
+        )
+        return problem if any(other.store is offer.store and other.covers(parse_time(moment)) for other in current) else None
+
+    world.insist(1, refusal)
+
+
+def _try_snapshot(world: World, cluster: Cluster, store: Store, row: Json) -> None:
+    def refusal() -> tuple[str, str] | None:
+        restored = world.restore_elsewhere(cluster, row["uri"])
+        if isinstance(restored, Result):
+            listed = [other["uri"] for timeline in world.list_store(cluster, store) or [] for other in timeline["snapshots"]]
+            return ("offered-snapshot-is-refused", f"{row['uri']}: {restored}") if row["uri"] in listed else None
+        found = identify(cluster, restored)
+        if isinstance(found, str) or not cluster.ledger.ends_at_revision(found, max(1, row["revision"])):
+            world.report(1, "restored-data-differs", f"{row['uri']}, listed with revision {row['revision']}: {found}")
+        return None
+
+    world.insist(1, refusal)
+
+
+def check(
+    world: World, cluster: Cluster, stored: Json, listings: dict[Store, list[Json]], draw: random.Random, count: int
+) -> None:
+    for _ in range(count):
+        source = draw.choice(["status", "status", "backups", "listing", "snapshot"])
+        if source == "snapshot":
+            rows = [(store, row) for store, timelines in listings.items() for item in timelines for row in item["snapshots"]]
+            if rows:
+                _try_snapshot(world, cluster, *draw.choice(rows))
+            continue
+        offers = (
+            [offer for store, timelines in listings.items() for offer in _listed_offers(store, timelines)]
+            if source == "listing"
+            else _controller_offers(world, cluster, stored, source)
+        )
+        if offers:
+            _try_point(world, cluster, draw.choice(offers), draw)

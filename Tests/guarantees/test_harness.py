@@ -1,0 +1,127 @@
+"""Tests of the test: its model, its generator and its shrinking. They start no process."""
+
+from __future__ import annotations
+
+import tempfile
+import unittest
+from pathlib import Path
+
+from . import surface
+from .campaign import saved_plans
+from .generator import generate
+from .ledger import HEAD, Ledger, Row, Transition, Write
+from .operations import OPERATIONS
+from .oracles.nothing_disappears import Policy, Snapshot
+from .plan import MISTAKES, Layout, Plan, Step
+from .run import HEAL
+from .shrinking import shrink
+from .support import DAY
+
+
+class SurfaceTests(unittest.TestCase):
+    def test_every_command_field_and_request_has_an_operation_or_a_reason(self) -> None:
+        unexercised = surface.everything() - surface.exercised()
+        missing = [name for name in unexercised if not any(surface.stands_for(pattern, name) for pattern in surface.REASONS)]
+        self.assertEqual(sorted(missing), [], "add an operation in operations/, or a reason in surface.py")
+
+    def test_no_reason_is_outdated(self) -> None:
+        unexercised = surface.everything() - surface.exercised()
+        outdated = [
+            pattern for pattern in surface.REASONS if not any(surface.stands_for(pattern, name) for name in unexercised)
+        ]
+        self.assertEqual(outdated, [])
+
+    def test_the_surface_is_read(self) -> None:
+        examples = {"objects undo", "restore --fenced", "requests.quorate.dev/restart", "EtcdCluster.backup.copies.[].maxLag"}
+        self.assertLessEqual(examples, surface.everything())
+
+
+class LedgerTests(unittest.TestCase):
+    def setUp(self) -> None:
+        self.ledger = Ledger("orders")
+        self.first = self.write(self.ledger.empty, "/a", revision=2, time=100)
+        self.second = self.write(self.first, "/b", revision=3, time=120)
+        self.third = self.write(self.second, "/c", revision=4, time=140)
+
+    def write(self, parent: Write, key: str, revision: int, time: float, cluster_id: int = 1) -> Write:
+        write = self.ledger.begin(parent, {key: Row(b"value")}, "a", time)
+        write.acknowledged_at, write.revision, write.cluster_id = time + 0.1, revision, cluster_id
+        return write
+
+    def rows(self, write: Write) -> dict[str, Row]:
+        return {**write.rows, HEAD: Row(self.ledger.head_value(write), 0, write.revision)}
+
+    def test_data_is_identified_only_if_it_is_exact(self) -> None:
+        rows = self.rows(self.second)
+        self.assertIs(self.ledger.identify(rows), self.second)
+        self.assertIs(self.ledger.identify({}), self.ledger.empty)
+        changes = [{"/a": Row(b"other")}, {"/a": Row(b"value", 7)}, {"/c": Row(b"value")}, {HEAD: Row(b"carts 2", 0, 3)}]
+        for change in [*changes, {HEAD: rows[HEAD]._replace(mod_revision=9)}]:
+            self.assertIsInstance(self.ledger.identify(rows | change), str, change)
+        self.assertIsInstance(self.ledger.identify({HEAD: rows[HEAD]}), str)
+
+    def test_a_restore_makes_a_branch(self) -> None:
+        branch = self.write(self.first, "/d", revision=10**9, time=160, cluster_id=2)
+        self.assertTrue(branch.contains(self.first))
+        self.assertFalse(branch.contains(self.second))
+        self.assertTrue(self.ledger.ends_at_revision(self.first, 10**9 - 1))
+
+    def test_a_revision_has_one_write(self) -> None:
+        self.assertEqual([write for write in self.ledger.writes[1:] if self.ledger.ends_at_revision(write, 3)], [self.second])
+
+    def test_a_time_excludes_later_writes_and_may_lack_ten_seconds(self) -> None:
+        def accepted(time: float) -> list[Write]:
+            return [write for write in self.ledger.writes if self.ledger.ends_at_time(write, "a", time)]
+
+        self.assertEqual(accepted(125), [self.first, self.second])
+        self.assertEqual(accepted(135), [self.second])
+
+    def test_a_permit_explains_one_transition_of_its_cluster(self) -> None:
+        self.ledger.permit("a", "restore", "the first write", lambda change: change.found is self.first)
+        changes = [Transition(name, 150, self.third, found, 2) for name, found in [("b", self.first), ("a", self.second)]]
+        changes += [Transition("a", 150, self.third, self.first, 2) for _ in range(2)]
+        for change in changes:
+            self.ledger.explain(change)
+        self.assertEqual([change.permit is not None for change in changes], [False, False, True, False])
+
+
+class PolicyTests(unittest.TestCase):
+    def test_each_rule_keeps_what_the_manual_says(self) -> None:
+        snapshots = [Snapshot(str(number), "", number * DAY / 2, False) for number in range(6)]
+
+        def kept(**retention: object) -> list[str]:
+            return [snapshot.name for snapshot in snapshots if Policy(retention, True, 0).keeps(snapshot, snapshots)]
+
+        self.assertEqual(kept(keepLast=2), ["4", "5"])
+        self.assertEqual(kept(keepLast=1, daily=3), ["1", "3", "5"])
+        self.assertEqual(kept(keepLast=1, window="25h"), ["3", "4", "5"])
+
+
+class PlanTests(unittest.TestCase):
+    def test_a_seed_has_one_plan_which_survives_saving(self) -> None:
+        with tempfile.TemporaryDirectory() as directory:
+            for seed in range(50):
+                generate(seed).save(Path(directory, "plan.json"))
+                self.assertEqual(Plan.load(Path(directory, "plan.json")), generate(seed))
+
+    def test_every_operation_and_mistake_is_drawn(self) -> None:
+        steps = [step for seed in range(1000) for step in generate(seed).steps]
+        self.assertEqual({step.operation for step in steps}, {*OPERATIONS, HEAL})
+        self.assertEqual({step.mistake for step in steps}, {*MISTAKES, None})
+
+    def test_saved_plans_can_run_and_name_their_fault(self) -> None:
+        for name, plan in (saved_plans("open") | saved_plans("fixed") | saved_plans("planted")).items():
+            self.assertTrue(plan.fault and plan.violation, name)
+            self.assertLessEqual({step.operation for step in plan.steps}, {*OPERATIONS, HEAL}, name)
+
+    def test_shrinking_keeps_only_what_the_failure_needs(self) -> None:
+        def fails(plan: Plan) -> bool:
+            names = [step.operation for step in plan.steps]
+            has_mistake = any(step.operation == "restore" and step.mistake for step in plan.steps)
+            return plan.layout.copy and "snapshot" in names and has_mistake
+
+        steps = [Step("snapshot", seed=1), Step("scale", mistake="twice"), Step("snapshot", seed=2, mistake="hasty")]
+        plan = Plan(Layout(copy=True, replicas=3), (*steps, Step("restore", mistake="stale"), Step("jump")))
+        shrunk = shrink(plan, lambda plans: [fails(candidate) for candidate in plans])
+        self.assertEqual(shrunk.layout, Layout(copy=True))
+        self.assertEqual([(step.operation, step.mistake) for step in shrunk.steps], [("snapshot", None), ("restore", "stale")])
