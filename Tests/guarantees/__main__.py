@@ -79,6 +79,7 @@ def _parse() -> argparse.Namespace:
     add("--violation", default="", metavar="SIGNATURE", help="with --shrink, the one to keep (default: the run's first)")
     add("--jobs", type=int, default=2 * len(os.sched_getaffinity(0)), help="runs side by side (default: %(default)s)")
     add("--output", type=Path, default=REPOSITORY / ".build/guarantees", metavar="DIRECTORY", help="for plans and logs")
+    add("--fail-fast", action="store_true", help="end each run at its first violation that is not a known fault")
     add("--resume", action="store_true", help="keep the outcomes that the output directory has already")
     return parser.parse_args()
 
@@ -132,7 +133,7 @@ def main() -> int:
     if reason := missing_requirement():
         print(f"guarantees: the plans cannot run, because {reason}", file=sys.stderr)
         return 1 if os.environ.get("CI") or len(sys.argv) > 1 else 0
-    campaign = Campaign(_programs(), options.output.resolve(), options.jobs, options.resume)
+    campaign = Campaign(_programs(), options.output.resolve(), options.jobs, options.resume, options.fail_fast)
     if options.shrink:
         return _shrink(campaign, options.shrink, options.violation)
     outcomes = campaign.run_all(plans)

@@ -57,7 +57,8 @@ class Campaign:
     directory: Path
     jobs: int
     #: Whether a run that has an outcome in the directory is not repeated.
-    resumes: bool = False
+    resumes: bool
+    fails_fast: bool
 
     def run(self, name: str, plan: Plan) -> Outcome:
         """A plan that names a violation ends there, and does not wait for other known faults."""
@@ -67,7 +68,7 @@ class Campaign:
             logs.mkdir(parents=True)
             plan.save(logs / "plan.json")
             (logs / "run.log").write_text(f"{plan}\n")
-            options = Options(self.programs, open_faults() - {plan.violation}, plan.violation)
+            options = Options(self.programs, open_faults() - {plan.violation}, self.fails_fast)
             words = [*_NAMESPACES, sys.executable, "-m", __package__, "--inside"]
             with (logs / "run.log").open("a") as log:
                 try:

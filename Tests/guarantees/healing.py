@@ -96,6 +96,8 @@ def _follow_remedies(world: World, cluster: Cluster) -> None:
         if time.monotonic() > min(acted_at + DEADLINE, began + 3 * DEADLINE):
             world.report(6, *problem)
             return
+        if time.monotonic() > acted_at + 2 * PATIENCE and not world.is_news(6, problem[0]):
+            return
         if time.monotonic() > acted_at + PATIENCE:
             remedies = _printed_remedies(world, cluster)
             # What did not help is tried once more, because its cause may have ended since.
@@ -109,10 +111,10 @@ def _follow_remedies(world: World, cluster: Cluster) -> None:
 
 
 def _printed_remedies(world: World, cluster: Cluster) -> list[str]:
-    """Commands, and edits in the form FIELD=VALUE."""
+    """Commands, and edits in the form FIELD=VALUE. Without a value, the field is removed."""
     status = cluster.status()
     text = " ".join(" ".join(cluster.quorate(command, cluster.name).text.split()) for command in ("check", "describe"))
-    text = text.partition(" Events ")[0]
+    text = text.partition(" Events ")[0].replace(f"quorate -n {cluster.namespace} ", "quorate ")
     remedies = _COMMAND.findall(text)
     if cluster.members() and condition(status, "Quorate").get("status") != "False":
         remedies = [remedy for remedy in remedies if not remedy.startswith("quorate restore")]
@@ -127,6 +129,8 @@ def _printed_remedies(world: World, cluster: Cluster) -> list[str]:
     ]
     if re.search(r"change (?:its|the copy's) name|rename", text, re.IGNORECASE):
         remedies.append(f"backup.copies.[].name=offsite-{world.step}")
+    if "spec.standby is removed" in text:
+        remedies.append("standby=")
     if "hostFiles" in text and isinstance(cluster, ControlPlane):
         remedies.append("external.hostFiles=/etc/kubernetes")
     # The manual's way back from a lost site.
@@ -138,7 +142,7 @@ def _printed_remedies(world: World, cluster: Cluster) -> list[str]:
 def _follow(world: World, cluster: Cluster, remedy: str) -> None:
     if not remedy.startswith("quorate "):
         path, _, value = remedy.partition("=")
-        assign(cluster.next_commit().spec, path, [value] if path == "external.hostFiles" else value)
+        assign(cluster.next_commit().spec, path, [value] if path == "external.hostFiles" else value or None)
         world.log(f"  remedy at {cluster.label}: {remedy}")
         _apply(world, cluster)
         return

@@ -75,23 +75,22 @@ def static_pod(name: str, directories: list[str], flags: dict[str, str]) -> str:
     return "\n".join(lines) + "\n"
 
 
-def missing_for_start(files: Path, rows: dict[str, Row]) -> tuple[str, str] | None:
-    """What kube-apiserver would lack on a new host with these files and rows: its kind, and its name."""
-    manifest = files / MANIFESTS.lstrip("/") / "kube-apiserver.yaml"
-    if not manifest.exists():
-        return "file", manifest.name
-    flags = dict(re.findall(r"^ *- --([a-z-]+)=(.*)$", manifest.read_text(), re.MULTILINE))
-    for path in [value for value in flags.values() if value.startswith("/etc/")] + [f"{PKI}/ca.key", f"{PKI}/etcd/ca.key"]:
-        if not (files / path.lstrip("/")).exists() and path != ENCRYPTION_CONFIGURATION:
-            return "file", path
+def missing_for_start(files: Path, rows: dict[str, Row]) -> list[tuple[str, str]]:
+    """What kube-apiserver would lack on a new host with these files and rows: the kind and the name of each thing."""
+
+    def read(path: str) -> str:
+        stored = files / path.lstrip("/")
+        return stored.read_text() if stored.exists() else ""
+
+    manifest = f"{MANIFESTS}/kube-apiserver.yaml"
+    flags = dict(re.findall(r"^ *- --([a-z-]+)=(.*)$", read(manifest), re.MULTILINE))
+    paths = [manifest, f"{PKI}/ca.key", f"{PKI}/etcd/ca.key", *(value for value in flags.values() if value.startswith("/etc/"))]
+    missing = [("file", path) for path in paths if not read(path) and path != ENCRYPTION_CONFIGURATION]
     if "etcd-servers-overrides" in flags:
-        return "server", flags["etcd-servers-overrides"].partition("#")[2]
-    configuration = files / ENCRYPTION_CONFIGURATION.lstrip("/")
-    keys = configuration.read_text() if configuration.exists() else ""
-    for name, row in rows.items():
-        if (match := _ENCRYPTED.match(row.value)) and base64.b64encode(key_secret(match[1].decode())).decode() not in keys:
-            return "key", f"{match[1].decode()}, which {name} needs"
-    return None
+        missing.append(("server", flags["etcd-servers-overrides"].partition("#")[2]))
+    keys = {match[1].decode() for row in rows.values() if (match := _ENCRYPTED.match(row.value))}
+    configuration = read(ENCRYPTION_CONFIGURATION)
+    return missing + [("key", key) for key in sorted(keys) if base64.b64encode(key_secret(key)).decode() not in configuration]
 
 
 class ControlPlane(Cluster):

@@ -7,6 +7,7 @@ sites make the writes a tree.
 
 from __future__ import annotations
 
+import math
 import threading
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -142,9 +143,11 @@ class Ledger:
             return False
         acknowledged = self.acknowledged(cluster)
         required = [other for other in acknowledged if (other.acknowledged_at or 0) <= time - TIME_TARGET_SLACK]
-        following = next((other for other in acknowledged if other.sent_at > time), self.last_acknowledged(cluster))
+        until = next((other.sent_at for other in acknowledged if other.sent_at > time), math.inf)
+        if not required or write.contains(required[-1]):
+            return True
         # If the cluster was restored around that time, either side of the restore is right.
-        return not required or not following.contains(required[-1]) or write.contains(required[-1])
+        return any(change.cluster == cluster and required[-1].sent_at < change.time <= until for change in self.transitions)
 
     def permit(self, cluster: str, kind: str, description: str, accepts: Callable[[Transition], bool]) -> Permit:
         permit = Permit(cluster, kind, description, accepts)

@@ -51,8 +51,8 @@ class Options:
     programs: Programs
     #: The signatures of violations that are not waited for.
     known_faults: set[str]
-    #: The signature of the violation at which the run ends early.
-    stop_at: str
+    #: Whether the run ends at its first violation that is not known. A plan that names one ends at that anyway.
+    fails_fast: bool
 
 
 def run(plan: Plan, options: Options, logs: Path) -> None:
@@ -67,7 +67,8 @@ def run(plan: Plan, options: Options, logs: Path) -> None:
         oracles = Oracles(world, plan.seed)
         oracles.audit()
         for world.step, step in enumerate([*plan.steps, Step(HEAL)], 1):
-            if any(violation.signature == options.stop_at for violation in world.violations):
+            found = {violation.signature for violation in world.violations}
+            if plan.violation in found or (options.fails_fast and found - options.known_faults):
                 break
             world.log(f"step {world.step}: {step}")
             _take(world, oracles, step)

@@ -78,7 +78,7 @@ REASONS = {
         for name in ("tls.client.", "tls.peer.", "external.user", "external.passwordFile", "external.metricsURLs")
     },
     **{
-        f"EtcdCluster.external.{name}": "`protect` writes it from the host's files, and another value only disconnects the cluster"
+        f"EtcdCluster.external.{name}": "`protect` writes it, and another value only disconnects the cluster"
         for name in ("endpoints", "caFile", "certFile", "keyFile")
     },
 }

@@ -262,6 +262,9 @@ def recover_object(attempt: Attempt) -> None:
         return
     words = ["objects", command, *arguments[command], "-n", "default"]
     preview = attempt.preview(*words)
+    if "--with-encrypted" in preview.text:
+        words.append("--with-encrypted")
+        preview = attempt.preview(*words)
     plan = attempt.identifier("plan", list(filter(None, [printed_plan(preview)])))
     result = attempt.run(*words, "--approve", "--settle", "1s", *(["--plan", plan] if plan else []))
     if attempt.mistake == "interrupted" or not (rows := plane.writer.read()):

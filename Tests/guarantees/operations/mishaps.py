@@ -79,6 +79,24 @@ def _stop_controller(attempt: Attempt, host: Host) -> None:
     attempt.world.begin_fault(f"the controller of {host.name} is stopped", attempt.arguments["steps"], start)
 
 
+@mishap("pause-controller", anywhere(1), {"seconds": [5, 15, 45]})
+def pause_controller(attempt: Attempt) -> None:
+    """The longest pause outlasts the lease of a control plane's writer."""
+    pid = attempt.cluster.host.service("run")
+    _signal(pid, signal.SIGSTOP)
+    time.sleep(attempt.arguments["seconds"])
+    _signal(pid, signal.SIGCONT)
+
+
+@mishap("lose-spool", anywhere(1))
+def lose_spool(attempt: Attempt) -> None:
+    if host := _running_controller(attempt):
+        _end_controller(host, signal.SIGKILL)
+        host.require("sh", "-c", "find /var/lib/quorate -name .spool -prune -exec rm -r {} +; sync -f /var")
+        host.require("systemctl", "start", "quorate")
+        await_controller(host)
+
+
 @mishap("cut-power", anywhere(3), {"everywhere": [False, True], "steps": STEPS})
 def cut_power(attempt: Attempt) -> None:
     hosts = [host for host in attempt.cluster.hosts if host.is_up]

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import re
+import shlex
 import time
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from ..cluster import Cluster, condition
 from ..hosts import Result
@@ -30,9 +31,19 @@ class Target:
     flags: list[str] = field(default_factory=list)
     fields: Json = field(default_factory=dict)
     kind: str = "restore"
+    #: Whether it also takes the writes that reach the backups after the preview.
+    is_open_ended: bool = False
 
     def permit(self, cluster: Cluster) -> Permit:
         return cluster.ledger.permit(cluster.label, self.kind, self.description, self.accepts)
+
+
+#: What each preview of this run has offered, by the ID of its plan.
+_PLANS: dict[str, Target] = {}
+
+
+def _both(first: Accepts, second: Accepts) -> Accepts:
+    return lambda change: first(change) and second(change)
 
 
 def at_least(write: Write, *flags: str, **fields: Json) -> Target:
@@ -81,7 +92,7 @@ def _latest(world: World, cluster: Cluster) -> Target:
     """No target: the newest snapshot while there is quorum, and otherwise all that remains."""
     store = world.store_of(cluster.stored_object(), "spec.backup.store")
     if not cluster.writer.serves(2) or condition(cluster.status(), "Quorate").get("status") != "True":
-        return at_least(world.latest_write(cluster, store), target={"latest": True})
+        return replace(at_least(world.latest_write(cluster, store), target={"latest": True}), is_open_ended=True)
     rows = cluster.document("backups", cluster.name).get("snapshots", [])
     revisions = {row["revision"] for row in rows[-1:]}
 
@@ -100,9 +111,12 @@ def _promotion(world: World, cluster: Cluster, is_fenced: bool) -> Target:
     stored = cluster.stored_object()
     if not is_fenced or "standby" not in stored.get("status", {}):
         kind = "fenced-at-active-site" if is_fenced else "promotion"
-        return Target("a promotion that loses nothing", lambda change: change.is_lossless, flags, fields, kind)
+        return Target(
+            "a promotion that loses nothing", lambda change: change.is_lossless, flags, fields, kind, is_open_ended=True
+        )
     cluster.ledger.fences.append(world.clock.now())
-    return at_least(world.latest_write(cluster, world.store_of(stored, "spec.standby.store")), *flags, **fields)
+    source = world.store_of(stored, "spec.standby.store")
+    return replace(at_least(world.latest_write(cluster, source), *flags, **fields), is_open_ended=True)
 
 
 def choose_target(attempt: Attempt, kind: str) -> Target | None:
@@ -149,12 +163,12 @@ def claimed_by(output: str, cluster: Cluster) -> Accepts:
     )
 
 
-def approve(attempt: Attempt, target: Target, *more_flags: str) -> Result:
+def approve(attempt: Attempt, target: Target) -> Result:
     world, cluster = attempt.world, attempt.cluster
     cluster.pending_permits.append(target.permit(cluster))
     known, is_repeated = len(cluster.ledger.transitions), target.flags in cluster.approved_restores
     cluster.approved_restores.append(target.flags)
-    result = attempt.run("restore", cluster.name, *target.flags, "--approve", *more_flags, timeout=45 if world.faults else 150)
+    result = attempt.run("restore", cluster.name, *target.flags, "--approve", timeout=45 if world.faults else 150)
     if result.code or not attempt.waits:
         return result
     if "tls" in cluster.spec:
@@ -184,14 +198,15 @@ def _restore(attempt: Attempt, target: Target | None) -> None:
         if deploy(attempt).code == 0 and attempt.waits:
             phase = ("get", "er", name, "-o", "jsonpath={.status.phase}")
             wait_for(lambda: cluster.quorate(*phase).output.strip() in ("Succeeded", "Failed"), 40, 1)
-    else:
-        plan = attempt.identifier(
-            "plan", list(filter(None, [printed_plan(attempt.preview("restore", cluster.name, *target.flags))]))
-        )
+    elif name := printed_plan(preview := attempt.preview("restore", cluster.name, *target.flags)):
+        shown = claimed_by(preview.text, cluster)
+        accepts = target.accepts if target.is_open_ended else _both(target.accepts, shown)
+        _PLANS[name] = replace(target, accepts=accepts, flags=["--plan", name])
+        chosen = attempt.identifier(f"plan of {cluster.label}", [name]) or name
         if way == "cancel":
             attempt.run("restore", cluster.name, "--cancel")
-        elif way == "plan" and plan:
-            approve(attempt, target, "--plan", plan)
+        elif way == "plan":
+            approve(attempt, _PLANS[chosen])
 
 
 WAYS = ["approve"] * 4 + ["plan"] * 2 + ["git"] * 2 + ["preview", "cancel"]
@@ -222,10 +237,10 @@ def recover_keys(attempt: Attempt) -> None:
     if not delete_by_accident(attempt, key, b"precious"):
         return
     words = ("restore", cluster.name, "--prefix", key.removesuffix("key"), "--before-delete", key)
-    plan = printed_plan(attempt.preview(*words))
+    printed = re.search(r"quorate .*?(restore .*--approve.*)", attempt.preview(*words).text)
     if key in (attempt.intended.writer.read() or {}):
         world.report(4, "preview-or-refusal-changes:restore", f"the preview wrote {key}")
-    result = attempt.run(*words, "--approve", *(["--plan", plan] if plan else []))
+    result = attempt.run(*(shlex.split(printed[1]) if printed else [*words, "--approve"]))
     rows = cluster.writer.read()
     if result.code == 0 and attempt.mistake is None and rows and rows.get(key, Row(b"")).value != b"precious":
         world.report(4, "keys-are-not-recovered", f"{key} is {rows.get(key)} after: {result}")

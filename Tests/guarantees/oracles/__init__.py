@@ -26,6 +26,6 @@ class Oracles:
             stored = cluster.stored_object()
             progress.note_status(world, stored.get("status", {}))
             listings = self._history.check_recovery_points(cluster, stored)
-            points_restore.check(world, cluster, stored, listings, self._random, 6 if is_final else 2)
+            points_restore.check(world, cluster, stored, listings, self._random, is_final)
             agreement.check(world, cluster)
-        self.quiet.check(is_final)
+        self.quiet.check()

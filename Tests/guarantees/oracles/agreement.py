@@ -65,9 +65,11 @@ def _restores_work(world: World, cluster: Cluster, checked: Verdict) -> Problem:
         return "check-passes-but-restore-fails", str(restored)
     if isinstance(found := identify(cluster, restored), str):
         return "check-passes-but-restore-differs", found
-    missing = missing_for_start(restored.host_files, restored.database.rows) if isinstance(cluster, ControlPlane) else None
-    if missing and missing[1].rpartition("/")[2] not in checked.text:
-        return f"check-passes-but-application-lacks:{missing[0]}", f"kube-apiserver would lack the {' '.join(missing)}"
+    files, rows = restored.host_files, restored.database.rows
+    for kind, name in missing_for_start(files, rows) if isinstance(cluster, ControlPlane) else []:
+        rule = f"check-passes-but-application-lacks:{kind}"
+        if name.rpartition("/")[2] not in checked.text and world.is_news(2, rule):
+            return rule, f"kube-apiserver would lack the {kind} {name}"
     for name in [name for name, pinned_in in cluster.pins.items() if pinned_in is store and not store.losses]:
         pinned = world.restore_elsewhere(cluster, f"{location}/{name}.snapshot", identity=identity)
         if isinstance(pinned, Result):

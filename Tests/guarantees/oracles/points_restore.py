@@ -72,17 +72,20 @@ def identify(cluster: Cluster, restored: Restored) -> Write | str:
     return cluster.ledger.identify(database.rows)
 
 
-def _try_point(world: World, cluster: Cluster, offer: Offer, draw: random.Random) -> None:
+def _try_any_point(world: World, cluster: Cluster, offer: Offer, draw: random.Random) -> None:
     earliest, latest = parse_time(offer.earliest), parse_time(offer.latest)
-    inside = [
-        w
-        for w in cluster.ledger.acknowledged(cluster.label)
-        if earliest + 1 <= w.sent_at and (w.acknowledged_at or 0) <= latest - 1
-    ]
-    write = draw.choice(inside) if inside and draw.random() < 0.6 else None
-    by_revision = write is not None and draw.random() < 0.6
-    moment = timestamp(write.sent_at) if write else draw.choice([offer.earliest, offer.latest, offer.latest])
-    flags = ["--to-revision", str(write.revision)] if write and by_revision else ["--to-time", moment]
+    writes = cluster.ledger.acknowledged(cluster.label)
+    inside = [write for write in writes if earliest + 1 <= write.sent_at and (write.acknowledged_at or 0) <= latest - 1]
+    if inside and draw.random() < 0.6:
+        write = draw.choice(inside)
+        _try_point(world, cluster, offer, timestamp(write.sent_at), write if draw.random() < 0.6 else None)
+    else:
+        _try_point(world, cluster, offer, draw.choice([offer.earliest, offer.latest, offer.latest]))
+
+
+def _try_point(world: World, cluster: Cluster, offer: Offer, moment: str, write: Write | None = None) -> None:
+    """Restores to a time or, if a write of that time is given, to its revision."""
+    flags = ["--to-revision", str(write.revision)] if write else ["--to-time", moment]
     flags += ["--timeline", offer.timeline] if offer.timeline else []
     subject = f"{' '.join(flags)} from {offer.store.name}, in the {offer.source}'s {offer.earliest} to {offer.latest}"
 
@@ -95,7 +98,7 @@ def _try_point(world: World, cluster: Cluster, offer: Offer, draw: random.Random
         elif isinstance(found := identify(cluster, restored), str):
             world.report(1, "restored-data-differs", f"{subject}: {found}")
             return None
-        elif (found is write) if by_revision else cluster.ledger.ends_at_time(found, cluster.label, parse_time(moment)):
+        elif (found is write) if write else cluster.ledger.ends_at_time(found, cluster.label, parse_time(moment)):
             return None
         else:
             problem = "restored-point-differs", f"{subject}: it has {found}, sent at {timestamp(found.sent_at)}"
@@ -124,9 +127,12 @@ def _try_snapshot(world: World, cluster: Cluster, store: Store, row: Json) -> No
 
 
 def check(
-    world: World, cluster: Cluster, stored: Json, listings: dict[Store, list[Json]], draw: random.Random, count: int
+    world: World, cluster: Cluster, stored: Json, listings: dict[Store, list[Json]], draw: random.Random, is_final: bool
 ) -> None:
-    for _ in range(count):
+    for offer in _controller_offers(world, cluster, stored, "status") if is_final else []:
+        for moment in (offer.earliest, offer.latest):
+            _try_point(world, cluster, offer, moment)
+    for _ in range(4 if is_final else 2):
         source = draw.choice(["status", "status", "backups", "listing", "snapshot"])
         if source == "snapshot":
             rows = [(store, row) for store, timelines in listings.items() for item in timelines for row in item["snapshots"]]
@@ -139,4 +145,4 @@ def check(
             else _controller_offers(world, cluster, stored, source)
         )
         if offers:
-            _try_point(world, cluster, draw.choice(offers), draw)
+            _try_any_point(world, cluster, draw.choice(offers), draw)

@@ -30,7 +30,7 @@ class Oracle:
         self._world = world
         self._first_measurements: dict[str, dict[str, int]] = {}
 
-    def check(self, is_final: bool) -> None:
+    def check(self) -> None:
         world = self._world
         for host in world.controllers:
             world.insist(7, lambda: self._excess(host))  # noqa: B023
