@@ -198,11 +198,11 @@ def _restore(attempt: Attempt, target: Target | None) -> None:
         if deploy(attempt).code == 0 and attempt.waits:
             phase = ("get", "er", name, "-o", "jsonpath={.status.phase}")
             wait_for(lambda: cluster.quorate(*phase).output.strip() in ("Succeeded", "Failed"), 40, 1)
-    elif name := printed_plan(preview := attempt.preview("restore", cluster.name, *target.flags)):
+    elif plan := printed_plan(preview := attempt.preview("restore", cluster.name, *target.flags)):
         shown = claimed_by(preview.text, cluster)
         accepts = target.accepts if target.is_open_ended else _both(target.accepts, shown)
-        _PLANS[name] = replace(target, accepts=accepts, flags=["--plan", name])
-        chosen = attempt.identifier(f"plan of {cluster.label}", [name]) or name
+        _PLANS[plan] = replace(target, accepts=accepts, flags=["--plan", plan])
+        chosen = attempt.identifier(f"plan of {cluster.label}", [plan]) or plan
         if way == "cancel":
             attempt.run("restore", cluster.name, "--cancel")
         elif way == "plan":
