@@ -39,7 +39,7 @@ let sources: KeyValuePairs<String, [Module]> = [
     "Backup": [
         Module("KubernetesStorage", "EtcdWire Platform YAML"),
         Module("KineTable", "CSQLite Platform"),
-        Module("Backups", "Codecs Digests Domain Platform YAML"),
+        Module("Backups", "Codecs Digests Domain EtcdWire Platform YAML"),
         Module("S3", "Backups HelperPrograms Platform YAML Crypto"),
         Module("WALArchive", "Backups Codecs Digests EtcdAPI EtcdWire KubernetesStorage Platform WriteAheadLog YAML"),
         Module(
@@ -51,7 +51,8 @@ let sources: KeyValuePairs<String, [Module]> = [
             "Backups Bolt Digests Domain EtcdFiles EtcdWire KineTable KubernetesStorage Platform Store WALArchive",
             "WriteAheadLog YAML"),
         Module(
-            "ExternalBackups", "Backups Codecs Digests KubernetesStorage Platform YAML", isCore ? "" : "Crypto CryptoExtras"),
+            "ExternalBackups", "Backups Codecs Digests EtcdWire KubernetesStorage Platform YAML",
+            isCore ? "" : "Crypto CryptoExtras"),
         Module("EtcdFiles", "Backups Bolt Digests Domain EtcdWire KineTable Platform Store WALArchive WriteAheadLog YAML"),
     ],
     "Runtimes": [
@@ -114,7 +115,7 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("AdmissionRules", "BackupAccess Backups ClusterState Codecs Domain Planning Platform Resources Runtimes"),
         Module(
             "Restores",
-            "BackupAccess Backups ClusterState Domain Platform Recovery Resources Runtimes WALArchive WarmReplica"),
+            "BackupAccess Backups ClusterState Domain EtcdWire Platform Recovery Resources Runtimes WALArchive WarmReplica"),
         Module(
             "ClusterObservation",
             "BackupAccess Backups ClusterState Domain EtcdAPI EtcdWire ExternalBackups ExternalClusters MemberAccess Planning",
@@ -177,7 +178,7 @@ let sources: KeyValuePairs<String, [Module]> = [
             "Rendering Resources Runtimes WALArchive YAML ArgumentParser NIOCore NIOPosix"),
         Module(
             "MemberService",
-            "ControllerService Domain EtcdWire HTTPServer Member MemberCore Platform Rendering Logging UnixSignals"),
+            "ControllerService Domain HTTPServer Member MemberCore Platform Rendering Logging UnixSignals"),
         Module(
             "Commands",
             "APIClient APIServer Adoption Agents BackupClients Backups Certificates ClusterState Codecs ControlPlane",
@@ -185,7 +186,7 @@ let sources: KeyValuePairs<String, [Module]> = [
             "HTTPServer KubernetesClient KubernetesOperator KubernetesStorage MemberCore MemberService ObjectRecovery",
             "OfflineBackups Operator Planning Platform Recovery Rendering Resources Runtimes Simulation SupportBundle YAML",
             "ArgumentParser"),
-        Module("quorate", "Commands"),
+        Module("quorate", "Commands EtcdWire Platform"),
     ],
     "Deprecated": [
         Module("ClusterAPI", "Resources"),
@@ -420,6 +421,12 @@ let libraries: [(url: String, version: Version, products: String)] = [
 /// Set by `scripts/quickstart`, which does not need ``hotModules`` optimised.
 let isUnoptimised = Context.environment["QUORATE_UNOPTIMISED"] != nil
 
+/// Set by `scripts/planted`, to compile the planted bugs.
+let isPlanted = Context.environment["QUORATE_PLANTED"] != nil
+
+/// The modules that have `#if QUORATE_PLANTED_BUGS`. The others keep their flags, so a planted build is incremental.
+let plantingModules = names("EtcdWire quorate")
+
 /// Optimised in debug builds too, because tests and simulations run them for millions of steps. A module then takes five times
 /// as long to compile.
 let hotModules = names(
@@ -470,7 +477,8 @@ let settings: [SwiftSetting] =
     }
     let (name, path) = (module.name, "\(directory)/\(module.name)")
     let isHot = hotModules.contains(name) && !isUnoptimised
-    let settings = settings + (isHot ? [.unsafeFlags(["-O"], .when(configuration: .debug))] : [])
+    var settings = settings + (isHot ? [.unsafeFlags(["-O"], .when(configuration: .debug))] : [])
+    if isPlanted, plantingModules.contains(name) { settings.append(.define("QUORATE_PLANTED_BUGS")) }
     // Fixtures use `@testable import`, which a release build allows no other target.
     if name.hasSuffix("Tests") || name.hasSuffix("Fixtures") {
         return .testTarget(name: name, dependencies: dependencies, path: path, exclude: module.exclude, swiftSettings: settings)
@@ -511,8 +519,8 @@ if Context.environment["QUORATE_BENCHMARKS"] != nil, !isCore, chosen == nil {
     targets.append(target(benchmarks, in: "Benchmarks/Sources"))
 }
 
-// Only `scripts/planted` compiles the planted bugs, and the program that chooses one.
-if Context.environment["QUORATE_PLANTED"] != nil {
+// The program that runs simulations with a planted bug.
+if isPlanted {
     targets.append(target(Module("PlantedBugs", "EtcdWire Simulation"), in: "Tests/Testing"))
 }
 

@@ -1,3 +1,4 @@
+internal import EtcdWire
 public import Platform
 
 /// Checks the pages of a snapshot file and reads its contents. Blocks.
@@ -209,7 +210,7 @@ public struct FileSnapshotStore: SnapshotStore {
                     if attempt > 1, !catalog.manifests.contains(manifest.name) { continue }
                     throw Self.absent(manifest, catalog)
                 }
-                guard !catalog.pinned.contains(manifest.name) else {
+                guard !catalog.pinned.contains(manifest.name) || planted(.retentionIgnoresPins) else {
                     throw BackupError(.refused, "\(manifest.name): is pinned; unpin it first")
                 }
                 whole.remove(manifest.name)

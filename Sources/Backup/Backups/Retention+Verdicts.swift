@@ -1,4 +1,5 @@
 public import Domain
+internal import EtcdWire
 public import Platform
 
 extension Retention {
@@ -55,7 +56,7 @@ extension Retention {
     /// - Parameter pinned: The names of the snapshots that stay in any case.
     package func verdicts(on snapshots: [SnapshotManifest], pinned: Set<String>) -> [Verdict] {
         var verdicts = self.ruleVerdicts(on: snapshots)
-        for place in verdicts.indices where pinned.contains(verdicts[place].snapshot.name) {
+        for place in verdicts.indices where pinned.contains(verdicts[place].snapshot.name) && !planted(.retentionIgnoresPins) {
             verdicts[place].reasons.append(.pinned)
         }
         return verdicts
@@ -84,7 +85,7 @@ extension Retention {
             }
             var reasons: [Reason] = []
             if counted == 0 { reasons.append(.newest) }
-            if counted < self.keepLast { reasons.append(.last) }
+            if counted + (planted(.retentionKeepsTooFew) ? 1 : 0) < self.keepLast { reasons.append(.last) }
             counted += 1
             for rule in rules.indices where rules[rule].buckets.admits(snapshot.labels.takenAt) {
                 reasons.append(rules[rule].reason)

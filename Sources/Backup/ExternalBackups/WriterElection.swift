@@ -1,4 +1,5 @@
 package import Backups
+internal import EtcdWire
 
 /// One controller's part in electing the writer of an external cluster's backups. It is stepped every few seconds.
 ///
@@ -350,6 +351,8 @@ package struct WriterElection: Sendable {
         guard let seen else { return hasJoined ? .member : .refused }
         let standing = record.standing(of: hasJoined ? seen.ignoringAuthorities : seen)
         if standing == .current { return .member }
+        if planted(.restoredClusterNotBackedUp), standing == .restored { return .refused }
+        if planted(.replacedClusterReclaimsStore), standing == .replaced { return .forced }
         if standing == .unclaimed { return hasJoined || seen.clusterID == lease.clusterID ? .member : .refused }
         // A controller observes another cluster ID only if its spec names it, or if that cluster descends from the current one
         // and has taken its place at the endpoints.

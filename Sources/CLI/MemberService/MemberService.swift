@@ -9,15 +9,8 @@ internal import Platform
 internal import Rendering
 internal import UnixSignals
 
-#if QUORATE_PLANTED_BUGS
-    internal import EtcdWire
-#endif
-
 /// Runs a native member until SIGTERM or SIGINT, or until it cannot go on.
 package func runMember(_ settings: MemberSettings) async throws {
-    #if QUORATE_PLANTED_BUGS
-        ProcessEnvironment.variable("PLANTED_BUG").flatMap { PlantedBug(rawValue: $0) }?.plant()
-    #endif
     OpenFiles.raiseLimit()
     let log = MemberLog(settings.configuration.logLevel)
     for remark in settings.remarks { log.write(.warning, remark) }

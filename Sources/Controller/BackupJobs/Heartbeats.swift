@@ -1,5 +1,6 @@
 package import Backups
 internal import ClusterState
+internal import EtcdWire
 package import Platform
 package import Resources
 internal import Synchronization
@@ -83,7 +84,8 @@ package final class Heartbeats: Sendable {
     private static func shouldSend(for cluster: EtcdCluster) -> Bool {
         let isStopped = cluster.spec.backup?.archive == nil && (cluster.spec.paused || cluster.spec.backup?.suspend == true)
         return !isStopped && !cluster.status.isStandby && cluster.status.standby == nil
-            && !cluster.status.backup.findings.contains { $0.severity.isFailure && $0.conditionKind != .heartbeatSent }
+            && (planted(.heartbeatIgnoresFindings)
+                || !cluster.status.backup.findings.contains { $0.severity.isFailure && $0.conditionKind != .heartbeatSent })
     }
 
     /// Reads the URL, and checks that it may be requested. Blocks.

@@ -1,6 +1,7 @@
 internal import BackupHealth
 internal import Backups
 internal import ClusterState
+internal import EtcdWire
 internal import PlanningCore
 internal import Platform
 package import Resources
@@ -47,7 +48,9 @@ extension DecisionBuilder {
 
 extension RuleContext {
     /// What can be restored from the backup store alone.
-    var storedPoints: RestorablePoints { self.restorablePoints(self.input.observed, includesSpool: false) }
+    var storedPoints: RestorablePoints {
+        self.restorablePoints(self.input.observed, includesSpool: planted(.windowIncludesSpool))
+    }
 
     /// - Parameter includesSpool: Whether what only the controller's host has counts too, as it does for its restores.
     func restorablePoints(_ observed: ObservedCluster, includesSpool: Bool) -> RestorablePoints {

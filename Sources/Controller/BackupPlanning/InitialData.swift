@@ -1,6 +1,7 @@
 package import Backups
 package import ClusterState
 internal import Domain
+internal import EtcdWire
 package import PlanningCore
 package import Resources
 internal import Runtimes
@@ -72,7 +73,7 @@ extension RuleContext {
                 until: "it is moved away; or spec.backup.store is corrected; or spec.bootstrap.restore.from names the data")
         }
         let snapshots = self.predecessorSnapshots
-        guard !snapshots.isEmpty else { return .local }
+        guard !snapshots.isEmpty, !planted(.autoStartsEmpty) else { return .local }
         // Of a lost cluster, hosts are expected to be missing.
         return (listing.conflict == nil ? self.silentHostsWait : nil) ?? self.copiesWait(before: snapshots)
             ?? .latestBackup(snapshots)

@@ -1,5 +1,6 @@
 internal import Backups
 internal import ClusterState
+internal import EtcdWire
 internal import PlanningCore
 internal import Resources
 
@@ -51,6 +52,9 @@ extension RuleContext {
 
     /// The snapshots that the retention rules count and may remove, oldest first.
     var snapshotsUnderRetention: [SnapshotManifest] {
+        if planted(.retentionIgnoresOwner), let all = self.input.observed.snapshots {
+            return (all.others + all.snapshots).oldestFirst
+        }
         let held = self.heldTimelines
         return self.lineage.own.filter { !held.contains($0.labels.clusterID) }
     }

@@ -1,6 +1,7 @@
 internal import Backups
 internal import ClusterState
 internal import Domain
+internal import EtcdWire
 package import PlanningCore
 internal import Resources
 
@@ -82,6 +83,7 @@ extension RuleContext {
 
     package var emptyStartObstacle: (why: String, until: String)? {
         guard self.spec.backup != nil, self.wouldStartEmpty else { return nil }
+        if planted(.autoStartsEmpty), self.spec.bootstrap?.mode == .auto { return nil }
         let observed = self.input.observed
         var failure = self.isBucketMissing ? nil : observed.backupFailure
         switch observed.snapshots?.conflict {

@@ -1,5 +1,6 @@
 public import Backups
 package import Codecs
+internal import EtcdWire
 internal import Platform
 public import Resources
 public import Runtimes
@@ -108,7 +109,7 @@ public struct ClusterPaths: Sendable, Hashable {
         self.copies = (spec.backup?.copies ?? []).map { CopyLocation($0, of: cluster.metadata, base: base) }
         self.standbySource = spec.standby.map { BackupLocation($0.store, of: cluster.metadata, base: base) }
         self.snapshotOwner = SnapshotOwner(cluster, at: self.cluster, store: self.backups)
-        for copy in cluster.status.backup.copies where copy.lastSnapshotTime != nil {
+        for copy in cluster.status.backup.copies where copy.lastSnapshotTime != nil && !planted(.writesToReplacedStore) {
             guard self.copies.contains(where: { $0.name == copy.name && $0.store.path == copy.store }) else { continue }
             self.usedCopies[copy.name] = .some(copy.storeID)
         }
@@ -198,7 +199,7 @@ extension SnapshotOwner {
         guard let backup = spec.backup else { return }
         self.retentionPolicy = RetentionPolicy(backup, status)
         self.retentionApprovals = PendingRemoval.approvals(in: cluster.metadata)
-        self.hasUsedStore = EmptyStoreAcceptance.isRequired(for: cluster, at: store)
+        self.hasUsedStore = EmptyStoreAcceptance.isRequired(for: cluster, at: store) && !planted(.writesToReplacedStore)
         // A standby follows the writer, which may have been told to accept another store.
         self.storeID = self.hasUsedStore && !status.isStandby ? status.backup.storeID : nil
         self.storeIDSeed = cluster.metadata.annotations[EmptyStoreAcceptance.annotation] ?? ""

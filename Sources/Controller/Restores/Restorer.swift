@@ -2,6 +2,7 @@ package import BackupAccess
 internal import Backups
 package import ClusterState
 internal import Domain
+internal import EtcdWire
 internal import Platform
 internal import Recovery
 internal import Resources
@@ -188,6 +189,7 @@ package struct Restorer: Sendable {
             logs = built.survivors
         }
         var result = try database.revisions(lastSeen: options.lastSeen, hasMajority: lost != nil && logs?.hasMajority == true)
+        if planted(.restoreStopsEarly) { result.revision = max(result.revision, options.revision) }
         if options.keepsRevision { result.startRevision = result.revision }
         if result.revision > options.revision {
             notes.append("revisions after \(options.revision) were found in the members' data after they were stopped")

@@ -79,15 +79,15 @@ struct TidyTests {
         self.expect(Rules.dead(self.files))
     }
 
-    @Test("Every planted bug is planted somewhere")
-    func planted() throws {
-        let list = try #require(self.files.first { $0.path == "Sources/Base/EtcdWire/PlantedBug.swift" })
+    @Test("Every planted bug is planted somewhere", arguments: ["PlantedBug", "PlantedBackupBug"])
+    func planted(type: String) throws {
+        let list = try #require(self.files.first { $0.path == "Sources/Base/EtcdWire/\(type).swift" })
         let cases = String(decoding: list.text, as: UTF8.self).split(separator: "\n").filter { $0.hasPrefix("    case ") }
         let bugs = cases.flatMap { $0.split { !$0.isLetter }.dropFirst() }
         let sources = self.files.filter { $0.isSwift && $0.module != nil }.map { String(decoding: $0.text, as: UTF8.self) }
         let calls = sources.flatMap { $0.split(separator: "(").filter { $0.hasPrefix(".") } }
         let missing = Set(bugs).subtracting(calls.map { $0.dropFirst().prefix(while: \.isLetter) })
-        #expect(bugs.count > 20 && missing.isEmpty, "\(missing)")
+        #expect(bugs.count > 10 && missing.isEmpty, "\(missing)")
     }
 
     @Test("What is exported has a comment")

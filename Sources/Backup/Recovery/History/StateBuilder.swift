@@ -145,7 +145,8 @@ struct StateBuilder {
             guard let earliest = bounds.min(by: { $0.time < $1.time }) else {
                 throw RecoveryError(.refused, "", "no source records when any entry was written")
             }
-            guard let choice = TimeChoice.choose(bounds, at: time) else {
+            let limit = planted(.restoreByTimeOvershoots) ? time + .seconds(3) : time
+            guard let choice = TimeChoice.choose(bounds, at: limit) else {
                 throw RecoveryError(
                     .refused, "",
                     "no entry is known to have been written by \(time): the earliest timestamp is \(earliest.time), "

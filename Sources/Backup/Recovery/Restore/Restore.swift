@@ -1,5 +1,6 @@
 internal import Backups
 internal import Domain
+internal import EtcdWire
 package import Platform
 internal import YAML
 
@@ -62,13 +63,18 @@ package enum Restore {
     ) throws(RecoveryError) -> BuiltState {
         // Refuses a directory that is in use before any backup is read.
         let writer = try DataDirectoryWriter(request.dataDirectory, disk: disk)
+        var target = request.target
+        if planted(.restoreStopsEarly), case .revision(let revision) = target, revision > 1 { target = .revision(revision - 1) }
         var built: BuiltState
         do throws(RecoveryError) {
             built = try HistoryReader(request.input, scratch: request.dataDirectory, disk: disk, progress: progress)
-                .build(request.target)
+                .build(target)
         } catch {
             try? writer.abandon()
             throw error
+        }
+        if planted(.restoreStopsEarly), case .revision(let revision) = request.target {
+            (built.report.target, built.report.revision) = (request.target, revision)
         }
         built.bumpEvidence.highestSeen = max(built.bumpEvidence.highestSeen, request.lastSeen)
         built.report.highestRevision = built.report.revision + RevisionBump.ahead(built.bumpEvidence)

@@ -1,3 +1,4 @@
+internal import EtcdWire
 public import Platform
 
 /// The snapshots that retention keeps, as far as archives of logs depend on them.
@@ -45,6 +46,8 @@ package struct Retirement {
                 let hasEnded = location.branch != nil || next.map { $0 <= index } == true
                 // Archives can overlap: one may have gone on after the next had begun.
                 if location != live, hasEnded, try directory.lastEntry(in: directory.endsCatalog()) <= index {
+                    if mayRemove() { try self.root.retire(location) }
+                } else if planted(.retentionRemovesEarlierWAL), location.clusterID != live.clusterID {
                     if mayRemove() { try self.root.retire(location) }
                 } else {
                     try directory.prune(through: index, mayRemove: mayRemove)

@@ -1,4 +1,5 @@
 package import Backups
+internal import EtcdWire
 internal import Platform
 internal import WriteAheadLog
 
@@ -57,6 +58,7 @@ extension ArchiveCopier {
                 $0.clusterID == location.clusterID && location.base < $0.base && $0.base < oldest
             }
             guard !isSuperseded || own.kept.contains(location) else { continue }
+            if planted(.copySkipsWAL), own.kept.contains(location) { continue }
             try self.synchronize(location, from: oldest, isLive: location == live)
         }
         self.writer.endWaiting()

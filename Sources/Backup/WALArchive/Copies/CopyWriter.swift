@@ -1,5 +1,6 @@
 package import Backups
 package import Codecs
+internal import EtcdWire
 package import Platform
 internal import Synchronization
 internal import WriteAheadLog
@@ -121,7 +122,7 @@ package final class CopyWriter: @unchecked Sendable {
         }
         defer { self.readBack.expect(exchange(&archive.uploaded, with: [])) }
         // A catch-up may have gone further than the end that was observed.
-        if archive.segment <= end.segment {
+        if archive.segment <= end.segment, !(planted(.copySkipsWAL) && archive.log > 0) {
             var budget = Int64.max
             _ = try archive.sendClosed(before: end.segment, budget: &budget, now)
             try archive.send(end.segment, log: end.logBytes, times: end.timesBytes, manifest: [], now)

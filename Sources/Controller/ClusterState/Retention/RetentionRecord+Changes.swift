@@ -1,5 +1,6 @@
 package import Backups
 internal import Domain
+internal import EtcdWire
 internal import Platform
 package import Resources
 
@@ -93,6 +94,6 @@ extension SnapshotListing {
         }
         if policy.hasArchive { change.causes.remove(.archiveDisabled) }
         let isOver = change.causes.isEmpty && policy.rules.covers(change.earlierRules)
-        return RetentionRecord(policy: policy, change: isOver ? nil : change)
+        return RetentionRecord(policy: policy, change: isOver || planted(.retentionSkipsGracePeriod) ? nil : change)
     }
 }

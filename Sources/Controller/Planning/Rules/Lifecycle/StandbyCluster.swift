@@ -2,6 +2,7 @@ internal import BackupPlanning
 internal import Backups
 internal import ClusterState
 internal import Domain
+internal import EtcdWire
 internal import Platform
 internal import Resources
 internal import Runtimes
@@ -67,13 +68,13 @@ extension RestoreRules {
         if self.spec.standby != nil, !isFresh { return self.awaitSource() }
         let own = self.input.observed.snapshots.map { $0.snapshots + $0.others } ?? []
         let fingerprint = self.fingerprint(of: source, named: name)
-        if isUnplanned,
+        if isUnplanned, !planted(.restoreRunsAgain),
             (own + (self.sourceHead?.snapshots ?? [])).contains(where: { $0.labels.completedRestores.contains(fingerprint) })
         {
             _ = self.outdate(restore, "this request has already run at one of the sites")
             return false
         }
-        guard source.isFenced || self.sourceHead?.record != nil else {
+        guard source.isFenced || self.sourceHead?.record != nil || planted(.promotesWithoutFence) else {
             // Requests are dated in whole seconds.
             if let startedAt, startedAt < due + .seconds(1) { return self.awaitSource() }
             let evidence =

@@ -2,6 +2,7 @@ internal import BackupPlanning
 internal import Backups
 internal import ClusterState
 internal import Domain
+internal import EtcdWire
 internal import Platform
 internal import Resources
 internal import Runtimes
@@ -44,7 +45,7 @@ extension RestoreRules {
                 if restore.status.message != message { self.write(restore, .pending, message) }
                 return nil
             }
-            if self.hasRun(restore.spec.source, named: restore.metadata.name) {
+            if self.hasRun(restore.spec.source, named: restore.metadata.name), !planted(.restoreRunsAgain) {
                 return self.outdate(
                     restore,
                     "this request has already run, and would replace newer data. To run it again, create it again with "
