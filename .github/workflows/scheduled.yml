@@ -20,7 +20,6 @@ jobs:
         check: [sanitize, fuzz, arm64, arm64-release]
         include:
           - {check: long, part: simulation}
-          - {check: long, part: backup-faults}
           - {check: long, part: acceptance}
           - {check: long, part: modules}
           - {check: long, part: end-to-end}

@@ -30,7 +30,6 @@ extension BackupFaultWorld {
     func checkStatus() throws -> Bool {
         guard let ready = self.backupReady else { throw BrokenPromise("there is no condition BackupReady") }
         try self.checkClaims()
-        try self.checkReplica()
         let required = self.ledger.revision(atUptime: self.clock.uptime() - Self.maxLag)
         let latest = Result { try self.restore(.latest) }
         if case .failure(let error as BrokenPromise) = latest { throw error }

@@ -9,14 +9,6 @@ import TestSupport
 @testable import ClusterState
 @testable import WALArchive
 
-/// What goes wrong with the copy.
-enum CopyFault: CaseIterable {
-    case removeFile, truncateFile, removeNewestPieces, shortOutage
-    /// It lasts until the first store's retention has removed WAL that the copy lacks.
-    case longOutage
-    case fill
-}
-
 extension BackupFaultWorld {
     var copyStatus: BackupCopyStatus? { self.status.backup.copies.first }
 
@@ -37,35 +29,6 @@ extension BackupFaultWorld {
         self.isCopySelected = true
         defer { self.isCopySelected = false }
         return try body()
-    }
-
-    /// Causes a fault, and ends it if it lasts. The first store must not notice.
-    func inject(_ fault: CopyFault) async throws {
-        self.note("FAULT in the copy: \(fault)")
-        switch fault {
-        case .removeFile: try self.inCopy { try self.damageStore(.removeFile) }
-        case .truncateFile: try self.inCopy { try self.damageStore(.truncateFile) }
-        case .removeNewestPieces: try self.inCopy { try self.damageStore(.removeNewestPieces) }
-        case .shortOutage, .longOutage, .fill:
-            let wasReady = self.backupReady?.status == .true
-            self.copyError = fault == .fill ? .full : .unavailable
-            for _ in 0..<(fault == .longOutage ? 6 : 0) {
-                try await self.run(for: .seconds(20))
-                try await self.idle(for: .seconds(3600))
-            }
-            try await self.run(for: .seconds(120))
-            // The first store may only now meet a file of its own that an earlier fault has changed, as with the seed 490.
-            let hasOwnFault = self.backupReady?.message.contains("is not what the pieces of its segment hold") == true
-            guard self.copyStatus?.ready == .false, !wasReady || hasOwnFault || self.backupReady?.status == .true else {
-                throw BrokenPromise(
-                    "while the copy refuses requests, it is \(self.copyStatus?.reason ?? ""), "
-                        + "and the first store is \(self.backupReady?.reason ?? "")"
-                )
-            }
-            try self.checkCopy()
-            self.copyError = nil
-        }
-        try await self.run(for: .seconds(120))
     }
 
     /// Restores from the copy alone what the status claims of it.

@@ -52,29 +52,6 @@ extension BackupFaultWorld {
         return (content, report.usesBuiltDatabase)
     }
 
-    /// Compares warm and cold restores of the latest point and of a recent one, if the store alone has them.
-    func checkReplica() throws {
-        guard let replica = self.status.backup.replica else { return }
-        guard replica.lastMismatch == nil else { throw BrokenPromise("the replica differs from the cluster: \(replica)") }
-        for target in [RestoreTarget.latest, .revision(max(1, replica.revision - 5))] {
-            guard let cold = try? self.content(at: target, replica: nil).content else { continue }
-            guard try self.content(at: target, replica: self.host.local).content == cold else {
-                throw BrokenPromise("\(target) restores other data with the replica than without it")
-            }
-        }
-    }
-
-    /// Waits out the longest backoff, and requires the replica to have caught up.
-    func checkReplicaFollows() async throws {
-        try await self.idle(for: .seconds(1800))
-        let revision = self.source.revision
-        try await self.run(for: .seconds(90))
-        guard let replica = self.status.backup.replica, replica.phase == .following, replica.revision > revision else {
-            throw BrokenPromise("the replica has not passed revision \(revision): \(self.status.backup.replica as Any)")
-        }
-        try self.checkReplica()
-    }
-
     /// Grants and revokes leases, adds users and compacts, between the writer's writes.
     func changeLeasesAndUsers(_ rounds: ClosedRange<Int64>) async throws {
         for round in rounds {

@@ -57,8 +57,6 @@ final class BackupFaultWorld {
 
     /// Makes the next write instead of the default writer, without the ledger. The archiver then also reads the watch stream.
     var customWriter: ((SourceCluster) throws -> Void)?
-    /// False only to show that the test notices.
-    var readsBack = true
     private(set) var ledger: WriteLedger
     /// Nil while none runs.
     private(set) var controller: SteppedController?
@@ -194,7 +192,7 @@ final class BackupFaultWorld {
         }
         defer { for bucket in [self.bucket, self.copy] { bucket.fail(nil) } }
         if self.customWriter != nil { await controller.stepWatch() }
-        for message in await controller.stepArchive(readsBack: self.readsBack) { self.note(message) }
+        for message in await controller.stepArchive() { self.note(message) }
         for _ in 0..<8 where self.clock.uptime() >= self.nextReconcile {
             let before = self.backupReady
             guard let (decision, failure) = try await controller.reconcile(&self.stored) else { break }

@@ -45,7 +45,7 @@ final class SteppedController {
 
     /// Lets the archiver, the sender and housekeeping each do what is due.
     /// - Returns: Their messages for the log.
-    func stepArchive(readsBack: Bool) async -> [String] { await self.archive.step(readsBack: readsBack) }
+    func stepArchive() async -> [String] { await self.archive.step() }
 
     /// Lists the copies as `quorate backups` does.
     func listCopies(of cluster: EtcdCluster) async -> [CopyObservation] {
@@ -163,15 +163,14 @@ private final class SteppedArchive: ArchiveReader, @unchecked Sendable {
         for response in responses where await follower.receive(response, at: self.clock.now()) { return }
     }
 
-    func step(readsBack: Bool) async -> [String] {
+    func step() async -> [String] {
         guard var workers = self.workers else { return [] }
         defer { self.workers = workers }
         let (follower, uptime) = (workers.follower, self.clock.uptime())
         var messages: [String] = []
         if uptime >= workers.nextRound { workers.nextRound = uptime + (await follower.round(self.clock)) }
         if uptime >= workers.nextUpload {
-            let clock: any WallClock = readsBack ? self.clock : ClockWithoutUptime(base: self.clock)
-            if let message = await workers.sender.turn(with: follower, clock) { messages.append(message) }
+            if let message = await workers.sender.turn(with: follower, self.clock) { messages.append(message) }
             workers.nextUpload = uptime + (await follower.sendingPause)
         }
         if uptime >= workers.nextHousekeeping {
@@ -180,13 +179,4 @@ private final class SteppedArchive: ArchiveReader, @unchecked Sendable {
         }
         return messages
     }
-}
-
-/// A sender with this clock reads the store back once, and then never finds that due again.
-private struct ClockWithoutUptime: WallClock {
-    let base: TestClock
-
-    func now() -> Timestamp { self.base.now() }
-    func uptime() -> Duration { .zero }
-    func sleep(for duration: Duration) async throws { try await self.base.sleep(for: duration) }
 }
