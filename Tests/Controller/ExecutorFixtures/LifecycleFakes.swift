@@ -11,31 +11,28 @@ import Synchronization
 
 @testable import Codecs
 
-/// The databases and keys that all runs share.
+/// The database and the keys of a test cluster.
 struct LifecycleFixtures: Sendable {
-    /// What a member streams as its snapshot, by the number of writes that it has.
-    let images: [[UInt8]]
+    /// What a member streams as its snapshot.
+    let image: [UInt8]
     /// Empty in a build without cryptography.
     let identities: [AgeIdentity]
     /// All identities, as `age-keygen` writes them.
     let identityFile: String
 
-    static func make(maxWrites: Int) async throws -> LifecycleFixtures {
-        var images: [[UInt8]] = []
-        for writes in 0...maxWrites {
-            let disk = SimulatedDisk(seed: 1)
-            let store = try await EmbeddedStore.open(directory: "/store", disk: disk)
-            for key in 0...writes { _ = try await store.put(PutRequest(key: [1, UInt8(key)], value: [1])) }
-            try await store.close()
-            let image: [UInt8] = try disk.contents(of: "/store/member/snap/db")
-            images.append(image + SHA256.hash(image))
-        }
-        let bytes: [UInt8] = AgePrimitives.isAvailable ? [1, 2, 3] : []
+    static func make() async throws -> LifecycleFixtures {
+        let disk = SimulatedDisk(seed: 1)
+        let store = try await EmbeddedStore.open(directory: "/store", disk: disk)
+        _ = try await store.put(PutRequest(key: [1, 0], value: [1]))
+        try await store.close()
+        let database: [UInt8] = try disk.contents(of: "/store/member/snap/db")
+        let image: [UInt8] = database + SHA256.hash(database)
+        let bytes: [UInt8] = AgePrimitives.isAvailable ? [1] : []
         let keys = bytes.map { [UInt8](repeating: $0, count: 32) }
         var identities: [AgeIdentity] = []
         for key in keys { identities.append(try AgeIdentity(key: key)) }
         let lines = keys.map { Bech32.encode($0, prefix: "age-secret-key-").uppercased() }
-        return LifecycleFixtures(images: images, identities: identities, identityFile: lines.joined(separator: "\n"))
+        return LifecycleFixtures(image: image, identities: identities, identityFile: lines.joined(separator: "\n"))
     }
 }
 
@@ -76,38 +73,36 @@ final class TransientFault: Sendable {
     }
 }
 
-/// Two buckets in memory, and the Secret with the identities.
-struct LifecycleBuckets: BackupStores {
-    static let names = ["lifecycle-a", "lifecycle-b"]
+/// A bucket in memory, and the Secret with the identities.
+struct LifecycleBucket: BackupStores {
+    static let name = "lifecycle"
 
-    /// In the order of ``names``.
-    let stores: [MemoryFiles]
+    let store: MemoryFiles
     private let identityFile: String
 
     init(identityFile: String, fault: TransientFault) {
         self.identityFile = identityFile
-        self.stores = Self.names.map { MemoryFiles(uri: "s3://\($0)/default/orders") }
-        for store in self.stores { store.fail { _, _ in fault.next() } }
+        self.store = MemoryFiles(uri: "s3://\(Self.name)/default/orders")
+        self.store.fail { _, _ in fault.next() }
     }
 
     func files(of place: BackupLocation) throws(BackupError) -> any BackupFiles { try self.files(at: place.path).files }
 
     func files(at uri: String) throws(BackupError) -> (files: any BackupFiles, name: String) {
-        guard let store = self.stores.first(where: { uri == $0.uri || uri.hasPrefix("\($0.uri)/") }) else {
+        guard uri == self.store.uri || uri.hasPrefix("\(self.store.uri)/") else {
             throw BackupError(.refused, "\(uri): is in no store of this test")
         }
-        return (store, String(uri.dropFirst(store.uri.count + 1)))
+        return (self.store, String(uri.dropFirst(self.store.uri.count + 1)))
     }
 
     func secret(_ name: SecretName) throws(BackupError) -> [String: String] { ["identity": self.identityFile] }
 }
 
 /// What `LiveExecutor` needs of members to take snapshots and to release a store. `ModelCluster` does everything else.
-final class LifecycleMembers: Runtime, NamespacedRuntime, EtcdConnector {
+final class LifecycleMembers: Runtime, EtcdConnector {
     private static let refusal = RuntimeError(.refused, "members are changed in the model")
 
     private let connector = Mutex(FakeConnector())
-    private let isLost = Mutex(false)
     private let processes: [MemberProcess]
 
     init(processes: [MemberProcess] = []) { self.processes = processes }
@@ -123,14 +118,11 @@ final class LifecycleMembers: Runtime, NamespacedRuntime, EtcdConnector {
         self.connector.withLock { $0 = connector }
     }
 
-    func setLostWithNamespace(_ isLost: Bool) { self.isLost.withLock { $0 = isLost } }
-
     func connect(to endpoints: [String], timeout: Duration, as credentials: ClientCredentials?) -> any EtcdConnection {
         FakeConnection(answers: self.connector.withLock { $0 })
     }
     func close() async {}
 
-    func isLostWithNamespace(_ cluster: RuntimeConfiguration) async throws(RuntimeError) -> Bool { self.isLost.withLock { $0 } }
     func release(_ cluster: RuntimeConfiguration) async throws(RuntimeError) {}
 
     func checkEngine(of cluster: RuntimeConfiguration) async throws(RuntimeError) {}

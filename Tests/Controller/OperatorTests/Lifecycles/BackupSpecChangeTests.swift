@@ -14,7 +14,7 @@ import Testing
 struct BackupSpecChangeTests {
     @Test("An identitySecret that matches no recipient is reported before any backup", .enabled(if: AgePrimitives.isAvailable))
     func identityMismatch() async throws {
-        let fixtures = try await LifecycleFixtures.make(maxWrites: 0)
+        let fixtures = try await LifecycleFixtures.make()
         var world = LifecycleWorld(fixtures)
         var spec = EtcdClusterSpec()
         spec.replicas = 1

@@ -59,15 +59,15 @@ struct InterruptedLifecycleTests {
 
     /// A running cluster with one snapshot in a bucket.
     private static func runningCluster() async throws -> (world: LifecycleWorld, spec: EtcdClusterSpec) {
-        var world = LifecycleWorld(try await LifecycleFixtures.make(maxWrites: 0))
+        var world = LifecycleWorld(try await LifecycleFixtures.make())
         var spec = EtcdClusterSpec()
         spec.replicas = 1
         spec.backup = BackupSpec()
-        spec.backup?.store.s3 = S3StoreSpec(bucket: LifecycleBuckets.names[0])
+        spec.backup?.store.s3 = S3StoreSpec(bucket: LifecycleBucket.name)
         world.create(spec)
         world.requestSnapshot()
         try await world.settle()
-        try #require(world.isRunning && world.ledger.snapshots.count == 1)
+        try #require(world.isRunning && world.snapshots.count == 1)
         return (world, spec)
     }
 
@@ -85,7 +85,7 @@ struct InterruptedLifecycleTests {
             world.create(spec)
             world.requestSnapshot()
             try await world.settle()
-            try #require(world.ledger.snapshots.count == 2, "request \(request)")
+            try #require(world.snapshots.count == 2, "request \(request)")
         }
     }
 
@@ -106,8 +106,8 @@ struct InterruptedLifecycleTests {
             world.fault.inject(.refusal(.unavailable), at: request..<(request + 1))
             world.requestDeletion(.snapshotThenDelete)
             try await world.settle()
-            try #require(world.cluster == nil && world.ledger.violations == [], "request \(request)")
-            try #require(world.ledger.snapshots.last?.uri.contains("/orders-final-") == true, "request \(request)")
+            try #require(world.cluster == nil && world.violations == [], "request \(request)")
+            try #require(world.snapshots.last?.contains("/orders-final-") == true, "request \(request)")
             guard world.fault.hasFired else { break }
         }
     }
@@ -117,7 +117,7 @@ struct InterruptedLifecycleTests {
         arguments: [true, false], [true, false])
     func secondLoss(isInBucket: Bool, isLater: Bool) async throws {
         let controller = try RestartedController(isInBucket: isInBucket)
-        controller.members.serve(try await LifecycleFixtures.make(maxWrites: 0).images[0], clusterID: 0xa)
+        controller.members.serve(try await LifecycleFixtures.make().image, clusterID: 0xa)
         let takenAt = controller.clock.now() + .seconds(isLater ? -60 : 60)
         let labels = SnapshotLabels(cluster: "orders", uid: "u1", clusterID: "a", member: "orders-1", takenAt: takenAt)
         _ = try await controller.executor.perform(

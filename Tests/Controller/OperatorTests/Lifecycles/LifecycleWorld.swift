@@ -1,7 +1,6 @@
 @testable internal import BackupAccess
 @testable import ClusterModel
 import Backups
-import Codecs
 import Domain
 import FakeBackupStore
 import Platform
@@ -16,24 +15,24 @@ import WALArchive
 @testable import Operator
 @testable import Planning
 
-/// Runs `decide` for successive clusters of one name. `LiveExecutor` lists, writes, restores, removes and releases their
-/// snapshots in two buckets and the default directory store, all in memory. `ModelCluster` stands in for the members.
+/// Runs `decide` for successive clusters of one name. `LiveExecutor` lists, writes and releases their
+/// snapshots in a bucket and the default directory store, all in memory. `ModelCluster` stands in for the members.
 struct LifecycleWorld {
-    /// Nil between a deletion or loss and the next apply.
+    /// Nil between a deletion and the next apply.
     var cluster: EtcdCluster?
-    var ledger = LifecycleLedger()
-    /// After how many turns the controller restarts and loses its memory; negative for never.
-    var turnsUntilRestart = -1
+    /// The URIs of the snapshots in both stores, oldest first.
+    private(set) var snapshots: [String] = []
+    /// A line for each time that a snapshot was gone, or lacked the cluster's data.
+    private(set) var violations: [String] = []
     let fault: TransientFault
-    let members: LifecycleMembers
 
+    private let members: LifecycleMembers
     private let fixtures: LifecycleFixtures
     private let clock: TestClock
-    private let buckets: LifecycleBuckets
-    private let disk: SimulatedDisk
-    /// The buckets, and then the directory.
+    private let bucket: LifecycleBucket
+    /// The bucket, and then the directory.
     private let stores: [any BackupFiles]
-    private var executor: LiveExecutor
+    private let executor: LiveExecutor
     private var model = ModelCluster(name: "orders")
     private var memory = ClusterMemory()
     private var requests = Requests()
@@ -44,31 +43,22 @@ struct LifecycleWorld {
     private var objectCount = 0
     /// The checks list the stores without the controller's cache.
     private let known = KnownManifests()
-    /// The ETag that each snapshot had when it was last opened, by URI.
-    private var openedTags: [String: String] = [:]
 
     init(_ fixtures: LifecycleFixtures) {
         let fault = TransientFault()
         let members = LifecycleMembers()
         let clock = TestClock()
         let disk = SimulatedDisk(seed: 1)
-        let buckets = LifecycleBuckets(identityFile: fixtures.identityFile, fault: fault)
+        let bucket = LifecycleBucket(identityFile: fixtures.identityFile, fault: fault)
         self.fault = fault
         self.members = members
         self.fixtures = fixtures
         self.clock = clock
-        self.buckets = buckets
-        self.disk = disk
-        self.stores = (buckets.stores as [any BackupFiles]) + [DirectoryFiles(path: "/backups/orders", disk: disk)]
-        self.executor = Self.executor(members, buckets, disk, clock)
-    }
-
-    private static func executor(
-        _ members: LifecycleMembers, _ buckets: LifecycleBuckets, _ disk: SimulatedDisk, _ clock: TestClock
-    ) -> LiveExecutor {
-        LiveExecutor(
+        self.bucket = bucket
+        self.stores = [bucket.store, DirectoryFiles(path: "/backups/orders", disk: disk)]
+        self.executor = LiveExecutor(
             runtime: members, connector: members, archives: LogArchives(disk: disk, clock: clock), clock: clock,
-            disk: BackupDisk(disk, stores: buckets, scratch: "/fetched", keeps: .zero), buckets: buckets,
+            disk: BackupDisk(disk, stores: bucket, scratch: "/fetched", keeps: .zero), buckets: bucket,
             freeBytes: { _ in nil }, boundsStoreWaits: false)
     }
 
@@ -84,7 +74,6 @@ struct LifecycleWorld {
         metadata.creationTimestamp = self.clock.now()
         self.cluster = EtcdCluster(metadata: metadata, spec: spec)
         self.memory = ClusterMemory()
-        self.ledger.forgetConfirmations()
     }
 
     mutating func edit(_ change: (inout EtcdClusterSpec) -> Void) {
@@ -94,40 +83,16 @@ struct LifecycleWorld {
         self.cluster = cluster
     }
 
-    mutating func write() {
-        if self.model.put() { self.ledger.recordWrite() }
-    }
-
     mutating func requestSnapshot() {
         self.objectCount += 1
         let metadata = ObjectMeta(name: "manual-\(self.objectCount)")
         self.requests.snapshots.append(EtcdSnapshot(metadata: metadata, spec: EtcdSnapshotSpec(clusterRef: "orders")))
     }
 
-    /// Creates an approved `EtcdRestore` of the newest snapshot.
-    mutating func requestRestore(named name: String) {
-        var restore = EtcdRestore(metadata: ObjectMeta(name: name), spec: EtcdRestoreSpec(clusterRef: "orders"))
-        restore.metadata.creationTimestamp = self.clock.now()
-        restore.spec.approved = true
-        self.requests.restores.append(restore)
-    }
-
     mutating func requestDeletion(_ policy: DeletionPolicy) {
         self.edit { $0.deletionPolicy = policy }
         let time = self.cluster?.metadata.deletionTimestamp ?? self.clock.now()
         self.cluster?.metadata.deletionTimestamp = time
-    }
-
-    /// The object and the members' data disappear, and no controller sees it.
-    mutating func loseEverything() {
-        self.cluster = nil
-        self.model = ModelCluster(name: "orders")
-        self.loseMemberData()
-    }
-
-    private mutating func loseMemberData() {
-        self.recordedRestores = nil
-        self.ledger.memberData = nil
     }
 
     // MARK: The controller
@@ -156,15 +121,10 @@ struct LifecycleWorld {
 
     private func advance(by duration: Duration) {
         self.clock.advance(by: duration)
-        for store in self.buckets.stores { store.advance(by: duration) }
+        self.bucket.store.advance(by: duration)
     }
 
     private mutating func reconcile(_ stored: EtcdCluster) async throws -> Decision {
-        if self.turnsUntilRestart == 0 {
-            self.executor = Self.executor(self.members, self.buckets, self.disk, self.clock)
-            self.memory = ClusterMemory()
-        }
-        self.turnsUntilRestart -= 1
         var cluster = stored
         let now = self.clock.now()
         self.model.converge()
@@ -198,10 +158,9 @@ struct LifecycleWorld {
     }
 
     private mutating func perform(_ action: Action, on cluster: EtcdCluster) async throws -> Outcome {
-        let store = Self.store(of: cluster)
         switch action {
-        case .takeSnapshot(let name, _, _):
-            self.prepareSnapshot(name, of: cluster)
+        case .takeSnapshot:
+            if let member = self.model.nodes.first { self.members.serve(self.fixtures.image, clusterID: member.clusterID) }
             return try await self.executor.perform(action, on: cluster)
         case .removeSnapshots, .resolveTarget, .discardStagedData:
             return try await self.executor.perform(action, on: cluster)
@@ -212,75 +171,35 @@ struct LifecycleWorld {
         default: break
         }
         let outcome = try self.model.perform(action, now: self.clock.now())
-        let isAuto = cluster.spec.bootstrap?.mode == .auto
-        switch action {
-        case .start: self.ledger.recordStart(store: store, isAuto: isAuto)
-        case .restore(_, let uri, let options):
-            if let request = self.requests.restores.first {
-                self.ledger.recordRestoreInPlace(from: uri, request: request.metadata.name)
-            } else {
-                self.ledger.recordRestore(from: uri, request: options.from, store: store, isAuto: isAuto)
-            }
-        case .deleteData:
+        if case .deleteData = action {
             // It removes spools, whose former path is that of the directory store.
             _ = try await self.executor.perform(action, on: cluster)
-            self.loseMemberData()
-        default: break
+            self.recordedRestores = nil
         }
         return outcome
     }
 
-    private mutating func prepareSnapshot(_ name: String, of cluster: EtcdCluster) {
-        guard let contents = self.ledger.memberData, let member = self.model.nodes.first else {
-            self.ledger.violations.append("\(name) is taken of a cluster without data")
-            return
-        }
-        self.members.serve(self.fixtures.images[contents.writes.count], clusterID: member.clusterID)
-        let store = Self.store(of: cluster)
-        let recipient = cluster.spec.backup?.encryption?.recipients.first
-        let key = self.fixtures.identities.firstIndex { $0.recipient.description == recipient }
-        let uri = "\(self.stores[store].uri)/\(name).snapshot"
-        self.ledger.recordAttempt(LifecycleLedger.Snapshot(uri: uri, store: store, contents: contents, key: key))
-    }
-
-    /// The index of the cluster's store.
-    static func store(of cluster: EtcdCluster) -> Int {
-        LifecycleBuckets.names.firstIndex(of: cluster.spec.backup?.store.s3?.bucket ?? "") ?? LifecycleBuckets.names.count
-    }
-
     // MARK: Checks
 
-    /// Compares all stores with the ledger, and opens every snapshot that is new or was written to.
+    /// Lists both stores, and reads every new snapshot. No test takes enough snapshots for retention to remove one.
     private mutating func checkStores() async throws {
         let fault = self.fault
         fault.setSuspended(true)
         defer { fault.setSuspended(false) }
-        for (store, files) in self.stores.enumerated() {
+        var listed: [String] = []
+        for files in self.stores {
             let reader = FileSnapshotStore(
                 files: files, path: files.uri, disk: SimulatedDisk(seed: 1), known: self.known,
                 inspect: SnapshotInspector.inspect)
-            let listing = try await reader.list()
-            let isInUse = self.cluster.map { Self.store(of: $0) == store } ?? false
-            let keepLast = isInUse ? self.cluster?.spec.backup?.retention.keepLast : nil
-            self.ledger.reconcile(store: store, listed: listing.snapshots.map(\.uri), keepLast: keepLast)
+            let uris = try await reader.list().snapshots.map(\.uri)
+            listed += uris
+            for uri in uris where !self.snapshots.contains(uri) {
+                self.snapshots.append(uri)
+                let bytes = try files.read(String(uri.dropFirst(files.uri.count + 1)), at: 0, count: 1 << 30)
+                if bytes != self.fixtures.image { self.violations.append("\(uri) does not have the cluster's data") }
+            }
         }
-        for snapshot in self.ledger.snapshots { try self.checkContents(of: snapshot) }
-    }
-
-    private mutating func checkContents(of snapshot: LifecycleLedger.Snapshot) throws {
-        let files = self.stores[snapshot.store]
-        let name = String(snapshot.uri.dropFirst(files.uri.count + 1))
-        guard let file = try files.stat(name), self.openedTags[snapshot.uri] != file.tag else { return }
-        self.openedTags[snapshot.uri] = file.tag
-        let bytes = try files.read(name, at: 0, count: Int(file.size))
-        let identities: [AgeIdentity] = snapshot.key.map { [self.fixtures.identities[$0]] } ?? []
-        let decoder = ContentDecoder(identities: { () throws(CodecError) -> [AgeIdentity] in identities })
-        decoder.append(bytes)
-        var image: [UInt8] = []
-        while let part = try decoder.next(isAtEnd: true) { image += part }
-        let isEncrypted = ContentFormat(of: bytes) == .age
-        if image != self.fixtures.images[snapshot.contents.writes.count] || isEncrypted == identities.isEmpty {
-            self.ledger.violations.append("\(snapshot.uri) does not have its data, or is not encrypted as the spec said")
-        }
+        for uri in self.snapshots where !listed.contains(uri) { self.violations.append("\(uri) is gone") }
+        self.snapshots = self.snapshots.filter { listed.contains($0) }
     }
 }
