@@ -91,10 +91,28 @@ final class CopyWorker: Sendable {
         /// Rises when the listing of the copy's archives is out of date, and what it was for the last one.
         var changes = 0
         var listedChanges = 0
+        /// The last snapshot for whose time the archives were listed again.
+        var relistedSnapshot: String?
         /// What the WAL was last pruned for, and when.
         var pruned: (kept: KeptSnapshots, at: Duration)?
         /// The snapshots that are damaged in the first store, by name, and when that was found.
         var damaged: [String: (message: String, at: Duration)] = [:]
+
+        /// Outdates the listing once the copy has the time mark at which the recovery window begins, if the listing lacks it.
+        /// A snapshot can arrive before its last entry does. It is then dated by when it was taken, which is earlier than that
+        /// mark, and a restore refuses the time between the two.
+        mutating func relistIfWindowHasMoved() {
+            guard let reached = self.observation.archive,
+                let oldest = self.observation.snapshots?.snapshots.first(where: { $0.labels.clusterID == reached.clusterID }),
+                oldest.lastEntry <= reached.position.index, oldest.name != self.relistedSnapshot
+            else { return }
+            let listed = self.observation.archives.segments.filter { $0.clusterID == reached.clusterID }
+            guard listed.contains(where: { $0.after < oldest.lastEntry }),
+                listed.allSatisfy({ $0.seenAt[oldest.lastEntry] == nil })
+            else { return }
+            self.relistedSnapshot = oldest.name
+            self.changes += 1
+        }
     }
 
     /// Work stops when no turn has come for this long: another controller may be the leader by now.
@@ -216,6 +234,7 @@ final class CopyWorker: Sendable {
                 if outcome.isReached {
                     state.observation.archive = job.spool?.archive
                     state.nextUpload = uptime + job.uploadInterval
+                    state.relistIfWindowHasMoved()
                 }
                 if outcome.hasFoundLoss || isBehind && !state.catchUpLane.isRunning && uptime >= state.nextCatchUp {
                     state.catchUpRequests += 1
