@@ -20,6 +20,7 @@ jobs:
         check: [sanitize, fuzz, arm64, arm64-release]
         include:
           - {check: long, part: simulation}
+          - {check: long, part: guarantees}
           - {check: long, part: acceptance}
           - {check: long, part: modules}
           - {check: long, part: end-to-end}

@@ -28,7 +28,7 @@ from .campaign import Campaign, has_failed, missing_requirement, never_seen, sav
 from .generator import DEFAULT_STEPS, generate
 from .hosts import Programs
 from .operations import OPERATIONS
-from .plan import Layout, Plan
+from .plan import MISTAKES, Layout, Plan
 from .run import Outcome, run
 from .shrinking import shrink
 from .support import REPOSITORY
@@ -60,11 +60,11 @@ def _parse() -> argparse.Namespace:
     add(
         "--with",
         dest="required",
-        choices=sorted(OPERATIONS),
+        choices=[*sorted(OPERATIONS), *MISTAKES],
         action="append",
         default=[],
-        metavar="OPERATION",
-        help="enable it",
+        metavar="NAME",
+        help="enable an operation or a mistake, and draw it more often",
     )
     add("--print", action="store_true", help="print the plans, and run nothing")
     add(

@@ -49,7 +49,7 @@ def draw_layout(draw: random.Random, fixed: dict[str, Json]) -> Layout:
 
 
 def generate(seed: int, steps: int = DEFAULT_STEPS, fixed: dict[str, Json] | None = None, required: Sequence[str] = ()) -> Plan:
-    """`fixed` sets fields of the layout. `required` names operations that are enabled wherever they apply."""
+    """`fixed` sets fields of the layout. `required` names operations and mistakes that are enabled, and drawn more often."""
     draw = random.Random(seed)
     layout = draw_layout(draw, fixed or {})
     weights = {name: item.weight(layout) for name, item in sorted(OPERATIONS.items()) if item.weight(layout)}
@@ -57,14 +57,15 @@ def generate(seed: int, steps: int = DEFAULT_STEPS, fixed: dict[str, Json] | Non
     for _ in range(max(1, draw.randint(4, 8) - len(enabled))):
         enabled.add(draw.choices(list(weights), list(weights.values()))[0])
     names = sorted(enabled)
-    mistakes = draw.sample(MISTAKES, draw.randint(0, 3))
+    chances = [weights[name] ** 0.5 * (3 if name in required else 1) for name in names]
+    mistakes = draw.sample(MISTAKES, draw.randint(0, 3)) + [mistake for mistake in MISTAKES if mistake in required] * 3
     edits: dict[tuple[str, str], Json] = {}
-    plan = []
+    plan: list[Step] = []
     for _ in range(steps):
-        if draw.random() < 0.07:
+        if plan and plan[-1].operation != HEAL and draw.random() < 0.08:
             plan.append(Step(HEAL))
             continue
-        operation = OPERATIONS[draw.choices(names, [weights[name] ** 0.5 for name in names])[0]]
+        operation = OPERATIONS[draw.choices(names, chances)[0]]
         cluster = draw.choice(["a", *layout.clusters])
         mistake = draw.choice(mistakes) if mistakes and not operation.is_mishap and draw.random() < 0.4 else None
         arguments = operation.draw(Draw(draw, layout, cluster, edits))

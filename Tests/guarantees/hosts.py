@@ -83,7 +83,7 @@ def prepare_namespaces(programs: Programs, logs: Path) -> None:
         system("mount", "-n", "--bind", "-o", "ro", source, staging / name)
     for name in ("boot", "systemctl", "sudo"):
         shutil.copy(Path(__file__).with_name("host.sh"), staging / "bin" / name)
-    system("cc", "-shared", "-fPIC", "-o", staging / "bin/clock.so", Path(__file__).with_name("clock.c"))
+    system("clang", "-shared", "-fPIC", "-o", staging / "bin/clock.so", Path(__file__).with_name("clock.c"))
     system("mount", "-n", "--bind", logs, staging / "logs")
     system("mount", "-n", "--move", staging, SHARED)
     system("mount", "-n", "--make-rshared", SHARED)
