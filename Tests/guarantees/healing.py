@@ -129,6 +129,8 @@ def _printed_remedies(world: World, cluster: Cluster) -> list[str]:
     ]
     if re.search(r"change (?:its|the copy's) name|rename", text, re.IGNORECASE):
         remedies.append(f"backup.copies.[].name=offsite-{world.step}")
+    unusable = re.findall(r"The pinned snapshot (\S+) cannot be restored", text)
+    remedies += [f"quorate backups {cluster.name} --unpin {name}" for name in unusable]
     if "spec.standby is removed" in text:
         remedies.append("standby=")
     if "hostFiles" in text and isinstance(cluster, ControlPlane):
@@ -147,6 +149,8 @@ def _follow(world: World, cluster: Cluster, remedy: str) -> None:
         _apply(world, cluster)
         return
     words = shlex.split(remedy)[1:]
+    if "--unpin" in words:
+        cluster.pins.pop(words[-1], None)
     if words[0] == "restore":
         words.append("--approve")
         if "--fenced" in words:

@@ -128,7 +128,7 @@ def _restore_hosts(attempt: Attempt, target: Target) -> None:
     plane.writer.former_ids.clear()
     flags = [*target.flags, "--approve"]
     results = [attempt.run("restore-host", *flags, host=hosts[0], timeout=100)]
-    if results[0].code == 3 and (advice := _advised_flags(results[0])):
+    if results[0].code in (2, 3) and (advice := _advised_flags(results[0])):
         flags += shlex.split(advice[0])
         results = [attempt.run("restore-host", *flags, host=hosts[0], timeout=100)]
     if results[0].code not in (0, 2, 3):
@@ -176,9 +176,12 @@ def _replace_member(plane: ControlPlane, host: Host) -> None:
     plane.start_member(host, "existing")
 
 
-@operation("replace-host", kubeadm(2), covers=["restore-host --from", "restore-host --advertise-address"])
+@operation("replace-host", kubeadm(2), {"returns": [False, True]}, ["restore-host --from", "restore-host --advertise-address"])
 def replace_host(attempt: Attempt) -> None:
-    """A control-plane host is lost. Its replacement joins the others, or is restored if there are none."""
+    """A control-plane host is lost. Its replacement joins the others, or is restored if there are none.
+
+    An only host may return afterwards, with its old data and its own controller. The application stays with the new one.
+    """
     world, plane = attempt.world, attempt.control_plane
     store, host = world.store_of(plane.spec), attempt.random.choice(plane.hosts)
     if (
@@ -190,8 +193,12 @@ def replace_host(attempt: Attempt) -> None:
         return
     world.is_disturbed = True
     host.cut_power()
-    host.format_disks()
-    host.boot()
+    lost = host if attempt.arguments["returns"] and len(plane.hosts) == 1 else None
+    if lost:
+        host = plane.hosts[0] = world.add_host(f"{plane.label}-new{world.step}")
+    else:
+        host.format_disks()
+        host.boot()
     world.unprotected_hosts.add(host.name)
     if len(plane.hosts) > 1:
         _replace_member(plane, host)
@@ -220,6 +227,12 @@ def replace_host(attempt: Attempt) -> None:
         world.unprotected_hosts.discard(host.name)
         if host.path(SPEC_FILE).exists():
             plane.apply([host])
+        if lost:
+            lost.boot()
+            # Its heartbeat would pass for the new host's.
+            own, other = (world.heartbeats.url_file(label) for label in (plane.label, "lost"))
+            lost.write(SPEC_FILE, lost.path(SPEC_FILE).read_text().replace(own, other))
+            time.sleep(20)
 
 
 OBJECT_COMMANDS = ("undelete", "undo", "revert", "reindex")

@@ -143,11 +143,14 @@ class History:
         policies = [policy for policy in history.policies[:-1] if policy.seen_at > since] + history.policies[-1:]
         counted = [snapshot for snapshot in history.snapshots.values() if not snapshot.is_checkpoint]
         kept = {snapshot: [policy for policy in policies if policy.keeps(snapshot, counted)] for snapshot in counted}
+        # A snapshot can be pinned and removed between two listings.
+        pinned = {name for name, pinned_in in cluster.pins.items() if pinned_in is store}
+        for name in (pinned if store.disturbed_at is None else pinned & history.listed) - listed:
+            if history.losses == store.losses:
+                world.report(3, "pinned-snapshot-is-removed", f"{name} is gone from {store.name}")
         if history.losses == store.losses:
             for snapshot in (history.snapshots[name] for name in sorted(history.listed - listed - world.approved_removals)):
-                if cluster.pins.get(snapshot.name) is store:
-                    world.report(3, "pinned-snapshot-is-removed", f"{snapshot.name} is gone from {store.name}")
-                elif kept.get(snapshot):
+                if kept.get(snapshot):
                     rules = kept[snapshot][0].retention
                     world.report(3, "kept-snapshot-is-removed", f"{snapshot.name} is gone from {store.name}, despite {rules}")
             for snapshot, keepers in kept.items():

@@ -41,7 +41,8 @@ def unhealthy(world: World, cluster: Cluster, must_serve: bool) -> tuple[str, st
     if must_serve and not cluster.writer.serves(3):
         reason = condition(status, "Available").get("reason") or status.get("phase", "Absent")
         blocked = "; ".join(item["reason"] for item in status.get("blocked", []))
-        return f"cluster-stays-down:{reason}", f"{cluster.label}: {condition(status, 'Ready').get('message')} {blocked}"
+        rule = "cluster-stays-down" if cluster.ledger.acknowledged(cluster.label) else "site-cannot-take-over"
+        return f"{rule}:{reason}", f"{cluster.label}: {condition(status, 'Ready').get('message')} {blocked}"
     if not (checked := verdict(world, cluster)).passes:
         return f"check-keeps-failing:{checked.failure}", f"{cluster.label}: {checked.text}"
     for request in cluster.requests():
