@@ -32,6 +32,8 @@ _NAMESPACES = [
     "--mount-proc",
     "--kill-child",
 ]
+#: As PID 1, a shell reaps the commands whose nsenter was killed. A host's namespace cannot end before that.
+_INIT = ["bash", "-c", '"$@"; exit', "init"]
 
 
 def saved_plans(kind: str) -> dict[str, Plan]:
@@ -69,7 +71,7 @@ class Campaign:
             plan.save(logs / "plan.json")
             (logs / "run.log").write_text(f"{plan}\n")
             options = Options(self.programs, open_faults() - {plan.violation}, self.fails_fast)
-            words = [*_NAMESPACES, sys.executable, "-m", __package__, "--inside"]
+            words = [*_NAMESPACES, *_INIT, sys.executable, "-m", __package__, "--inside"]
             with (logs / "run.log").open("a") as log:
                 try:
                     request = pickle.dumps((plan, options, logs))

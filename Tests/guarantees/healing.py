@@ -92,7 +92,7 @@ def _apply(world: World, cluster: Cluster) -> None:
 def _follow_remedies(world: World, cluster: Cluster) -> None:
     tried: dict[str, float] = {}
     acted_at = began = time.monotonic()
-    while problem := unhealthy(world, cluster, must_serve=True):
+    while problem := unhealthy(world, cluster) or (_relapse(world, cluster) if len(tried) > 1 else None):
         if time.monotonic() > min(acted_at + DEADLINE, began + 3 * DEADLINE):
             world.report(6, *problem)
             return
@@ -108,6 +108,15 @@ def _follow_remedies(world: World, cluster: Cluster) -> None:
                 acted_at = time.monotonic()
                 tried[remedy] = 0 if remedy in tried else acted_at
         time.sleep(3)
+
+
+def _relapse(world: World, cluster: Cluster) -> tuple[str, str] | None:
+    """After several remedies, health must last. Otherwise each may have helped only for a moment."""
+    for _ in range(10):
+        time.sleep(3)
+        if problem := unhealthy(world, cluster):
+            return problem
+    return None
 
 
 def _printed_remedies(world: World, cluster: Cluster) -> list[str]:

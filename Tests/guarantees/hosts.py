@@ -67,8 +67,8 @@ def system(*words: str | Path) -> str:
 
 def prepare_namespaces(programs: Programs, logs: Path) -> None:
     """Sets up the shared file system and the bridge. Everything is in memory, and ends with the run's namespaces."""
-    if os.getpid() != 1:
-        raise SetupError("a run must be the first process of its own namespaces")
+    if os.getppid() != 1:
+        raise SetupError("a run must have namespaces of its own")
     if REPOSITORY.is_relative_to(SHARED):
         raise SetupError(f"a run hides {SHARED}; move the checkout elsewhere")
     staging = Path(tempfile.mkdtemp())

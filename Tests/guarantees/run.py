@@ -1,4 +1,4 @@
-"""Carries out one plan. It runs as PID 1 of namespaces of its own, so every process and mount ends with it."""
+"""Carries out one plan. It has namespaces of its own, so every process and mount ends with it."""
 
 from __future__ import annotations
 
@@ -84,7 +84,7 @@ def run(plan: Plan, options: Options, logs: Path) -> None:
             cluster.quorate("describe", cluster.name)
     outcome.seconds = time.monotonic() - began
     outcome.save(SHARED / "logs/outcome.json")
-    # Exiting PID 1 kills the hosts, without waiting for any thread.
+    # The end of the namespaces kills the hosts, so no thread is waited for.
     os._exit(0)
 
 

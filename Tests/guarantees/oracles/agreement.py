@@ -65,6 +65,9 @@ def _restores_work(world: World, cluster: Cluster, checked: Verdict) -> Problem:
         return "check-passes-but-restore-fails", str(restored)
     if isinstance(found := identify(cluster, restored), str):
         return "check-passes-but-restore-differs", found
+    written = cluster.ledger.last_acknowledged(cluster.label)
+    if cluster.members() and not written.contains(found) and not found.contains(written):
+        return "check-passes-but-restore-is-of-other-data", f"the cluster has {written}, and its backups {found}"
     files, rows = restored.host_files, restored.database.rows
     for kind, name in missing_for_start(files, rows) if isinstance(cluster, ControlPlane) else []:
         rule = f"check-passes-but-application-lacks:{kind}"

@@ -34,11 +34,11 @@ def check_controllers(world: World) -> None:
             host.require("systemctl", "start", "quorate")
 
 
-def unhealthy(world: World, cluster: Cluster, must_serve: bool) -> tuple[str, str] | None:
+def unhealthy(world: World, cluster: Cluster) -> tuple[str, str] | None:
     """The rule that a cluster breaks if it stays as it is, and a detail."""
     status = cluster.status()
     note_status(world, status)
-    if must_serve and not cluster.writer.serves(3):
+    if not cluster.writer.serves(3):
         reason = condition(status, "Available").get("reason") or status.get("phase", "Absent")
         blocked = "; ".join(item["reason"] for item in status.get("blocked", []))
         rule = "cluster-stays-down" if cluster.ledger.acknowledged(cluster.label) else "site-cannot-take-over"
