@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from ..cluster import Cluster
 from ..hosts import Result
-from ..ledger import Write
+from ..ledger import TIME_TARGET_SLACK, Write
 from ..plan import Json
 from ..stores import Store
 from ..support import lookup, parse_time, timestamp
@@ -101,7 +101,10 @@ def _try_point(world: World, cluster: Cluster, offer: Offer, moment: str, write:
         elif (found is write) if write else cluster.ledger.ends_at_time(found, cluster.label, parse_time(moment)):
             return None
         else:
-            problem = "restored-point-differs", f"{subject}: it has {found}, sent at {timestamp(found.sent_at)}"
+            is_at_start = parse_time(moment) - parse_time(offer.earliest) < TIME_TARGET_SLACK
+            is_later = found.sent_at > parse_time(moment)
+            how = "revision" if write else "later" if is_later else "older-at-window-start" if is_at_start else "older"
+            problem = f"restored-point-differs:{how}", f"{subject}: it has {found}, sent at {timestamp(found.sent_at)}"
         current = (
             _listed_offers(offer.store, world.list_store(cluster, offer.store))
             if offer.source == "listing"
