@@ -33,7 +33,8 @@ from .run import Outcome, run
 from .shrinking import shrink
 from .support import REPOSITORY
 
-CI_SEEDS = (1,)
+#: Between them: both engines, a copy, two clusters, a control plane and a standby.
+CI_SEEDS = (15, 17, 21)
 CI_STEPS = 4
 
 
