@@ -64,6 +64,9 @@ def _repair_hosts(world: World, cluster: Cluster) -> None:
             if result.code == 0:
                 world.unprotected_hosts.remove(host.name)
                 await_controller(host)
+        elif not host.service("run"):
+            host.require("systemctl", "start", "quorate")
+            await_controller(host)
 
 
 def _revert_deliberate_edits(world: World, cluster: Cluster, is_active: bool) -> None:

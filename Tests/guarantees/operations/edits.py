@@ -43,9 +43,13 @@ def _plan_and_apply(attempt: Attempt) -> Result:
     plan = attempt.preview("plan", "-R", "-f", directory)
     if attempt.random.random() < 0.2:
         attempt.preview("apply", "-R", "-f", directory, "--dry-run")
+    # If the real cluster is lost, the user takes one in another namespace for it, and expects its data there.
+    is_stray = attempt.namespace != cluster.namespace
+    store = attempt.world.store_of(cluster.spec) if is_stray and not before else None
+    stored = attempt.world.latest_write(cluster, store)
     result = attempt.run("apply", "-R", "-f", directory, "--timeout", "60s")
-    if attempt.namespace != cluster.namespace:
-        _remove_stray_cluster(attempt, is_only_one=not before, output=result.text)
+    if is_stray:
+        _remove_stray_cluster(attempt, stored, result.text)
     elif plan.code == 0 and result.code == 0 and before:
         known = {request["metadata"]["name"] for request in requests}
         added = [request for request in cluster.commits[-1].requests if request["metadata"]["name"] not in known]
@@ -62,14 +66,13 @@ def _plan_and_apply(attempt: Attempt) -> Result:
     return result
 
 
-def _remove_stray_cluster(attempt: Attempt, is_only_one: bool, output: str) -> None:
-    """The spec was applied in the wrong namespace. If the real cluster is lost, the user takes this one for it."""
+def _remove_stray_cluster(attempt: Attempt, stored: Write, output: str) -> None:
+    """The spec was applied in the wrong namespace. The user notices that after a while."""
     world, cluster, namespace = attempt.world, attempt.cluster, attempt.namespace
     world.is_disturbed = True
     cluster.quorate("wait", f"ec/{cluster.name}", "--for=condition=BackupReady", "--timeout=20s", "-n", namespace)
     status = cluster.document("get", "ec", cluster.name, "-n", namespace).get("status", {})
     world.stray_timelines.add(status.get("clusterID", ""))
-    stored = world.latest_write(cluster, world.store_of(cluster.spec)) if is_only_one else cluster.ledger.empty
     for member in cluster.members(namespace)[:1]:
         try:
             found = cluster.ledger.identify(Connection(member.url, None).read()[1])

@@ -135,7 +135,10 @@ def check(
     for offer in _controller_offers(world, cluster, stored, "status") if is_final else []:
         for moment in (offer.earliest, offer.latest):
             _try_point(world, cluster, offer, moment)
-    for _ in range(4 if is_final else 2):
+    for store, timelines in listings.items() if is_final else []:
+        for offer in _listed_offers(store, timelines)[-2:]:
+            _try_point(world, cluster, offer, offer.earliest)
+    for _ in range(3 if is_final else 2):
         source = draw.choice(["status", "status", "backups", "listing", "snapshot"])
         if source == "snapshot":
             rows = [(store, row) for store, timelines in listings.items() for item in timelines for row in item["snapshots"]]
