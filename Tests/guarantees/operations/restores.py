@@ -56,16 +56,22 @@ def at_revision(cluster: Cluster, revision: int, *flags: str, **fields: Json) ->
     )
 
 
+def _restorable_writes(cluster: Cluster) -> list[Write]:
+    periods = cluster.document("backups", cluster.name).get("stretches", [])
+    spans = [(parse_time(period["earliest"]), parse_time(period["latest"])) for period in periods]
+    return [
+        write
+        for write in cluster.ledger.acknowledged(cluster.label)
+        if any(earliest + 1 <= write.sent_at and (write.acknowledged_at or 0) <= latest - 1 for earliest, latest in spans)
+    ]
+
+
 def point_in_time(attempt: Attempt, kind: str) -> Target | None:
     """A revision or a time in the recovery window that `quorate backups` offers."""
     cluster, intended = attempt.cluster, attempt.intended
-    periods = intended.document("backups", intended.name).get("stretches", [])
-    spans = [(parse_time(period["earliest"]), parse_time(period["latest"])) for period in periods]
-    writes = [
-        write
-        for write in intended.ledger.acknowledged(intended.label)
-        if any(earliest + 1 <= write.sent_at and (write.acknowledged_at or 0) <= latest - 1 for earliest, latest in spans)
-    ]
+    # A new window has no writes yet.
+    wait_for(lambda: _restorable_writes(intended), 10, 3)
+    writes = _restorable_writes(intended)
     if not (number := attempt.identifier("write", [str(write.number) for write in writes])):
         return None
     write = intended.ledger.writes[int(number)]

@@ -92,7 +92,9 @@ def _try_point(world: World, cluster: Cluster, offer: Offer, moment: str, write:
     def refusal() -> tuple[str, str] | None:
         restored = world.restore_elsewhere(cluster, offer.store.location(cluster.prefix), *flags)
         if isinstance(restored, Result):
-            if "--timeline" in restored.errors and not offer.timeline:
+            # The window's end is a time, so it may lack the revisions of the seconds before it.
+            is_at_end = write is not None and parse_time(offer.latest) - write.sent_at < TIME_TARGET_SLACK
+            if is_at_end or ("--timeline" in restored.errors and not offer.timeline):
                 return None
             problem = "offered-point-is-refused", f"{subject}: {restored}"
         elif isinstance(found := identify(cluster, restored), str):
