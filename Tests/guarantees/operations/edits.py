@@ -104,8 +104,8 @@ def edit(attempt: Attempt) -> None:
         if value is not None and path.startswith(f"{parent}.") and lookup(spec, parent) is None:
             assign(spec, parent, resolve(contents, world, cluster))
     assign(spec, path, resolve(value, world, cluster))
-    # An edit can stop service or backups, and an alarm about that is right.
-    world.is_disturbed |= not path.startswith(("backup.retention", "options", "recovery", "maintenance", "tls", "replicas"))
+    # An edit can stop service or backups, or announce a removal, and an alarm about that is right.
+    world.is_disturbed |= not path.startswith(("options", "recovery", "maintenance", "tls", "replicas"))
     deploy(attempt)
 
 
