@@ -8,6 +8,7 @@ import http.client
 import itertools
 import json
 import random
+import re
 import ssl
 import threading
 import time
@@ -66,7 +67,8 @@ class Connection:
             self._http.request("POST", f"/v3/{path}", json.dumps(body), self._headers)
             response = self._http.getresponse()
             text = response.read()
-            if b"user name is empty" in text and not self._headers:
+            # With TLS, a request without a token has the name in the gateway's own certificate.
+            if re.search(rb"user name is empty|permission denied", text) and not self._headers and "auth/" not in path:
                 token = self.call("auth/authenticate", {"name": "root", "password": ROOT_PASSWORD})["token"]
                 self._headers = {"Authorization": token}
                 return self.call(path, body)

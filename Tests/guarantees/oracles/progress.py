@@ -41,8 +41,9 @@ def unhealthy(world: World, cluster: Cluster) -> tuple[str, str] | None:
     if not cluster.writer.serves(3):
         reason = condition(status, "Available").get("reason") or status.get("phase", "Absent")
         blocked = "; ".join(item["reason"] for item in status.get("blocked", []))
+        client = f"The client got: {cluster.writer.last_error[:200]}"
         rule = "cluster-stays-down" if cluster.ledger.acknowledged(cluster.label) else "site-cannot-take-over"
-        return f"{rule}:{reason}", f"{cluster.label}: {condition(status, 'Ready').get('message')} {blocked}"
+        return f"{rule}:{reason}", f"{cluster.label}: {condition(status, 'Ready').get('message')} {blocked} {client}"
     if not (checked := verdict(world, cluster)).passes:
         return f"check-keeps-failing:{checked.failure}", f"{cluster.label}: {checked.text}"
     for request in cluster.requests():
