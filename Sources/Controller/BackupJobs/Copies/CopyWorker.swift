@@ -91,14 +91,16 @@ final class CopyWorker: Sendable {
         /// Rises when the listing of the copy's archives is out of date, and what it was for the last one.
         var changes = 0
         var listedChanges = 0
-        /// The last snapshot for whose time the archives were listed again.
+        /// The last snapshot for whose time the archives were listed again, and how many there have been. Unlike a change, that
+        /// leaves the last listing in use, so the copy stays ready.
         var relistedSnapshot: String?
+        var relistings = 0
         /// What the WAL was last pruned for, and when.
         var pruned: (kept: KeptSnapshots, at: Duration)?
         /// The snapshots that are damaged in the first store, by name, and when that was found.
         var damaged: [String: (message: String, at: Duration)] = [:]
 
-        /// Outdates the listing once the copy has the time mark at which the recovery window begins, if the listing lacks it.
+        /// Asks for a listing once the copy has the time mark at which the recovery window begins, if the listing lacks it.
         /// A snapshot can arrive before its last entry does. It is then dated by when it was taken, which is earlier than that
         /// mark, and a restore refuses the time between the two.
         mutating func relistIfWindowHasMoved() {
@@ -111,7 +113,7 @@ final class CopyWorker: Sendable {
                 listed.allSatisfy({ $0.seenAt[oldest.lastEntry] == nil })
             else { return }
             self.relistedSnapshot = oldest.name
-            self.changes += 1
+            self.relistings += 1
         }
     }
 
@@ -358,7 +360,7 @@ final class CopyWorker: Sendable {
                 snapshots: job.snapshots.map(\.name), owner: job.owner,
                 restoreSnapshots: job.cluster.status.backup.restoreSnapshots,
                 permissions: [job.mayCopy, job.mayRemove, job.archive == nil, job.cluster.comparesCopies],
-                changes: state.changes,
+                changes: state.changes + state.relistings,
                 damagedSegments: job.damagedSegments, runStart: state.observation.archive?.runStart)
             return state.snapshotLane.begin(input, at: uptime)
         }
@@ -434,7 +436,7 @@ final class CopyWorker: Sendable {
 
     /// Lists the copy's archives if that is due, and makes both listings what turns see.
     private func publish(_ listing: SnapshotListing, _ job: CopyJob) async throws -> CopyObservation {
-        let (changes, reached) = self.state.withLock { ($0.changes, $0.observation.archive) }
+        let (changes, relistings, reached) = self.state.withLock { ($0.changes, $0.relistings, $0.observation.archive) }
         var archives = ArchiveListing()
         if job.cluster.spec.backup?.archive != nil, job.cluster.status.currentTimeline != nil || job.cluster.comparesCopies {
             // Only what the copy has reached may outdate its listing.
@@ -444,7 +446,7 @@ final class CopyWorker: Sendable {
             )
             key.runStart = reached?.runStart
             key.completeUntil = reached?.completeUntil
-            key.storeChanges = changes
+            key.storeChanges = changes + relistings
             archives = await self.listings.listing(
                 of: try job.paths.reading(copy: self.location.name), listing.archiveBases(for: job.cluster), archive: key,
                 damaged: job.damagedSegments,
