@@ -44,7 +44,7 @@ package struct StoredControlPlane: HostRestoreSource {
     private func backups(for selection: HostRestoreOptions.Selection, _ access: BackupAccess) throws -> (BackupSource, String?)
     {
         var source = try Self.list(self.store.path, access)
-        guard let pinned = selection.snapshot else { return (source, selection.timeline) }
+        guard let pinned = selection.snapshot else { return (source, selection.recovery.timeline) }
         guard let place = source.snapshots.firstIndex(where: { $0.name == pinned }) else {
             throw CommandError(
                 .failed,
@@ -58,7 +58,7 @@ package struct StoredControlPlane: HostRestoreSource {
     }
 
     package func checkTimeline(of selection: HostRestoreOptions.Selection) throws {
-        guard selection.timeline == nil, selection.snapshot == nil else { return }
+        guard selection.recovery.timeline == nil, selection.snapshot == nil else { return }
         let catalog = CatalogReader(self.listed, disk: self.access.disk).catalog
         let plan = RestorePlanner(catalog, current: self.listed.currentClusterID, divergences: []).plan(to: selection.target)
         guard case .refused(let refusal, _) = plan, refusal.reason == .rolledBack else { return }
@@ -89,11 +89,11 @@ package struct StoredControlPlane: HostRestoreSource {
             from: build.readsOwnData ? [copy] : [], to: "\(scratch)/data", target: selection.target, cluster: cluster,
             bump: selection.bump.map { .by($0) } ?? .fromEvidence)
         request.backups = build.readsOwnData ? nil : source
+        request.options = selection.recovery
         request.timeline = build.readsOwnData ? nil : timeline
-        request.allowsDamagedLog = selection.allowsDamagedLog
         // Several hosts must arrive at one cluster ID, which also depends on compactions and on leases without keys. A watch
         // does not report those exactly, so only the same snapshot guarantees it.
-        if cluster.members.count == 1, !build.readsOwnData, !selection.allowsDamagedLog {
+        if cluster.members.count == 1, !build.readsOwnData, !selection.recovery.allowsDamagedLog {
             request.replicaDirectory = self.replicaDirectory
         }
         request.release = build.etcd?.version

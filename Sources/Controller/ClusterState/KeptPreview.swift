@@ -32,6 +32,7 @@ package struct KeptPreview: Sendable, Hashable {
     package let survivors: SurvivorLogs
     package let lastSeen: ObservedPosition
     package let target: RestoreTarget
+    fileprivate let options: RecoveryOptions
     fileprivate let selection: [String?]
 
     package init(name: String, answering query: TargetQuery, survivors: SurvivorLogs) {
@@ -39,16 +40,16 @@ package struct KeptPreview: Sendable, Hashable {
         self.survivors = survivors
         self.lastSeen = query.lastSeen
         self.target = query.target
+        self.options = query.options
         self.selection = query.selection
     }
 }
 
 extension TargetQuery {
-    /// Everything but the target that selects the data.
+    /// Everything but the target and the options that selects the data.
     fileprivate var selection: [String?] {
-        let flags = [self.allowsDamagedLog, self.includesLaterWrites, self.replaysArchive].map { String($0) }
-        return [self.asker, self.from, self.clusterID, self.timeline, self.sourceEnd]
-            + (flags + self.aside).map { Optional($0) }
+        let flags = [self.includesLaterWrites, self.replaysArchive].map { String($0) }
+        return [self.asker, self.from, self.clusterID, self.sourceEnd] + (flags + self.aside).map { Optional($0) }
     }
 
     /// Whether it asks for all that remains of a cluster without quorum, including writes that arrive after the preview.
@@ -57,7 +58,8 @@ extension TargetQuery {
     /// The preview, if this query approves exactly the data that it has kept.
     package var reusablePreview: ResolvedTarget? {
         guard self.stagesData, let preview = self.preview, let kept = preview.kept, kept.selection == self.selection,
-            self.plannedRevision == preview.revision, [kept.target, .revision(preview.revision)].contains(self.target),
+            kept.options == self.options, self.plannedRevision == preview.revision,
+            [kept.target, .revision(preview.revision)].contains(self.target),
             preview.snapshot.flatMap({ self.damagedSnapshots[$0.name] }) == nil
         else { return nil }
         return preview

@@ -1,3 +1,4 @@
+internal import Domain
 internal import Platform
 package import Resources
 internal import Runtimes
@@ -28,7 +29,7 @@ package struct RestoreHistory: Sendable, Hashable {
             source.isUndo ? "undo" : source.isEndOfArchive ? "end" : "", source.requestID ?? "",
         ]
         // Without a timeline, the fingerprints of earlier versions still match.
-        let timeline = source.timeline.map { [$0] } ?? []
+        let timeline = source.options.timeline.map { [$0] } ?? []
         return String(FNV1a.checksum((parts + timeline).joined(separator: "\0").utf8), radix: 16)
     }
 }

@@ -21,14 +21,16 @@ public struct TargetQuery: Sendable, Hashable {
     public var survivors: [String] = []
     /// The snapshot, data directory or backup store that was named. It is used instead of `snapshots`.
     public var from: String?
-    /// The only timeline of the backups to restore from; nil to let the target decide.
-    package var timeline: String?
+    package var options = RecoveryOptions()
     /// See ``RestoreBasis/sourceEnd``. Data that was built before it changed is not used.
     package var sourceEnd: String?
     /// Member directories that a restore moved aside. If there are any, no backup is read.
     public var aside: [String] = []
     /// Whether the restore may end at damage in a log or at a gap in the archive.
-    public var allowsDamagedLog = false
+    public var allowsDamagedLog: Bool {
+        get { self.options.allowsDamagedLog }
+        set { self.options.allowsDamagedLog = newValue }
+    }
     /// Whether a restore is to begin with the data. Otherwise this is a preview.
     public var stagesData = false
     /// The revision that the approved plan showed; nil for a restore that had no preview.
@@ -51,11 +53,11 @@ public struct TargetQuery: Sendable, Hashable {
     /// Identifies the question, while snapshots come and go.
     var identity: [String] {
         let source = self.aside.isEmpty ? [self.from ?? "", self.from == nil ? self.clusterID : ""] : []
-        let options = [
-            self.timeline, self.sourceEnd, self.replaysArchive ? "archive" : nil, self.allowsDamagedLog ? "damaged" : nil,
-        ]
+        let selection = [self.options.timeline, self.sourceEnd, self.replaysArchive ? "archive" : nil]
+        // "damaged" keeps the action IDs of earlier versions.
+        let options = self.options.withoutTimeline.fields.map { $0 == "allowDamagedLog" ? "damaged" : "\($0)=\($1)" }
         return [self.target.detail, String(self.survivors.isEmpty), String(self.stagesData)] + source
-            + options.compactMap(\.self)
+            + selection.compactMap(\.self) + options.sorted()
     }
 
     /// The question, for people.

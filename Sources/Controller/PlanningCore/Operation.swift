@@ -1,5 +1,5 @@
 package import ClusterState
-internal import Domain
+package import Domain
 package import Platform
 package import Resources
 
@@ -99,9 +99,10 @@ package struct Restoration: Hashable {
     package var undone: [String] = []
     /// The revision from which the replaced cluster continued after its own restore; 0 if it had none, or that is not known.
     package var since: Int64 = 0
-    /// The source that the request named, and whether it may end at damage.
+    /// The source that the request named.
     package var from: String?
-    package var allowsDamagedLog = false
+    /// The request's options, without the timeline, which ``snapshot`` determines.
+    package var recovery = RecoveryOptions()
     /// Whether it promotes a standby that has every write of its hibernated source.
     package var isLossless = false
     /// For a promotion that relies on its source being hibernated: see ``RestoreBasis/sourceEnd``.
@@ -223,7 +224,7 @@ extension Restoration {
         self.sourceEnd = details["sourceEnd"]
         self.sourceCheckSince = Int64(details["sourceCheckSince"] ?? "").map { Timestamp(nanoseconds: $0) }
         self.isLossless = details["lossless"] == "true"
-        self.allowsDamagedLog = details["allowDamagedLog"] == "true"
+        self.recovery = RecoveryOptions(fields: details)
         self.staged = details["staged"]
         self.sizeBytes = Int64(details["sizeBytes"] ?? "") ?? 0
         self.highestRevision = Int64(details["highestRevision"] ?? "") ?? 0
@@ -259,7 +260,7 @@ extension Restoration {
         details["sourceEnd"] = self.sourceEnd
         details["sourceCheckSince"] = self.sourceCheckSince.map { String($0.nanoseconds) }
         if self.isLossless { details["lossless"] = "true" }
-        if self.allowsDamagedLog { details["allowDamagedLog"] = "true" }
+        details.merge(self.recovery.fields) { own, _ in own }
         details["staged"] = self.staged
         if self.sizeBytes > 0 { details["sizeBytes"] = String(self.sizeBytes) }
         if self.highestRevision > 0 { details["highestRevision"] = String(self.highestRevision) }

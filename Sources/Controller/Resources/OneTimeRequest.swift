@@ -114,15 +114,14 @@ extension EtcdRestore: OneTimeRequest {
 
     /// The flags that select a source's point in time, each with its value.
     package static func targetFlags(of source: RestoreSource) -> [String] {
-        var words = source.timeline.map { ["--timeline \(Self.quoted($0))"] } ?? []
+        var words = source.options.timeline.map { ["--timeline \(Self.quoted($0))"] } ?? []
         switch source.target {
         case .latest: if source.isEndOfArchive { words.append("--to-end") }
         case .revision(let revision): words.append("--to-revision \(revision)")
         case .time(let time): words.append("--to-time \(time.rfc3339)")
         case .beforeDelete(let key): words.append("--before-delete \(Self.quoted(key))")
         }
-        if source.allowsDamagedLog { words.append("--allow-damaged-log") }
-        return words
+        return words + source.options.withoutTimeline.flags.map(Self.quoted)
     }
 
     /// A word as a shell takes it.

@@ -83,9 +83,11 @@ public struct RestoreSource: Sendable, Hashable, Fielded {
     /// Whether to bring back what the last restore moved aside. It stands in an ``EtcdRestore`` alone, without the others.
     public var isUndo = false
     /// Whether to restore up to damage in a WAL, or up to a gap in the WAL archive. Otherwise such a restore is refused.
-    public var allowsDamagedLog = false
-    /// The ID of the only timeline of the backups to restore from; nil to let the target decide.
-    package var timeline: String?
+    public var allowsDamagedLog: Bool {
+        get { self.options.allowsDamagedLog }
+        set { self.options.allowsDamagedLog = newValue }
+    }
+    package var options = RecoveryOptions()
     /// Whether to restore everything in the cluster's own store. With quorum, the target `latest` is its newest snapshot alone.
     package var isEndOfArchive = false
     /// Makes a request differ from an otherwise equal one that has already run.
@@ -121,13 +123,13 @@ public struct RestoreSource: Sendable, Hashable, Fielded {
             message: self.isEndOfArchive && self.from != nil
                 ? "endOfArchive reads the cluster's own store; with a store in from, latest already restores all of it" : nil)
         list.field(
-            "timeline", &self.timeline, .clusterID,
+            "timeline", &self.options.timeline, .clusterID,
             "The ID of the timeline to restore from. Required if the backups have a rollback that was not accepted.")
         list.field(
-            "allowDamagedLog", &self.allowsDamagedLog, .bool,
+            "allowDamagedLog", &self.options.allowsDamagedLog, .bool,
             "Restore up to damage in a WAL or a gap in the WAL archive, and lose later writes. Otherwise such a "
                 + "restore is refused.",
-            isOmitted: !self.allowsDamagedLog)
+            isOmitted: !self.options.allowsDamagedLog)
         list.field("requestID", &self.requestID, .text, "Any text. Change it to run a restore that has already run.")
     }
 }

@@ -14,11 +14,10 @@ extension RestoreSource {
             case .beforeDelete(let key): "beforeDelete:\(key)"
             }
         let all: [String: String?] = [
-            "from": self.from, "target": target, "timeline": self.timeline, "requestID": self.requestID,
-            "undo": self.isUndo ? "true" : nil, "allowDamagedLog": self.allowsDamagedLog ? "true" : nil,
-            "fenced": self.isFenced ? "true" : nil,
+            "from": self.from, "target": target, "requestID": self.requestID,
+            "undo": self.isUndo ? "true" : nil, "fenced": self.isFenced ? "true" : nil,
         ]
-        return all.compactMapValues { $0 }
+        return all.compactMapValues { $0 }.merging(self.options.fields) { own, _ in own }
     }
 
     /// Holds a ``snapshotName`` that the operator's location policy forbids reading as a path. Only the state store has it.

@@ -79,8 +79,7 @@ struct RestoreBuilder {
         } else {
             self.handover?.close()
         }
-        sources.request.allowsDamagedLog = question.allowsDamagedLog
-        sources.request.timeline = question.timeline
+        sources.request.options = question.options
         sources.request.sourceReleases = question.releases
         sources.request.cancellation = self.cancellation
         let (database, original) = try self.materialize(sources.request)

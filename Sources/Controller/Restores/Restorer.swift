@@ -230,6 +230,7 @@ extension RestoreOptions {
     fileprivate func question(_ uri: String?, _ disk: any Disk) throws -> TargetQuery {
         let clusterID = self.lostCluster?.id ?? self.snapshotClusterID
         var question = TargetQuery(asker: "", target: self.target, snapshots: [], clusterID: clusterID, from: self.from)
+        question.options = self.recovery
         if let uri, self.from == nil {
             let manifest = try SnapshotManifest.beside(try SnapshotLocation.parse(uri).path, disk: disk)
             if let manifest { question.snapshots = [manifest] } else { question.from = uri }
@@ -237,12 +238,11 @@ extension RestoreOptions {
         if uri != nil, !self.snapshotClusterID.isEmpty, let from = self.from,
             try BackupSource.isStore(try SnapshotLocation.parse(from).path, disk: disk)
         {
-            question.timeline = self.snapshotClusterID
+            question.options.timeline = self.snapshotClusterID
         }
         question.includesLaterWrites = self.lostCluster != nil
         question.survivors = self.lostCluster?.survivors.map { "\($0)/data" } ?? []
         question.aside = self.aside
-        question.allowsDamagedLog = self.allowsDamagedLog
         return question
     }
 }

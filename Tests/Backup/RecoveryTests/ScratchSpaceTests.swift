@@ -1,5 +1,6 @@
 import Backups
 import Codecs
+import Domain
 import FakeBackupStore
 import Glibc
 import Platform

@@ -104,7 +104,7 @@ struct BucketExecutorTests {
         case .otherSource: question.from = manifest.uri
         case .snapshotFoundDamaged: question.damagedSnapshots = [manifest.name: "its keys differ"]
         case .otherCluster: question.clusterID = ""
-        case .otherTimeline: question.timeline = "abc"
+        case .otherTimeline: question.options.timeline = "abc"
         case .quorumLost: question.includesLaterWrites = true
         }
         // Only the preview's database is left to restore from.

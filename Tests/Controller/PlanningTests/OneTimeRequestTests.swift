@@ -115,10 +115,11 @@ struct OneTimeRequestTests {
     func editedApproval(isBuilding: Bool) {
         let edits: [(inout RestoreSource) -> Void] = [
             { $0.target = .beforeDelete("/a") }, { $0.isEndOfArchive = true }, { $0.from = "file:///other" },
-            { $0.timeline = "1" }, { $0.allowsDamagedLog = true }, { $0.isUndo = true }, { $0.requestID = "2" },
+            { $0.options.timeline = "1" }, { $0.allowsDamagedLog = true }, { $0.isUndo = true }, { $0.requestID = "2" },
             { $0.isFenced = true },
         ]
-        #expect(edits.count == Mirror(reflecting: RestoreSource()).children.count, "a new field belongs in specHash")
+        let fields = Mirror(reflecting: RestoreSource()).children.count { $0.label != "options" }
+        #expect(edits.count == fields + Mirror(reflecting: RecoveryOptions()).children.count, "a new field belongs in specHash")
         for change in edits {
             var play = Self.planned()
             play.slowJobs = [.restore]

@@ -43,7 +43,9 @@ extension Maker {
         if restore.spec.source == RestoreSource() { restore.spec.source.isUndo = self.pick([true, false]) }
         if restore.spec.source == RestoreSource() { restore.spec.source.isEndOfArchive = self.pick([true, false]) }
         restore.spec.source.allowsDamagedLog = self.pick([true, false])
-        if !restore.spec.source.isUndo { restore.spec.source.timeline = self.maybe { $0.pick(["a1", "6b02f5a1c41d9e07"]) } }
+        if !restore.spec.source.isUndo {
+            restore.spec.source.options.timeline = self.maybe { $0.pick(["a1", "6b02f5a1c41d9e07"]) }
+        }
         restore.spec.source.requestID = self.maybe { $0.text() }
         restore.spec.source.isFenced = self.pick([true, false])
         restore.spec.approved = self.pick([true, false])

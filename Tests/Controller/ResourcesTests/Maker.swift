@@ -315,7 +315,7 @@ struct Maker {
                 source = make.pick([source, RestoreSource()])
                 if source == RestoreSource() { source.isEndOfArchive = make.pick([true, false]) }
                 source.allowsDamagedLog = make.pick([true, false])
-                source.timeline = make.maybe { $0.pick(["a1", "6b02f5a1c41d9e07"]) }
+                source.options.timeline = make.maybe { $0.pick(["a1", "6b02f5a1c41d9e07"]) }
                 source.requestID = make.maybe { $0.text() }
                 return source
             }

@@ -38,20 +38,18 @@ package struct RestorePlanner {
     /// The timeline that the cluster writes to; nil if only the store is known.
     package let current: String?
     private let divergences: [Divergence]
-    /// The timeline that the user has chosen.
-    package var timeline: String?
+    private var options: RecoveryOptions
     /// Whether the restore also has members' data of the current timeline.
     package var hasOtherSources = false
     /// Whether the latest point includes the WAL archive.
     package var replaysArchive = true
-    private let allowsDamagedLog: Bool
     package var skipsDamagedSnapshots = false
 
-    package init(_ catalog: BackupCatalog, current: String?, divergences: [Divergence], allowsDamagedLog: Bool = false) {
-        self.catalog = allowsDamagedLog ? catalog : catalog.distrusting(divergences)
+    package init(_ catalog: BackupCatalog, current: String?, divergences: [Divergence], options: RecoveryOptions = .init()) {
+        self.catalog = options.allowsDamagedLog ? catalog : catalog.distrusting(divergences)
         self.current = current
         self.divergences = divergences
-        self.allowsDamagedLog = allowsDamagedLog
+        self.options = options
     }
 
     /// The files for a target. A restore asks again when reading has changed the catalog, or a replay has fallen short.
@@ -65,7 +63,7 @@ package struct RestorePlanner {
     ) -> RestorePlan {
         var preferred = timeline
         // Neither the user nor a running cluster determines the timeline.
-        if timeline == nil, self.timeline == nil, self.current == nil {
+        if timeline == nil, self.options.timeline == nil, self.current == nil {
             do { preferred = try TimelineChoice(self.catalog).preferred(for: asked ?? target) } catch {
                 return .refused(error, closest: self.paths(to: target, preferring: nil).first)
             }
@@ -94,7 +92,7 @@ package struct RestorePlanner {
 
     /// The catalog's paths, within the chosen timeline, and those that only the other sources complete.
     private func candidates(for target: RestoreTarget, preferring timeline: String?) -> [RecoveryPath] {
-        let (chosen, current) = (self.timeline, self.current)
+        let (chosen, current) = (self.options.timeline, self.current)
         var paths = self.catalog.paths(to: target, preferring: chosen ?? timeline ?? current)
         paths.removeAll { chosen ?? $0.clusterID != $0.clusterID }
         if target == .latest, !self.replaysArchive {
@@ -125,7 +123,9 @@ package struct RestorePlanner {
 
     /// Refuses a target that only distrusted revisions reach.
     private func distrust(of path: RecoveryPath, to target: RestoreTarget) -> RestoreRefusal? {
-        guard !self.allowsDamagedLog, let divergence = self.divergences.divergence(along: path, to: target) else { return nil }
+        guard !self.options.allowsDamagedLog, let divergence = self.divergences.divergence(along: path, to: target) else {
+            return nil
+        }
         return RestoreRefusal(
             .distrusted,
             "the archive of that point may lack writes, or have wrong ones: it \(divergence.explanation). Restore a point "
@@ -134,7 +134,7 @@ package struct RestorePlanner {
 
     /// Why a restore must not end at a path's gap; nil if it may.
     private func gapRefusal(of path: RecoveryPath, to target: RestoreTarget) -> RestoreRefusal? {
-        guard let gap = path.gap, !self.allowsDamagedLog else { return nil }
+        guard let gap = path.gap, !self.options.allowsDamagedLog else { return nil }
         if self.skipsDamagedSnapshots && gap.cause == .damagedSnapshot { return nil }
         guard gap.cause == .notArchived, let timeline = self.catalog[path.clusterID] else { return gap.refusal }
         // Reports give the end of a timeline in whole seconds, rounded up, and that time must be restorable.
@@ -150,7 +150,7 @@ package struct RestorePlanner {
 
     /// Why the catalog has no path to a target.
     package func nothing(reaches target: RestoreTarget) -> RestoreRefusal {
-        let chosen = self.timeline
+        let chosen = self.options.timeline
         let timelines = self.catalog.timelines.filter { chosen ?? $0.clusterID == $0.clusterID }
         let snapshots = self.catalog.usableSnapshots.filter { chosen ?? $0.labels.clusterID == $0.labels.clusterID }
         if let notice = self.catalog.coldStorageNotice {
@@ -188,7 +188,7 @@ package struct RestorePlanner {
     /// The times that can be restored from a timeline of ``catalog`` by naming it, oldest first.
     package func windows(of timeline: Timeline) -> [ClosedRange<Timestamp>] {
         var planner = self
-        planner.timeline = timeline.clusterID
+        planner.options.timeline = timeline.clusterID
         return timeline.ranges.flatMap { planner.periods(of: $0, timeline) }.map(\.times)
     }
 

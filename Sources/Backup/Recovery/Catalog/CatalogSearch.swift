@@ -36,7 +36,7 @@ final class CatalogSearch {
             if backups == nil { backups = store } else { backups?.merge(store) }
         }
         guard var source = backups else {
-            guard input.timeline == nil else {
+            guard input.options.timeline == nil else {
                 throw RecoveryError(.refused, "", "only a backup store has timelines: name one, or leave out the timeline")
             }
             return nil
@@ -61,21 +61,21 @@ final class CatalogSearch {
         }
         if let name = input.sourceClusterName { source.select(cluster: name) }
         // The newest backups of a shared store may be those of any of its clusters.
-        guard source.clusterNames.count < 2 || source.currentClusterID != nil || input.timeline != nil else {
+        guard source.clusterNames.count < 2 || source.currentClusterID != nil || input.options.timeline != nil else {
             throw RecoveryError(
                 .refused, "",
                 "the store has backups of several clusters: \(source.clusterNames.joined(separator: ", ")). Name "
                     + "one of their snapshots, or add --cluster NAME to restore-files or rehearse")
         }
-        source.skipsUnreadableFiles = input.allowsDamagedLog
+        source.skipsUnreadableFiles = input.options.allowsDamagedLog
         self.divergences = source.snapshots.divergences
-        if !input.allowsDamagedLog {
+        if !input.options.allowsDamagedLog {
             source.results.damagedSnapshots.merge(self.divergences.distrusted(among: source.snapshots)) { found, _ in found }
         }
         (self.files, self.source, self.input) = (others, source, input)
         self.reader = CatalogReader(source, disk: disk, progress: progress)
         self.disk = self.reader.inventory.disk
-        guard let timeline = input.timeline else { return }
+        guard let timeline = input.options.timeline else { return }
         do { try TimelineChoice(self.reader.catalog).require(timeline) } catch { throw RecoveryError(error) }
     }
 
@@ -174,7 +174,7 @@ final class CatalogSearch {
         guard case .revision = target, error.code != .needsIdentity, let gap = path.gap, gap.cause != .damagedSnapshot else {
             throw error
         }
-        guard self.input.allowsDamagedLog else { throw RecoveryError(gap.refusal) }
+        guard self.input.options.allowsDamagedLog else { throw RecoveryError(gap.refusal) }
         guard asked == target else { throw error }
         return try work(prepare(path, to: .latest), .latest)
     }
@@ -197,7 +197,7 @@ final class CatalogSearch {
         // Any key may have been deleted anywhere, so this target has a path from each snapshot.
         let target = RestoreTarget.beforeDelete("")
         let (timelines, limits) = period.map { self.timelines(of: $0, isSearch: newestFirst) } ?? ([], [])
-        let refusesDamage = period == nil && !self.input.toleratesHiddenDeletions && !self.input.allowsDamagedLog
+        let refusesDamage = period == nil && !self.input.toleratesHiddenDeletions && !self.input.options.allowsDamagedLog
         var notes: [String] = []
         let isStopped = try self.walk(to: target, skipsShortPaths: false, isListed: isListed) { planner, done in
             let paths = planner.history(preferring: timelines.last).filter { path in
@@ -267,7 +267,7 @@ final class CatalogSearch {
     /// - Returns: No timelines if all of them are to be read.
     private func timelines(of period: HistoryPeriod, isSearch: Bool) -> (ids: [String], notes: [String]) {
         let (catalog, current) = (self.reader.catalog, self.source.currentClusterID)
-        if let chosen = self.input.timeline { return ([chosen], []) }
+        if let chosen = self.input.options.timeline { return ([chosen], []) }
         let planner = RestorePlanner(catalog, current: current, divergences: [])
         let atEnd = period.end.flatMap { planner.plan(to: .time($0)).path?.clusterID }
         var ids = [atEnd ?? current ?? planner.plan(to: .latest).path?.clusterID].compactMap(\.self)
@@ -292,7 +292,7 @@ final class CatalogSearch {
 
     /// The error of a file that could not be read, if the path may end earlier because of it. Nil if the user accepts that.
     private func unreadableFile(lowering path: RecoveryPath, to target: RestoreTarget) -> RecoveryError? {
-        guard !self.input.allowsDamagedLog else { return nil }
+        guard !self.input.options.allowsDamagedLog else { return nil }
         // A replay that does not reach its revision fails by itself.
         if case .revision = target { return nil }
         if let error = self.reader.unreadableSnapshot, path.gap != nil { return error.withRemedyForUnreadable }
@@ -304,9 +304,7 @@ final class CatalogSearch {
 
     private func planner(_ catalog: BackupCatalog) -> RestorePlanner {
         var planner = RestorePlanner(
-            catalog, current: self.source.currentClusterID, divergences: self.divergences,
-            allowsDamagedLog: self.input.allowsDamagedLog)
-        planner.timeline = self.input.timeline
+            catalog, current: self.source.currentClusterID, divergences: self.divergences, options: self.input.options)
         planner.replaysArchive = self.source.replaysArchive
         planner.hasOtherSources = !self.files.isEmpty
         planner.skipsDamagedSnapshots = self.source.skipsDamagedSnapshots
@@ -322,7 +320,7 @@ final class CatalogSearch {
         chosen.missingIdentity = self.visited.compactMap(\.error).first { $0.code == .needsIdentity }
         if target == .latest, !self.source.replaysArchive, let note = self.unreplayed(after: path) { chosen.losses = [note] }
         if let notice = TimelineChoice(catalog).notice(restoring: path.clusterID) {
-            if notice.isLoss, self.input.timeline == nil {
+            if notice.isLoss, self.input.options.timeline == nil {
                 chosen.losses.append(notice.text)
             } else {
                 chosen.notes.append(notice.text)
@@ -353,7 +351,7 @@ final class CatalogSearch {
                 notes += skipped.map {
                     "the snapshot \($0.name) is skipped: \(self.reader.results.damagedSnapshots[$0.name] ?? "")"
                 }
-                guard target == .latest, self.input.timeline == nil,
+                guard target == .latest, self.input.options.timeline == nil,
                     self.source.currentClusterID != path.clusterID
                 else { continue }
                 notes += timelines[(place + 1)...].filter(\.snapshots.isEmpty).map {

@@ -1,5 +1,6 @@
-package import WALArchive
 package import Backups
+package import Domain
+package import WALArchive
 
 /// The backups and files that a ``HistoryReader`` reads, and what it accepts of them.
 package struct HistoryInput: Sendable, Hashable {
@@ -9,8 +10,7 @@ package struct HistoryInput: Sendable, Hashable {
     package var backups: BackupSource?
     /// The cluster whose backups are meant, if a store among the sources is shared by several.
     package var sourceClusterName: String?
-    /// The ID of the only timeline of the backups to read; nil to let the target decide.
-    package var timeline: String?
+    package var options = RecoveryOptions()
     /// The releases, such as `3.5.30`, that the members ran which wrote the WAL. Empty if they are not known. They decide on
     /// transactions that releases disagree about.
     package var sourceReleases: [String] = []
@@ -22,8 +22,6 @@ package struct HistoryInput: Sendable, Hashable {
     package var skipsHashCheck = false
     /// Uses sources of different clusters as if they were of one.
     package var allowsForeignSources = false
-    /// Uses a damaged WAL, or an archive with a gap, up to the damage.
-    package var allowsDamagedLog = false
     /// Whether damage that may hide a later deletion is only reported. That suits work which overwrites nothing.
     package var toleratesHiddenDeletions = false
     /// See ``LogArchives/recentKeyLists(of:through:)``.

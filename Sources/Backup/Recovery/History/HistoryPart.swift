@@ -60,7 +60,7 @@ struct HistoryPart {
     func checkDamage() throws(RecoveryError) {
         // Without a chosen WAL, nothing at all can be read of the damaged one.
         let damage = if let log { self.evidence.logs[log.log].stretch.damage } else { self.firstLogDamage }
-        guard let damage, !self.input.allowsDamagedLog else { return }
+        guard let damage, !self.input.options.allowsDamagedLog else { return }
         throw RecoveryError(damage, "; --allow-damaged-log restores what comes before the damage (in a spec: allowDamagedLog)")
     }
 
@@ -77,7 +77,7 @@ struct HistoryPart {
         }
         if let changed = missing.first(where: { $0.error.code != .damaged }) { throw changed.error }
         guard var error = missing.first?.error else { return nil }
-        if self.input.allowsDamagedLog { return "the WAL archive is damaged: \(error)" }
+        if self.input.options.allowsDamagedLog { return "the WAL archive is damaged: \(error)" }
         error.what += "; --allow-damaged-log restores what comes before the damage (in a spec: allowDamagedLog)"
         throw error
     }

@@ -283,7 +283,7 @@ package final class HistoryReader {
 
     /// Nil if the warm replica cannot answer. The search without it then reports any problem of the backups.
     private func searchReplica(_ search: DeletionSearch) -> Deletion? {
-        guard let catalog, let replica, !self.input.allowsDamagedLog else { return nil }
+        guard let catalog, let replica, !self.input.options.allowsDamagedLog else { return nil }
         let target = RestoreTarget.beforeDelete("")
         return try? catalog.read(to: target, askedFor: target, preferring: nil, snapshots: .skip, isListed: { _ in false }) {
             backups, _ -> Deletion? in

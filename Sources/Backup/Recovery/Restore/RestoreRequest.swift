@@ -1,7 +1,8 @@
 package import Backups
 package import Domain
 
-/// What to restore, from which sources, and into which cluster. The properties of its input can be set on it directly.
+/// What to restore, from which sources, and into which cluster. The properties of its input and its options can be set
+/// on it directly.
 @dynamicMemberLookup
 package struct RestoreRequest: Sendable, Hashable {
     package var input: HistoryInput
@@ -33,5 +34,10 @@ package struct RestoreRequest: Sendable, Hashable {
     package subscript<Value>(dynamicMember keyPath: WritableKeyPath<HistoryInput, Value>) -> Value {
         get { self.input[keyPath: keyPath] }
         set { self.input[keyPath: keyPath] = newValue }
+    }
+
+    package subscript<Value>(dynamicMember keyPath: WritableKeyPath<RecoveryOptions, Value>) -> Value {
+        get { self.input.options[keyPath: keyPath] }
+        set { self.input.options[keyPath: keyPath] = newValue }
     }
 }

@@ -94,9 +94,7 @@ struct Rehearse: AsyncParsableCommand {
             let (access, store, cluster) = try await command.keyring.open(command.store, server: command.server)
             let name = try await blocking { try command.sourceCluster ?? cluster ?? access.ownCluster(in: [store]) }
             let rehearsal = Rehearsal(
-                store: store, cluster: name, timeline: command.moment.timeline,
-                target: command.moment.target,
-                allowsDamagedLog: command.moment.allowDamagedLog,
+                store: store, cluster: name, target: command.moment.target, options: command.moment.options,
                 engine: engine, access: access, encryption: encryption, apiServer: apiServer)
             let report = try await rehearsal.run(in: directory)
             let output = Output.standard()

@@ -112,8 +112,8 @@ struct Restore: ControllerCommand {
                 throw ValidationError(
                     "\(path) is a local file, which the operator in Kubernetes cannot read. \(Self.localFileRefusal)")
             }
-            if self.keys.isGiven, self.moment.allowDamagedLog {
-                throw ValidationError("--allow-damaged-log and --prefix cannot be combined.")
+            if self.keys.isGiven, let flag = self.moment.options.withoutTimeline.flags.first {
+                throw ValidationError("\(flag) and --prefix cannot be combined.")
             }
             if self.keys.isGiven, self.fenced { throw ValidationError("--fenced and --prefix cannot be combined.") }
             if self.keys.isGiven, self.moment.timeline != nil {
@@ -232,8 +232,7 @@ struct Restore: ControllerCommand {
         source.isUndo = self.takeBack.undo
         source.isEndOfArchive = self.toEnd
         source.isFenced = self.fenced
-        source.timeline = self.moment.timeline
-        source.allowsDamagedLog = self.moment.allowDamagedLog
+        source.options = self.moment.options
         return source
     }
 

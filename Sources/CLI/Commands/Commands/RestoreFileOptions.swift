@@ -233,8 +233,7 @@ struct RestoreFileOptions: ParsableArguments {
         from sources: [String], to point: RestoreTargetOptions, _ output: Output, disk: any Disk, identities: [AgeIdentity] = []
     ) throws(CommandError) {
         var request = try self.request(from: sources, to: point.target)
-        request.allowsDamagedLog = point.allowDamagedLog
-        request.timeline = point.timeline
+        request.options = point.options
         let writesSnapshot = self.snapshotFile != nil
         let report = try output.run { progress throws(RecoveryError) -> RestoreReport in
             if writesSnapshot { return try Recovery.Restore.writeSnapshot(request, disk: disk, progress: progress) }

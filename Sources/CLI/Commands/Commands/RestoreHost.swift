@@ -124,8 +124,7 @@ struct RestoreHost: AsyncParsableCommand {
     private var options: HostRestoreOptions {
         var options = HostRestoreOptions()
         options.selection.target = self.moment.target
-        options.selection.timeline = self.moment.timeline
-        options.selection.allowsDamagedLog = self.moment.allowDamagedLog
+        options.selection.recovery = self.moment.options
         options.selection.snapshot = self.pins.snapshot
         options.selection.bump = self.pins.bumpRevision
         options.selection.initialCluster = self.pins.initialCluster

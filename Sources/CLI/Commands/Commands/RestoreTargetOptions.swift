@@ -52,6 +52,13 @@ struct RestoreTargetOptions: ParsableArguments {
         if beforeDelete?.isEmpty == true { throw ValidationError("--before-delete must not be empty.") }
     }
 
+    var options: RecoveryOptions {
+        var options = RecoveryOptions()
+        options.timeline = self.timeline
+        options.allowsDamagedLog = self.allowDamagedLog
+        return options
+    }
+
     var target: RestoreTarget {
         if let toRevision { return .revision(toRevision) }
         if let toTime { return .time(toTime.time) }

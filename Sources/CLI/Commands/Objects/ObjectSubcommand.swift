@@ -33,7 +33,7 @@ extension ObjectSubcommand {
         defer { try? RealDisk().removeTree(scratch) }
         var sources = HistoryInput(files.from.map(access.path))
         sources.sourceClusterName = try self.options.clusterName ?? access.ownCluster(in: files.from.map(access.path))
-        sources.timeline = files.timeline
+        sources.options.timeline = files.timeline
         var notes: [ObjectEvent] = []
         defer { for note in notes { try? self.print(note, to: output) } }
         let events = try output.run { progress throws(RecoveryError) in

@@ -7,12 +7,11 @@ package struct HostRestoreOptions: Sendable {
     /// What decides the restored data. Hosts that build from equal values get the same cluster ID.
     package struct Selection: Sendable, Hashable {
         package var target = RestoreTarget.latest
-        package var timeline: String?
+        package var recovery = RecoveryOptions()
         package var snapshot: String?
         package var bump: Int64?
         package var initialCluster: String?
         package var token: String?
-        package var allowsDamagedLog = false
 
         package init() {}
     }
@@ -55,9 +54,10 @@ package struct HostRestoreOptions: Sendable {
         guard let recorded = Selection(restore) else { return false }
         func fits<Value: Equatable>(_ given: Value?, _ value: Value?) -> Bool { given == nil || given == value }
         let (own, members) = (self.selection, InitialCluster(restore.members))
-        let hasNoTarget = own.target == .latest && own.timeline == nil
+        let hasNoTarget = own.target == .latest && own.recovery.timeline == nil
         return (hasNoTarget || own.target == recorded.target || self.targetText == restore.target)
-            && fits(own.timeline, recorded.timeline) && fits(own.snapshot, recorded.snapshot) && fits(own.bump, recorded.bump)
+            && fits(own.recovery.timeline, recorded.recovery.timeline)
+            && fits(own.snapshot, recorded.snapshot) && fits(own.bump, recorded.bump)
             && fits(own.token, recorded.token) && fits(own.initialCluster.map { InitialCluster($0) }, members)
             && fits(self.members?.sorted(), members.names)
     }
@@ -73,17 +73,17 @@ extension HostRestoreOptions.Selection {
         else { return nil }
         self.init()
         self.target = .revision(revision)
-        self.timeline = values["timeline"]
+        self.recovery = RecoveryOptions(fields: values)
         self.snapshot = snapshot
         self.bump = bump
         self.initialCluster = restore.members
         self.token = token
-        self.allowsDamagedLog = values["allowDamagedLog"] == "true"
     }
 
     /// The ``RecordedRestore/parameters`` of data that was built from this selection.
     func parameters(of data: RestoredMember) -> [String: String] {
-        var values = ["revision": "\(data.revision)", "bump": "\(data.bump)", "allowDamagedLog": "\(self.allowsDamagedLog)"]
+        var values = ["revision": "\(data.revision)", "bump": "\(data.bump)", "allowDamagedLog": "false"]
+        values.merge(self.recovery.fields) { $1 }
         values["snapshot"] = data.snapshot
         values["timeline"] = data.timeline
         values["token"] = self.token
@@ -92,10 +92,9 @@ extension HostRestoreOptions.Selection {
 
     /// The flags that select exactly that data again.
     func flags(for data: RestoredMember) -> [String] {
-        let damage = self.allowsDamagedLog ? ["--allow-damaged-log"] : []
         // A member's own data has no snapshot, and does not change while it has no quorum.
-        guard let snapshot = data.snapshot else { return optionalFlag("--timeline", self.timeline) + damage }
-        return ["--snapshot", snapshot, "--to-revision", "\(data.revision)"] + damage
+        guard let snapshot = data.snapshot else { return self.recovery.flags }
+        return ["--snapshot", snapshot, "--to-revision", "\(data.revision)"] + self.recovery.withoutTimeline.flags
     }
 }
 

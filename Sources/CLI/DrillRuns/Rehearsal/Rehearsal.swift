@@ -16,9 +16,8 @@ package struct Rehearsal: Sendable {
     package let store: String
     /// Whose backups to use, if clusters share the store.
     let cluster: String?
-    package let timeline: String?
     package let target: RestoreTarget
-    let allowsDamagedLog: Bool
+    let options: RecoveryOptions
     let engine: EngineChoice
     /// Reads the store.
     let access: BackupAccess
@@ -34,14 +33,13 @@ package struct Rehearsal: Sendable {
     private static let startTimeout: Duration = .seconds(600)
 
     package init(
-        store: String, cluster: String?, timeline: String?, target: RestoreTarget, allowsDamagedLog: Bool, engine: EngineChoice,
+        store: String, cluster: String?, target: RestoreTarget, options: RecoveryOptions, engine: EngineChoice,
         access: BackupAccess, encryption: EncryptionConfiguration?, apiServer: String?
     ) {
         self.store = store
         self.cluster = cluster
-        self.timeline = timeline
         self.target = target
-        self.allowsDamagedLog = allowsDamagedLog
+        self.options = options
         self.engine = engine
         self.access = access
         self.encryption = encryption
@@ -125,8 +123,7 @@ package struct Rehearsal: Sendable {
             from: [self.store], to: place.dataDirectory, target: self.target,
             cluster: NewCluster(name: Self.member, members: [only], token: Self.token), bump: .by(0))
         request.sourceClusterName = self.cluster
-        request.timeline = self.timeline
-        request.allowsDamagedLog = self.allowsDamagedLog
+        request.options = self.options
         request.release = EtcdLevel(validating: self.engine.version)
         request.cancellation = self.cancellation
         return try await blocking { [request] in

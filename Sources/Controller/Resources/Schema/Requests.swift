@@ -39,7 +39,7 @@ extension EtcdRestoreSpec: Fielded {
                 ? "undo restores all the data that the last restore moved aside: remove from and target" : nil)
         list.rule(
             "undo", "timeline",
-            message: self.source.isUndo && self.source.timeline != nil ? "undo reads no backups: remove timeline" : nil)
+            message: self.source.isUndo && self.source.options.timeline != nil ? "undo reads no backups: remove timeline" : nil)
         list.unsupported("mode", instead: "the cluster is restored in place; for a new one use spec.bootstrap.restore")
         list.field(
             "fenced", &self.source.isFenced, .bool,

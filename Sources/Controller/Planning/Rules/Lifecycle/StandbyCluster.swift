@@ -196,8 +196,8 @@ extension RuleContext {
     /// Whether a request asks for everything that a hibernated source has acknowledged.
     func isSwitchover(_ restore: EtcdRestore?) -> Bool {
         guard self.sourceEnd != nil, let source = restore?.spec.source else { return false }
-        return source.from == nil && source.target == .latest && source.timeline == nil && !source.isUndo
-            && !source.allowsDamagedLog && !source.isFenced
+        return source.from == nil && source.target == .latest && source.options == RecoveryOptions() && !source.isUndo
+            && !source.isFenced
     }
 
     /// Whether a restore has lost nothing, so that revisions can continue without a bump.

@@ -407,7 +407,7 @@ extension RuleContext {
         restoration.from = question.from
         if restore?.spec.source.isFenced == false { restoration.sourceEnd = self.sourceEnd }
         restoration.isLossless = self.isLossless(choice, for: restore)
-        restoration.allowsDamagedLog = question.allowsDamagedLog
+        restoration.recovery = question.options.withoutTimeline
         restoration.staged = resolved.staged
         restoration.sizeBytes = resolved.sizeBytes
         restoration.highestRevision = resolved.highestRevision
@@ -456,7 +456,7 @@ extension Restoration {
         options.from = self.from
         options.keepsRevision = self.isLossless
         options.sources = self.sources
-        options.allowsDamagedLog = self.allowsDamagedLog
+        options.recovery = self.recovery
         options.aside = self.undone
         options.lostCluster = self.lostCluster.map { RestoreOptions.LostCluster(id: $0, survivors: self.movedAside) }
         return options

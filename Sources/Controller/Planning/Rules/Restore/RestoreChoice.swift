@@ -69,8 +69,7 @@ extension RuleContext {
         var question = TargetQuery(
             asker: restore?.metadata.name ?? "", target: source.target, snapshots: [], clusterID: self.replacedClusterID ?? "",
             from: source.from)
-        question.allowsDamagedLog = source.allowsDamagedLog
-        question.timeline = source.timeline
+        question.options = source.options
         question.sourceEnd = self.sourceEnd
         if source.from == nil, !source.isUndo { question.releases = self.status.members.map(\.version).filter { !$0.isEmpty } }
         question.stagesData = restore?.spec.approved ?? true
