@@ -114,6 +114,36 @@ import Testing
         #expect(choose(snapshots, 301...400, .latest) == [replay(from: 1)])
     }
 
+    @Test("Opened databases get the bases that the planner gives the same snapshots")
+    func basesAgreeWithThePlanner() {
+        let all = [(0, 0, 0), (2, 0, 2), (2, 2, 3), (4, 3, 5), (6, 0, 7)].map { revision, compacted, index in
+            SnapshotContents(
+                revision: Int64(revision), compactRevision: Int64(compacted), raftIndex: UInt64(index), raftTerm: 1, keys: 0,
+                rows: 0, members: [])
+        }
+        let logs: [ClosedRange<UInt64>?] = [nil, 1...1, 1...4, 1...9, 3...3, 4...7, 5...9, 8...9, 9...9]
+        for subset in 0..<1 << all.count {
+            let databases = all.indices.filter { subset >> $0 & 1 == 1 }.map { all[$0] }
+            let snapshots = databases.enumerated().map { SnapshotManifest(unlabelled: "\($0)", uri: "\($0)", $1) }
+            for log in logs {
+                let segments = log.map {
+                    [SegmentSummary(directory: "", name: "", clusterID: "", after: $0.lowerBound - 1, last: $0.upperBound)]
+                }
+                let catalog = BackupCatalog(StoreContents(snapshots: snapshots, segments: segments ?? []))
+                func expect(_ goal: ReplayGoal, _ paths: [RecoveryPath]) {
+                    let planned = paths.map { ReplayBase(database: $0.snapshot.flatMap { Int($0.name) }, replays: $0.replays) }
+                    let chosen = ReplayBase.choose(databases, entries: log, goal: goal, term: { _ in nil })
+                    #expect(chosen == planned, "\(goal) with subset \(subset) and WAL \(log ?? 0...0)")
+                }
+                expect(.latest, catalog.paths(to: .latest).filter { $0.gap == nil })
+                for revision: Int64 in 1...7 {
+                    let paths = catalog.paths(to: .revision(revision))
+                    expect(.revision(revision), paths.filter { $0.replays || $0.snapshot?.contents.reached ?? 0 >= revision })
+                }
+            }
+        }
+    }
+
     @Test func aBumpPassesAllThatWasSeenOrImplied() {
         func amount(
             _ request: RevisionBump.Request, _ restored: Int64, _ seen: Int64, _ after: UInt64, _ majority: Bool

@@ -119,12 +119,6 @@ extension Timeline {
         return path
     }
 
-    /// The path from the newest snapshot at or before an entry, or else from the first entry; nil if there is neither.
-    package func path(toEntry index: UInt64) -> RecoveryPath? {
-        let base = self.snapshots.last { $0.lastEntry <= index }
-        return base != nil || self.ranges.first?.isFromStart == true ? self.path(from: base) : nil
-    }
-
     /// Replays onto the newest snapshot at or before the revision. If the archive does not reach it, a later snapshot may still
     /// have it in its history.
     fileprivate func paths(toRevision revision: Int64) -> [RecoveryPath] {

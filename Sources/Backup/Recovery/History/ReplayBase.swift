@@ -1,5 +1,4 @@
 internal import Backups
-internal import Domain
 
 /// The database that a replay starts from.
 struct ReplayBase: Hashable {
@@ -9,7 +8,7 @@ struct ReplayBase: Hashable {
     /// no history, and then stay as they are.
     var replays: Bool
 
-    /// Enters opened databases and a WAL in a catalog, whose paths then apply to members' files as they do to backups.
+    /// Chooses among opened databases: a planned snapshot, and the files of members, which no catalog lists.
     /// - Parameters:
     ///   - entries: The first and last entry of the WAL; nil if there is none.
     ///   - term: The term of an entry in that WAL. A database with another term there has a different history.
@@ -19,24 +18,28 @@ struct ReplayBase: Hashable {
     ) -> [ReplayBase] {
         let matching = databases.enumerated().filter { $1.raftTerm == 0 || term($1.raftIndex) ?? $1.raftTerm == $1.raftTerm }
         if goal == .latest, matching.isEmpty, !databases.isEmpty { return [] }
-        // Of equal databases, the catalog takes the last, and that must be the first source.
-        let snapshots = matching.sorted { ($0.element.revision, $1.offset) < ($1.element.revision, $0.offset) }.map {
-            SnapshotManifest(unlabelled: "\($0.offset)", uri: "\($0.offset)", $0.element)
+        // Oldest first. Of equal databases, the first source counts as the newest.
+        let ordered = matching.sorted {
+            ($0.element.raftIndex, $0.element.revision, $1.offset) < ($1.element.raftIndex, $1.element.revision, $0.offset)
         }
-        let segments = entries.map {
-            [SegmentSummary(directory: "", name: "", clusterID: "", after: max($0.lowerBound, 1) - 1, last: $0.upperBound)]
+        let start = ordered.last { _, database in
+            switch goal {
+            case .latest: true
+            case .index(let index): database.raftIndex <= index
+            case .revision(let revision): database.reached <= revision
+            }
         }
-        let catalog = BackupCatalog(StoreContents(snapshots: snapshots, segments: segments ?? []))
-        let planner = RestorePlanner(catalog, current: nil, divergences: [])
-        var paths: [RecoveryPath] = []
-        switch goal {
-        case .latest: if case .files(let path) = planner.plan(to: .latest) { paths = [path] }
-        case .index(let index): paths = catalog.timelines.compactMap { $0.path(toEntry: index) }.filter { $0.gap == nil }
-        case .revision(let revision):
-            while let path = planner.plan(to: .revision(revision), skipping: paths.contains).path { paths.append(path) }
-            paths = paths.filter { $0.replays || $0.snapshot?.contents.reached ?? 0 >= revision }
+        // Without a database, the replay starts from an empty store, at entry 0.
+        let applied = start?.element.raftIndex ?? 0
+        let hasGap = entries.map { applied < max($0.lowerBound, 1) - 1 } ?? false
+        let base = ReplayBase(database: start?.offset, replays: !hasGap && applied < entries?.upperBound ?? 0)
+        guard case .revision(let revision) = goal else { return base.replays || start != nil && !hasGap ? [base] : [] }
+        var bases = base.replays || start?.element.reached == revision ? [base] : []
+        // Only the replay shows whether the WAL reaches the revision. If not, a later database is rolled back.
+        if let later = ordered.first(where: { $1.reached > revision && $1.compactRevision <= revision }) {
+            bases.append(ReplayBase(database: later.offset, replays: false))
         }
-        return paths.map { ReplayBase(database: $0.snapshot.flatMap { Int($0.name) }, replays: $0.replays) }
+        return bases
     }
 
     /// Why no base reaches a goal.
