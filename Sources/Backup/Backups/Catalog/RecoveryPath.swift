@@ -47,9 +47,7 @@ extension BackupCatalog {
     /// is the only way to find out: the archive's summaries have entries and times, but no revisions and no keys.
     /// - Parameter clusterID: The timeline that counts as the newest; nil for the newest of the store.
     public func paths(to target: RestoreTarget, preferring clusterID: String? = nil) -> [RecoveryPath] {
-        let newestFirst =
-            self.timelines.filter { $0.clusterID == clusterID }
-            + self.timelines.reversed().filter { $0.clusterID != clusterID }
+        let newestFirst = self.newestFirst(preferring: clusterID)
         switch target {
         case .latest: return Self.latest(newestFirst).map { [$0] } ?? []
         case .revision(let revision): return newestFirst.lazy.map { $0.paths(toRevision: revision) }.first { !$0.isEmpty } ?? []
@@ -65,12 +63,20 @@ extension BackupCatalog {
                 path.gap = path.gap ?? path.gapBeforeNextTimeline
             }
             return [path]
-        case .beforeDelete:
-            let candidates = newestFirst.lazy.map(\.pathsFromEachBase).filter { !$0.isEmpty }
-            // If the history continues across a gap, the deletion may be in an earlier timeline.
-            let continues = candidates.first?.first?.unit.continuesInNextTimeline == true
-            return continues ? Array(candidates.joined()) : candidates.first ?? []
+        case .beforeDelete: return self.history(preferring: clusterID)
         }
+    }
+
+    /// The path from each snapshot to the next, newest first. Earlier timelines are included only if the history continues
+    /// across them, as that of an external cluster does.
+    func history(preferring clusterID: String?) -> [RecoveryPath] {
+        let candidates = self.newestFirst(preferring: clusterID).lazy.map(\.pathsFromEachBase).filter { !$0.isEmpty }
+        let continues = candidates.first?.first?.unit.continuesInNextTimeline == true
+        return continues ? Array(candidates.joined()) : candidates.first ?? []
+    }
+
+    private func newestFirst(preferring clusterID: String?) -> [Timeline] {
+        self.timelines.filter { $0.clusterID == clusterID } + self.timelines.reversed().filter { $0.clusterID != clusterID }
     }
 
     /// The end of the newest timeline that can be restored. Damage in a newer one is the path's gap.

@@ -79,10 +79,14 @@ package struct RestorePlanner {
 
     /// The path from each snapshot to the next, newest first, for readers of history.
     package func history(preferring timeline: String?) -> [RecoveryPath] {
-        self.paths(to: .beforeDelete(""), preferring: timeline)
+        self.paths(to: nil, preferring: timeline)
     }
 
-    private func paths(to target: RestoreTarget, preferring timeline: String?) -> [RecoveryPath] {
+    /// Whether all of a path may be replayed, because none of it came from a member whose data differed.
+    package func trusts(_ path: RecoveryPath) -> Bool { self.distrust(of: path, to: .latest) == nil }
+
+    /// - Parameter target: Nil for the whole history.
+    private func paths(to target: RestoreTarget?, preferring timeline: String?) -> [RecoveryPath] {
         self.candidates(for: target, preferring: timeline).map { candidate in
             var path = candidate
             path.gapRefusal = self.gapRefusal(of: candidate, to: target)
@@ -91,9 +95,11 @@ package struct RestorePlanner {
     }
 
     /// The catalog's paths, within the chosen timeline, and those that only the other sources complete.
-    private func candidates(for target: RestoreTarget, preferring timeline: String?) -> [RecoveryPath] {
+    private func candidates(for target: RestoreTarget?, preferring timeline: String?) -> [RecoveryPath] {
         let (chosen, current) = (self.options.timeline, self.current)
-        var paths = self.catalog.paths(to: target, preferring: chosen ?? timeline ?? current)
+        let preferred = chosen ?? timeline ?? current
+        var paths =
+            target.map { self.catalog.paths(to: $0, preferring: preferred) } ?? self.catalog.history(preferring: preferred)
         paths.removeAll { chosen ?? $0.clusterID != $0.clusterID }
         if target == .latest, !self.replaysArchive {
             let newest =
@@ -133,7 +139,7 @@ package struct RestorePlanner {
     }
 
     /// Why a restore must not end at a path's gap; nil if it may.
-    private func gapRefusal(of path: RecoveryPath, to target: RestoreTarget) -> RestoreRefusal? {
+    private func gapRefusal(of path: RecoveryPath, to target: RestoreTarget?) -> RestoreRefusal? {
         guard let gap = path.gap, !self.options.allowsDamagedLog else { return nil }
         if self.skipsDamagedSnapshots && gap.cause == .damagedSnapshot { return nil }
         guard gap.cause == .notArchived, let timeline = self.catalog[path.clusterID] else { return gap.refusal }

@@ -93,9 +93,9 @@ final class CatalogSearch {
     }
 
     /// Calls `work` with each path of a plan until it returns a value. The plan is made again whenever reading shows damage.
-    /// - Parameter skipsShortPaths: Whether to try the next path if one does not reach the target, instead of throwing.
+    /// - Parameter target: If a path does not reach it, the next one is tried. Nil to read whole paths, each of which must succeed.
     private func walk<Value>(
-        to target: RestoreTarget, skipsShortPaths: Bool, snapshots: SnapshotReading = .hash, isListed: (RecoveryPath) -> Bool,
+        to target: RestoreTarget?, snapshots: SnapshotReading = .hash, isListed: (RecoveryPath) -> Bool,
         _ plan: (RestorePlanner, _ done: Set<String>) -> RecoveryPath?,
         _ work: (RecoveryPath) throws(RecoveryError) -> Value?
     ) throws(RecoveryError) -> Value? {
@@ -124,7 +124,7 @@ final class CatalogSearch {
                     try self.reader.reject(snapshot, error)
                     continue
                 }
-                guard skipsShortPaths, error.code == .unreachable else { throw error }
+                guard target != nil, error.code == .unreachable else { throw error }
                 self.visited.append((path, error))
             }
         }
@@ -157,7 +157,7 @@ final class CatalogSearch {
             return chosen
         }
         var refusal: RestoreRefusal?
-        let value = try self.walk(to: target, skipsShortPaths: true, snapshots: snapshots, isListed: isListed) {
+        let value = try self.walk(to: target, snapshots: snapshots, isListed: isListed) {
             planner, done in
             let plan = planner.plan(to: target, askedFor: asked, preferring: timeline) { done.contains($0.extent) }
             refusal = plan.refusal
@@ -179,6 +179,19 @@ final class CatalogSearch {
         return try work(prepare(path, to: .latest), .latest)
     }
 
+    /// The newest path of the history, without reading its snapshot; nil if there is none, or it is not trusted.
+    func newestPath() throws(RecoveryError) -> ChosenBackups? {
+        let path = try self.walk(to: nil, snapshots: .skip, isListed: { _ in false }) { planner, done in
+            guard done.isEmpty, let path = planner.history(preferring: nil).first, planner.trusts(path) else { return nil }
+            return path
+        } _: { path throws(RecoveryError) -> RecoveryPath? in
+            path
+        }
+        var chosen = path.map { self.choose($0, to: nil, askedFor: nil) }
+        chosen?.snapshotState = .skipped
+        return chosen
+    }
+
     /// Runs work on the path from each snapshot to the next, until it returns false.
     /// - Parameters:
     ///   - period: The paths must overlap it. Nil for all that a restore can reach.
@@ -194,12 +207,10 @@ final class CatalogSearch {
             }
             if let unreadable = self.reader.unreadableRoots.first { throw RecoveryError(unreadable) }
         }
-        // Any key may have been deleted anywhere, so this target has a path from each snapshot.
-        let target = RestoreTarget.beforeDelete("")
         let (timelines, limits) = period.map { self.timelines(of: $0, isSearch: newestFirst) } ?? ([], [])
         let refusesDamage = period == nil && !self.input.toleratesHiddenDeletions && !self.input.options.allowsDamagedLog
         var notes: [String] = []
-        let isStopped = try self.walk(to: target, skipsShortPaths: false, isListed: isListed) { planner, done in
+        let isStopped = try self.walk(to: nil, isListed: isListed) { planner, done in
             let paths = planner.history(preferring: timelines.last).filter { path in
                 (timelines.isEmpty || timelines.contains(path.clusterID)) && period?.end.map(path.starts(by:)) != false
             }
@@ -211,8 +222,8 @@ final class CatalogSearch {
             // Members' files may bridge the gap. Otherwise the lost entries may hold a later deletion than any that is found.
             let gap = self.files.isEmpty ? path.gap : nil
             if let gap, [.damagedArchive, .coldArchive].contains(gap.cause), refusesDamage { throw RecoveryError(gap.refusal) }
-            let isWanted = try shouldContinue(self.choose(path, to: target, askedFor: target))
-            notes += self.divergences.warnings(along: path, to: target).filter { !notes.contains($0) }
+            let isWanted = try shouldContinue(self.choose(path, to: nil, askedFor: nil))
+            notes += self.divergences.warnings(along: path, to: .latest).filter { !notes.contains($0) }
             if let gap, !path.segments.isEmpty || gap.cause != .notArchived {
                 notes.append(gap.message + (newestFirst ? "; the key may have been deleted again after that" : ""))
             }
@@ -291,7 +302,7 @@ final class CatalogSearch {
     }
 
     /// The error of a file that could not be read, if the path may end earlier because of it. Nil if the user accepts that.
-    private func unreadableFile(lowering path: RecoveryPath, to target: RestoreTarget) -> RecoveryError? {
+    private func unreadableFile(lowering path: RecoveryPath, to target: RestoreTarget?) -> RecoveryError? {
         guard !self.input.options.allowsDamagedLog else { return nil }
         // A replay that does not reach its revision fails by itself.
         if case .revision = target { return nil }
@@ -311,7 +322,8 @@ final class CatalogSearch {
         return planner
     }
 
-    private func choose(_ path: RecoveryPath, to target: RestoreTarget, askedFor asked: RestoreTarget) -> ChosenBackups {
+    /// - Parameter target: Nil if the path is read for its history.
+    private func choose(_ path: RecoveryPath, to target: RestoreTarget?, askedFor asked: RestoreTarget?) -> ChosenBackups {
         let catalog = self.reader.catalog
         var chosen = ChosenBackups(path: path, notes: self.notes(along: path, to: asked))
         if self.source.currentClusterID ?? path.clusterID == path.clusterID { chosen.files = self.files }
@@ -326,7 +338,7 @@ final class CatalogSearch {
                 chosen.notes.append(notice.text)
             }
         }
-        chosen.losses += self.divergences.warnings(along: path, to: target)
+        chosen.losses += self.divergences.warnings(along: path, to: target ?? .latest)
         return chosen
     }
 
@@ -339,7 +351,7 @@ final class CatalogSearch {
         return "the WAL archive has later entries\(until) that are not restored"
     }
 
-    private func notes(along path: RecoveryPath, to target: RestoreTarget) -> [String] {
+    private func notes(along path: RecoveryPath, to target: RestoreTarget?) -> [String] {
         var notes = self.source.notes
         notes += self.reader.unreadableRoots.map { "a WAL archive could not be read, so only other copies were used: \($0)" }
         let timelines = self.reader.catalog.timelines
@@ -366,7 +378,7 @@ final class CatalogSearch {
     }
 
     /// Warns that a timeline besides the chosen one has the target revision, as after an owner's restore without a bump.
-    private func sameRevision(as target: RestoreTarget, in timeline: Timeline) -> String? {
+    private func sameRevision(as target: RestoreTarget?, in timeline: Timeline) -> String? {
         guard case .revision(let revision) = target, let first = timeline.snapshots.first,
             timeline.unit == .revisions, first.lastEntry <= revision, revision <= timeline.lastKnownEntry
         else { return nil }

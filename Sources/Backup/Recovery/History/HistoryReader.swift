@@ -284,12 +284,8 @@ package final class HistoryReader {
     /// Nil if the warm replica cannot answer. The search without it then reports any problem of the backups.
     private func searchReplica(_ search: DeletionSearch) -> Deletion? {
         guard let catalog, let replica, !self.input.options.allowsDamagedLog else { return nil }
-        let target = RestoreTarget.beforeDelete("")
-        return try? catalog.read(to: target, askedFor: target, preferring: nil, snapshots: .skip, isListed: { _ in false }) {
-            backups, _ -> Deletion? in
-            // An error would make the catalog offer an older path, which may not have the last deletion.
-            try? search.find(in: replica, and: try self.open(backups), copy: self.replicaCopy)
-        }
+        guard let backups = try? catalog.newestPath() else { return nil }
+        return try? search.find(in: replica, and: try self.open(backups), copy: self.replicaCopy)
     }
 
     /// Nil if there is no warm replica, or it does not lead to the point.
