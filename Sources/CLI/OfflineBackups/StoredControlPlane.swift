@@ -93,7 +93,7 @@ package struct StoredControlPlane: HostRestoreSource {
         request.timeline = build.readsOwnData ? nil : timeline
         // Several hosts must arrive at one cluster ID, which also depends on compactions and on leases without keys. A watch
         // does not report those exactly, so only the same snapshot guarantees it.
-        if cluster.members.count == 1, !build.readsOwnData, !selection.recovery.allowsDamagedLog {
+        if cluster.members.count == 1, !build.readsOwnData {
             request.replicaDirectory = self.replicaDirectory
         }
         request.release = build.etcd?.version

@@ -69,10 +69,7 @@ struct RestoreBuilder {
         let fingerprints = self.fingerprints(of: question.survivors)
         var sources = try self.sources(of: question)
         sources.request.base = base
-        // Whoever accepts damage gets what the store itself still has.
-        if base == nil, sources.isWholeStore, !question.allowsDamagedLog,
-            (try? self.disk.stat(self.places.replicaDirectory)) != nil
-        {
+        if base == nil, sources.isWholeStore {
             sources.request.replicaDirectory = self.places.replicaDirectory
             sources.request.mayTakeReplica = question.stagesData
             sources.request.replicaHandover = self.handover

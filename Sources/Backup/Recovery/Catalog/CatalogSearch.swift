@@ -93,19 +93,28 @@ final class CatalogSearch {
     }
 
     /// Calls `work` with each path of a plan until it returns a value. The plan is made again whenever reading shows damage.
-    /// - Parameter target: If a path does not reach it, the next one is tried. Nil to read whole paths, each of which must succeed.
+    /// - Parameters:
+    ///   - target: If a path does not reach it, the next one is tried. Nil to read whole paths, each of which must succeed.
+    ///   - bases: No snapshot is read while one of them remains. One that yields no value is left out of the next plan.
     private func walk<Value>(
-        to target: RestoreTarget?, snapshots: SnapshotReading = .hash, isListed: (RecoveryPath) -> Bool,
-        _ plan: (RestorePlanner, _ done: Set<String>) -> RecoveryPath?,
-        _ work: (RecoveryPath) throws(RecoveryError) -> Value?
+        to target: RestoreTarget?, bases: WarmBases = WarmBases(), snapshots: SnapshotReading = .hash,
+        isListed: (RecoveryPath) -> Bool, _ plan: (RestorePlanner, _ done: Set<String>) -> RecoveryPath?,
+        _ work: (RecoveryPath, RestoreBase) throws(RecoveryError) -> Value?
     ) throws(RecoveryError) -> Value? {
         self.visited = []
         func next(in catalog: BackupCatalog) -> RecoveryPath? {
             plan(self.planner(catalog), Set(self.visited.map(\.path.extent)))
         }
+        var bases = bases
+        func removeBases(through base: RestoreBase) throws(RecoveryError) {
+            bases.remove(through: base)
+            if bases.isEmpty { self.input.replicaHandover?.close() }
+            try self.input.cancellation?.check()
+        }
         let isByTime = if case .time = target { true } else { false }
         while let path = try self.reader.verifiedPath(
-            snapshots: self.input.skipsHashCheck ? .skip : snapshots, readsTimes: isByTime, isListed: isListed, next)
+            snapshots: self.input.skipsHashCheck || !bases.isEmpty ? .skip : snapshots, readsTimes: isByTime,
+            isListed: { bases.isEmpty && isListed($0) }, next)
         {
             if let error = self.reader.missingIdentity(along: path) {
                 // The data of surviving members may be enough without the backups.
@@ -113,10 +122,18 @@ final class CatalogSearch {
                 self.visited.append((path, error))
                 continue
             }
-            if let error = self.unreadableFile(lowering: path, to: target) { throw error }
+            let unreadable = self.unreadableFile(lowering: path, to: target)
+            let base: RestoreBase =
+                if let target, unreadable == nil { bases.choose(for: target, along: path) } else { .snapshot }
+            guard base.isWarm || bases.isEmpty else {
+                // The snapshot is needed, and reading it may change the plan.
+                try removeBases(through: base)
+                continue
+            }
+            if let unreadable { throw unreadable }
+            var failure: RecoveryError?
             do throws(RecoveryError) {
-                if let value = try work(path) { return value }
-                self.visited.append((path, nil))
+                if let value = try work(path, base) { return value }
             } catch {
                 if error.needsReplay { throw error }
                 if error.needsVerification, try self.reader.verify(path.segments) { continue }
@@ -124,9 +141,12 @@ final class CatalogSearch {
                     try self.reader.reject(snapshot, error)
                     continue
                 }
-                guard target != nil, error.code == .unreachable else { throw error }
-                self.visited.append((path, error))
+                // A warm base may be damaged in any way. If the cause is in the backups, the next plan fails too.
+                let canContinue = base.isWarm ? !error.isStoreAway : target != nil && error.code == .unreachable
+                guard canContinue else { throw error }
+                failure = error
             }
+            if base.isWarm { try removeBases(through: base) } else { self.visited.append((path, failure)) }
         }
         return nil
     }
@@ -136,20 +156,25 @@ final class CatalogSearch {
     ///   - asked: What the user asked for, if the target is the revision before a deletion. Otherwise the target again.
     ///   - timeline: The timeline that has the target, if that is known.
     ///   - isListed: Whether the work needs only the key lists of a path.
-    ///   - work: Gets the latest point instead of a revision beyond a gap, if the input allows that loss.
+    ///   - work: Gets the latest point instead of a revision beyond a gap, if the input allows that loss. Returns nil if a
+    ///     warm base does not lead to the target.
     func read<Value>(
         to target: RestoreTarget, askedFor asked: RestoreTarget, preferring timeline: String?,
-        snapshots: SnapshotReading = .hash, isListed: (RecoveryPath) -> Bool,
-        _ work: (ChosenBackups, RestoreTarget) throws(RecoveryError) -> Value
+        bases: WarmBases, snapshots: SnapshotReading = .hash, isListed: (RecoveryPath) -> Bool = { _ in false },
+        work: (ChosenBackups, RestoreTarget) throws(RecoveryError) -> Value?
     ) throws(RecoveryError) -> Value {
-        func prepare(_ path: RecoveryPath, to target: RestoreTarget) -> ChosenBackups {
+        // An open replica holds the index of all keys in memory, so it is closed as soon as it cannot be used.
+        if bases.replica == nil { self.input.replicaHandover?.close() }
+        defer { self.input.replicaHandover?.close() }
+        func prepare(_ path: RecoveryPath, from base: RestoreBase, to target: RestoreTarget) -> ChosenBackups {
             var chosen = self.choose(path, to: target, askedFor: asked)
+            chosen.base = base
             guard let uri = path.snapshot?.uri else {
                 if case .place(let placement) = snapshots { placement.uri = nil }
                 return chosen
             }
             if self.reader.hashed.contains(uri) { chosen.snapshotState = .hashed }
-            switch snapshots {
+            switch base.isWarm ? .skip : snapshots {
             case .hash: break
             case .skip: chosen.snapshotState = .skipped
             case .place(let placement): if placement.uri.take() == uri { chosen.snapshotState = .placed }
@@ -157,15 +182,15 @@ final class CatalogSearch {
             return chosen
         }
         var refusal: RestoreRefusal?
-        let value = try self.walk(to: target, snapshots: snapshots, isListed: isListed) {
+        let value = try self.walk(to: target, bases: bases, snapshots: snapshots, isListed: isListed) {
             planner, done in
             let plan = planner.plan(to: target, askedFor: asked, preferring: timeline) { done.contains($0.extent) }
             refusal = plan.refusal
             return refusal?.reason == .rolledBack ? nil : plan.path
-        } _: { path throws(RecoveryError) -> Value? in
+        } _: { path, base throws(RecoveryError) -> Value? in
             // Other sources may bridge a gap, so the replay throws that refusal if it ends there.
             if let refusal, refusal != path.gapRefusal { throw RecoveryError(refusal) }
-            return try work(prepare(path, to: target), target)
+            return try work(prepare(path, from: base, to: target), target)
         }
         if let value { return value }
         if let refusal, refusal.reason == .rolledBack { throw RecoveryError(refusal) }
@@ -175,8 +200,8 @@ final class CatalogSearch {
             throw error
         }
         guard self.input.options.allowsDamagedLog else { throw RecoveryError(gap.refusal) }
-        guard asked == target else { throw error }
-        return try work(prepare(path, to: .latest), .latest)
+        guard asked == target, let value = try work(prepare(path, from: .snapshot, to: .latest), .latest) else { throw error }
+        return value
     }
 
     /// The newest path of the history, without reading its snapshot; nil if there is none, or it is not trusted.
@@ -184,7 +209,7 @@ final class CatalogSearch {
         let path = try self.walk(to: nil, snapshots: .skip, isListed: { _ in false }) { planner, done in
             guard done.isEmpty, let path = planner.history(preferring: nil).first, planner.trusts(path) else { return nil }
             return path
-        } _: { path throws(RecoveryError) -> RecoveryPath? in
+        } _: { path, _ throws(RecoveryError) -> RecoveryPath? in
             path
         }
         var chosen = path.map { self.choose($0, to: nil, askedFor: nil) }
@@ -218,7 +243,7 @@ final class CatalogSearch {
                 paths.firstIndex { period?.follows(snapshotAt: $0.startRevision, time: $0.snapshotTime) == true } ?? paths.count
             let remaining = paths.prefix(first + 1).filter { !done.contains($0.extent) }
             return newestFirst ? remaining.first : remaining.last
-        } _: { path throws(RecoveryError) -> Bool? in
+        } _: { path, _ throws(RecoveryError) -> Bool? in
             // Members' files may bridge the gap. Otherwise the lost entries may hold a later deletion than any that is found.
             let gap = self.files.isEmpty ? path.gap : nil
             if let gap, [.damagedArchive, .coldArchive].contains(gap.cause), refusesDamage { throw RecoveryError(gap.refusal) }
@@ -420,8 +445,7 @@ struct ChosenBackups {
     /// Why a better path was not taken. The restore must then reach ``lastKnownEntry`` without it.
     var missingIdentity: RecoveryError?
     var snapshotState = SnapshotState.unverified
-    /// Segments that end before this entry are not read, because a warm replica has replayed them.
-    var firstNeededEntry: UInt64 = 0
+    var base = RestoreBase.snapshot
 }
 
 extension RecoveryError {

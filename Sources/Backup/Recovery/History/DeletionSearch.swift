@@ -40,9 +40,9 @@ struct DeletionSearch {
     }
 
     /// Searches a warm replica, and then the entries of the newest part that the replica lacks.
-    /// - Parameter copy: Where the replica is copied to if one of those entries may delete the key.
+    /// The replica is copied only if one of those entries may delete the key.
     /// - Returns: Nil unless the last deletion is within the replica's history.
-    func find(in replica: ReplicaFiles, and part: HistoryPart, copy: String) throws -> Deletion? {
+    func find(in replica: ReplicaFiles, and part: HistoryPart) throws -> Deletion? {
         guard let backups = part.backups, backups.path.gap == nil, backups.missingIdentity == nil,
             try part.checkPath(to: .latest) == nil,
             let (stored, head, oldestRevision) = try replica.trace(of: self.keys, along: backups.path),
@@ -55,6 +55,7 @@ struct DeletionSearch {
         if let last = try log.lastCandidate(isLeased: trace.isLeased, after: head, before: .max) {
             try part.writer.begin()
             defer { try? part.writer.abandon() }
+            let copy = part.replicaCopy
             guard replica.database(for: .index(head), along: backups.path, at: copy) != nil else { return nil }
             _ = try Replay(database: copy, part: part).run(to: .index(last), watching: self.keys) { replayed in
                 entries[replayed.revision] = replayed.index

@@ -2,10 +2,25 @@ internal import Backups
 internal import Platform
 
 extension HistoryPart {
-    /// Adds a built database to the evidence, unless it is of another timeline or beyond the goal.
+    /// In the writer's temporary directory, so that it is removed with the rest of an interrupted restore.
+    var replicaCopy: String { "\(self.writer.temporary)/replica" }
+
+    /// The database of the planned base; nil for a snapshot. A replica is copied or taken, and rewound to the goal.
+    func prepareBuiltDatabase(for goal: Replay.Goal) throws(RecoveryError) -> BuiltDatabase? {
+        guard let backups else { return self.input.base }
+        switch backups.base {
+        case .snapshot: return nil
+        case .preview(let database): return database
+        case .replica(let files, _):
+            try self.writer.begin()
+            try? self.input.replicaHandover?.advance(to: goal, in: self)
+            return files.database(for: goal, along: backups.path, at: self.replicaCopy, mayTake: self.input.mayTakeReplica)
+        }
+    }
+
+    /// Adds a built database to the evidence, unless it is beyond the goal.
     /// - Returns: It as a base, if it gets as close to the goal as any other source could.
     mutating func add(_ built: BuiltDatabase, for goal: Replay.Goal) throws(RecoveryError) -> ReplayBase? {
-        if let backups, backups.path.clusterID != built.timeline { return nil }
         var database = try DatabaseSummary.open(built.path, disk: self.disk)
         if self.evidence.hasRevisionRecords {
             database.index = UInt64(clamping: database.revision)

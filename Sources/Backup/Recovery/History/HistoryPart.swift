@@ -25,7 +25,7 @@ struct HistoryPart {
         let writer = try DataDirectoryWriter(scratch, disk: disk)
         let summary = try DatabaseSummary.ofSnapshot(in: backups, writer: writer, disk: disk)
         let evidence = try RestoreEvidence(
-            input.sources, backups: backups?.path, summary: summary, from: backups?.firstNeededEntry ?? 0, disk: disk,
+            input.sources, backups: backups?.path, summary: summary, from: backups?.base.firstNeededEntry ?? 0, disk: disk,
             progress: progress)
         self.writer = writer
         (self.input, self.backups, self.evidence, self.disk, self.progress) = (input, backups, evidence, disk, progress)

@@ -147,17 +147,14 @@ package final class HistoryReader {
             }
         }
         guard let catalog, let keys else { return self.accept(try self.build(target), for: target) }
-        if let built = try self.buildFromReplica(target, askedFor: target, preferring: timeline) {
-            return self.accept(built, for: target)
-        }
         func isListed(_ path: RecoveryPath) -> Bool { self.keyLists?.lists(along: path)?.revision(at: target) != nil }
-        return try catalog.read(to: target, askedFor: target, preferring: timeline, isListed: isListed) {
-            backups, point throws(RecoveryError) in
-            guard let keyLists = self.keyLists, let listed = keyLists.lists(along: backups.path),
+        return try catalog.read(to: target, askedFor: target, preferring: timeline, bases: self.warmBases, isListed: isListed) {
+            backups, point throws(RecoveryError) -> PastState? in
+            guard !backups.base.isWarm, let keyLists = self.keyLists, let listed = keyLists.lists(along: backups.path),
                 let revision = listed.revision(at: point)
             else {
                 self.lastState = nil
-                return self.accept(try StateBuilder.build(point, from: try self.open(backups)), for: target)
+                return try self.build(point, from: backups).map { self.accept($0, for: target) }
             }
             self.notes += backups.losses
             self.partialStateCount += 1
@@ -244,81 +241,34 @@ package final class HistoryReader {
 
     private func build(_ target: RestoreTarget, before deletion: Deletion?) throws(RecoveryError) -> BuiltState {
         let point = deletion.map { RestoreTarget.revision($0.revision - 1) } ?? target
-        guard let catalog else {
-            return try StateBuilder.build(point, from: try self.open(nil)) { [base = self.input.base] _ in base }
-        }
-        func read(_ snapshots: SnapshotReading, base: BuiltDatabase? = nil) throws(RecoveryError) -> BuiltState {
-            try catalog.read(
-                to: point, askedFor: target, preferring: deletion?.timeline, snapshots: snapshots, isListed: { _ in false }
-            ) {
-                backups, point throws(RecoveryError) in
-                try StateBuilder.build(point, from: try self.open(backups)) { _ in base }
-            }
-        }
-        if let base = self.input.base {
-            // The built database is only a cache. If the cause is in the backups, the restore without it fails too.
-            do throws(RecoveryError) { return try read(.skip, base: base) } catch {
-                guard !error.isStoreAway else { throw error }
-                try self.input.cancellation?.check()
-            }
-        }
-        if let built = try self.buildFromReplica(point, askedFor: target, preferring: deletion?.timeline) { return built }
+        guard let catalog else { return try StateBuilder.build(point, from: try self.open(nil)) }
         // A surviving member's database is usually newer than the snapshot, which then need not be copied.
-        guard catalog.files.isEmpty else { return try read(.hash) }
-        let writer = try DataDirectoryWriter(self.scratch, disk: catalog.disk)
-        do throws(RecoveryError) { return try read(.place(SnapshotPlacement(writer))) } catch {
-            try? writer.abandon()
+        let writer = catalog.files.isEmpty ? try DataDirectoryWriter(self.scratch, disk: catalog.disk) : nil
+        do throws(RecoveryError) {
+            return try catalog.read(
+                to: point, askedFor: target, preferring: deletion?.timeline, bases: self.warmBases,
+                snapshots: writer.map { .place(SnapshotPlacement($0)) } ?? .hash
+            ) { backups, point throws(RecoveryError) -> BuiltState? in
+                try self.build(point, from: backups)
+            }
+        } catch {
+            try? writer?.abandon()
             throw error
         }
     }
 
-    private var replica: ReplicaFiles? {
-        guard let directory = self.input.replicaDirectory, !self.input.overridesRecordedRelease else { return nil }
-        let files = ReplicaFiles(directory, disk: self.disk)
-        return files.exists ? files : nil
+    /// Builds from the planned base; nil if that is a preview or replica which does not lead to the point.
+    private func build(_ point: RestoreTarget, from backups: ChosenBackups) throws(RecoveryError) -> BuiltState? {
+        let part = try self.open(backups)
+        return try backups.base.isWarm ? StateBuilder.buildWarm(point, from: part) : StateBuilder.build(point, from: part)
     }
 
-    /// In the temporary directory of ``DataDirectoryWriter``, so that it is removed with the rest of an interrupted restore.
-    private var replicaCopy: String { "\(RecoverySource.withoutTrailingSlash(self.scratch)).part/replica" }
+    private var warmBases: WarmBases { WarmBases(self.input, disk: self.disk) }
 
     /// Nil if the warm replica cannot answer. The search without it then reports any problem of the backups.
     private func searchReplica(_ search: DeletionSearch) -> Deletion? {
-        guard let catalog, let replica, !self.input.options.allowsDamagedLog else { return nil }
-        guard let backups = try? catalog.newestPath() else { return nil }
-        return try? search.find(in: replica, and: try self.open(backups), copy: self.replicaCopy)
-    }
-
-    /// Nil if there is no warm replica, or it does not lead to the point.
-    private func buildFromReplica(
-        _ point: RestoreTarget, askedFor target: RestoreTarget, preferring timeline: String?
-    ) throws(RecoveryError) -> BuiltState? {
-        if case .beforeDelete = point { return nil }
-        defer { self.input.replicaHandover?.close() }
-        guard let catalog, let files = self.replica else { return nil }
-        self.lastState = nil
-        do throws(RecoveryError) {
-            return try catalog.read(
-                to: point, askedFor: target, preferring: timeline, snapshots: .skip, isListed: { _ in false }
-            ) {
-                backups, point throws(RecoveryError) in
-                guard let first = files.firstNeededEntry(for: point, along: backups.path) else {
-                    throw RecoveryError(.refused, "", "the warm replica does not lead to the target")
-                }
-                var backups = backups
-                backups.firstNeededEntry = first
-                let (copy, part) = (self.replicaCopy, try self.open(backups))
-                try part.writer.begin()
-                defer { try? self.disk.remove(copy) }
-                return try StateBuilder.build(point, from: part) { [input = self.input, plan = backups.path] goal in
-                    try? input.replicaHandover?.advance(to: goal, in: part)
-                    return files.database(for: goal, along: plan, at: copy, mayTake: input.mayTakeReplica)
-                }
-            }
-        } catch {
-            guard !error.isStoreAway else { throw error }
-            try self.input.cancellation?.check()
-            return nil
-        }
+        guard let replica = self.warmBases.replica, let backups = try? self.catalog?.newestPath() else { return nil }
+        return try? search.find(in: replica, and: try self.open(backups))
     }
 
     private func build(_ target: RestoreTarget, from table: KineSource) throws(RecoveryError) -> BuiltState {

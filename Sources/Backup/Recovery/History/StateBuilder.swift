@@ -20,9 +20,6 @@ struct BuiltState {
 /// The base is read once, and checked in its copy. That check cannot be left to the result's: a replayed compaction would
 /// remove the evidence of a missing row. A ``BuiltDatabase`` is neither copied nor checked.
 struct StateBuilder {
-    /// Returns a database at or before the goal; nil if there is none. A replica prepares one by rewinding.
-    typealias BaseProvider = (ReplayGoal) -> BuiltDatabase?
-
     private var part: HistoryPart
     private var report: RestoreReport
     /// Whether the writer's database is still the unchanged image of the snapshot.
@@ -40,22 +37,45 @@ struct StateBuilder {
 
     /// If it fails, the partial copy is removed.
     /// - Parameter target: Not a deletion, which ``HistoryReader`` turns into a revision.
-    static func build(
-        _ target: RestoreTarget, from part: HistoryPart, base: BaseProvider? = nil
-    ) throws(RecoveryError) -> BuiltState {
+    static func build(_ target: RestoreTarget, from part: HistoryPart) throws(RecoveryError) -> BuiltState {
+        try Self.withBuilder(target, part) { builder throws(RecoveryError) in
+            // A built database is preferred even to a newer one, which needs a copy.
+            if let base = try builder.builtBase() { return try builder.build(from: [base]) }
+            return try builder.build(from: try builder.part.bases(for: builder.goal))
+        }
+    }
+
+    /// Builds from the part's preview or replica alone.
+    /// - Returns: Nil if that does not lead to the target, whose entry is known only once the WAL is open.
+    static func buildWarm(_ target: RestoreTarget, from part: HistoryPart) throws(RecoveryError) -> BuiltState? {
+        try Self.withBuilder(target, part) { builder throws(RecoveryError) -> BuiltState? in
+            guard let base = try builder.builtBase() else {
+                try? part.writer.abandon()
+                return nil
+            }
+            defer { if case .replica = part.backups?.base { try? part.disk.remove(part.replicaCopy) } }
+            return try builder.build(from: [base])
+        }
+    }
+
+    private static func withBuilder<Value>(
+        _ target: RestoreTarget, _ part: HistoryPart, _ body: (inout StateBuilder) throws(RecoveryError) -> Value
+    ) throws(RecoveryError) -> Value {
         var builder = StateBuilder(
             part: part, report: RestoreReport(target: target), isSnapshotPlaced: part.backups?.snapshotState == .placed)
-        do throws(RecoveryError) { return try builder.build(base) } catch {
+        do throws(RecoveryError) {
+            builder.describeSources()
+            try builder.chooseGoal()
+            return try body(&builder)
+        } catch {
             if error.file != part.writer.database { try? builder.returnBuiltDatabase() }
             try? part.writer.abandon()
             throw error
         }
     }
 
-    private mutating func build(_ base: BaseProvider?) throws(RecoveryError) -> BuiltState {
-        self.describeSources()
-        try self.chooseGoal()
-        let bases = try self.chooseBases(base)
+    /// - Parameter bases: At least one, best first.
+    private mutating func build(from bases: [ReplayBase]) throws(RecoveryError) -> BuiltState {
         try self.checkGap()
         let acceptedLoss = try self.part.checkPath(to: self.report.target)
         let initial = self.report
@@ -96,15 +116,11 @@ struct StateBuilder {
             isUnchangedSnapshot: isSnapshot && databases.first?.revision == self.report.revision)
     }
 
-    /// The bases that may reach the goal, best first. A built database is preferred even to a newer one, which needs a copy.
-    private mutating func chooseBases(_ base: BaseProvider?) throws(RecoveryError) -> [ReplayBase] {
-        let goal = self.goal
-        self.offered = base?(goal)
-        if let offered, let chosen = try self.part.add(offered, for: goal) { return [chosen] }
-        guard self.part.backups?.snapshotState != .skipped else {
-            throw RecoveryError(.refused, "", "no built database leads to the target")
-        }
-        return try self.part.bases(for: goal)
+    /// The part's built database; nil if it has none that leads to the goal.
+    private mutating func builtBase() throws(RecoveryError) -> ReplayBase? {
+        self.offered = try self.part.prepareBuiltDatabase(for: self.goal)
+        guard let offered else { return nil }
+        return try self.part.add(offered, for: self.goal)
     }
 
     private mutating func returnBuiltDatabase() throws(RecoveryError) {

@@ -46,7 +46,7 @@ struct RestoreEvidence {
     /// - Parameters:
     ///   - backups: Files of a backup store.
     ///   - summary: Of their snapshot, which is then not opened.
-    ///   - firstEntry: See ``ChosenBackups/firstNeededEntry``.
+    ///   - firstEntry: See ``RestoreBase/firstNeededEntry``.
     /// - Throws: With ``RecoveryError/needsVerification``, if anything is wrong with segments that were only listed.
     init(
         _ paths: [String], backups: RecoveryPath? = nil, summary: DatabaseSummary? = nil, from firstEntry: UInt64 = 0,
