@@ -169,8 +169,11 @@ extension Command {
 
         func run(_ words: String) async throws -> (plain: String, raw: String) {
             let address = String(self.url.dropFirst(7))
-            let line = words.replacing("LEASE", with: self.lease).replacing("SERVER", with: address)
-                .replacing("FILE", with: self.file).replacing("ID", with: String(self.names.memberID, radix: 16))
+            let values = [
+                "LEASE": self.lease, "SERVER": address, "FILE": self.file, "ID": String(self.names.memberID, radix: 16),
+            ]
+            // In one pass, because the random name of the directory can contain a placeholder.
+            let line = words.replacing(#/LEASE|SERVER|FILE|ID/#) { values[String($0.output), default: ""] }
             let parts = line.split(separator: " < ", maxSplits: 1).map(String.init)
             let input = parts.count > 1 && parts[1] != "WATCH" ? "printf %s \(parts[1]) | " : ""
             // What would not end by itself is ended.
