@@ -1,9 +1,10 @@
 /// A thread of its own that runs, in order, the jobs of actors and whatever else is handed to it, so that file and process
-/// calls that block never hold up the cooperative pool: two of them would stop every task of a machine with two cores. It
-/// lives as long as the program: an executor may not end while a job of its actor is still under way.
+/// calls that block never hold up the cooperative pool: two of them would stop every task of a machine with two cores. The
+/// thread exits when the last reference to this object is released.
 public final class WorkerThread: SerialExecutor {
     private enum Work: Sendable {
-        case job(UnownedJob)
+        /// With its executor, which must outlive the job even if the job releases its actor.
+        case job(UnownedJob, WorkerThread)
         case call(@Sendable () -> Void)
     }
 
@@ -11,11 +12,13 @@ public final class WorkerThread: SerialExecutor {
 
     /// - Parameter name: See ``startThread(named:_:)``.
     public init(named name: String) {
-        startThread(named: name) { self.run() }
+        startThread(named: name) { [mailbox] in Self.run(mailbox) }
     }
 
+    deinit { self.mailbox.close() }
+
     public func enqueue(_ job: consuming ExecutorJob) {
-        self.mailbox.send(.job(UnownedJob(job)))
+        self.mailbox.send(.job(UnownedJob(job), self))
     }
 
     /// Runs a call that blocks, after all that was handed over before.
@@ -28,12 +31,12 @@ public final class WorkerThread: SerialExecutor {
         return try result.get()
     }
 
-    private func run() {
-        let executor = unsafe self.asUnownedSerialExecutor()
-        while let works = self.mailbox.receive() {
+    private static func run(_ mailbox: Mailbox<Work>) {
+        while let works = mailbox.receive() {
             for work in works {
                 switch work {
-                case .job(let job): unsafe job.runSynchronously(on: executor)
+                case .job(let job, let executor):
+                    withExtendedLifetime(executor) { unsafe job.runSynchronously(on: executor.asUnownedSerialExecutor()) }
                 case .call(let call): call()
                 }
             }

@@ -20,8 +20,8 @@ public final class LogArchives: Sendable {
     private let buckets: (any BackupStores)?
     private let tell: @Sendable (String) -> Void
     private let state = Mutex(State())
-    /// By their name and the archive's directory. An executor lives as long as the program.
-    private let threads = Mutex<[[String]: WorkerThread]>([:])
+    /// By the spool's directory.
+    private let threads = Mutex<[String: SpoolThreads]>([:])
     /// Separate, so that opening a spool does not wait behind downloads, nor a download behind housekeeping.
     private let limiters = (preparation: StartupLimiter(limit: 8), rounds: StartupLimiter(), housekeeping: StartupLimiter())
 
@@ -35,6 +35,15 @@ public final class LogArchives: Sendable {
     private struct State {
         var leads = false
         var followed: [String: Following] = [:]
+    }
+
+    /// Shared by successive followers of one spool, so that each begins only after the last call of the one before.
+    private struct SpoolThreads {
+        let writing = WorkerThread(named: "archives")
+        let sending = WorkerThread(named: "archives.send")
+        let housekeeping = WorkerThread(named: "archives.retain")
+        /// How many followers have not ended yet, including those that were stopped.
+        var users = 0
     }
 
     private struct Following {
@@ -187,7 +196,19 @@ public final class LogArchives: Sendable {
     private func stop(_ following: Following) async {
         for task in following.tasks { task.cancel() }
         await within(BackupThreads.responseTimeout, self.clock) { [follower = following.follower] in await follower.close() }
+        Task {
+            for task in following.tasks { await task.value }
+            await following.sending.sender.settle()
+            await following.follower.close()
+            self.threads.withLock { [root = following.route.root] threads in
+                threads[root]?.users -= 1
+                if threads[root]?.users == 0 { threads[root] = nil }
+            }
+        }
     }
+
+    /// Whether nothing is archived, and every follower that was stopped has ended.
+    package var isIdle: Bool { self.threads.withLock(\.isEmpty) }
 
     /// The state of a cluster's archive; nil while none is followed.
     package func observation(of key: String) async -> ArchiveObservation? {
@@ -232,17 +253,18 @@ public final class LogArchives: Sendable {
             let route = state.followed[key]?.route ?? source.route
             route.storeID.set(source.storeID)
             if let following = state.followed[key] { return following }
+            let threads = self.retainThreads(of: source.root)
             let follower = LogArchiveFollower(
-                source, disk: self.disk, on: self.thread(named: "archives", for: source.root), clock: self.clock,
+                source, disk: self.disk, on: threads.writing, clock: self.clock,
                 connector: connector)
             let sender = ArchiveSender(
-                route, in: self.buckets, disk: self.disk, on: self.thread(named: "archives.send", for: source.root),
+                route, in: self.buckets, disk: self.disk, on: threads.sending,
                 limiter: self.limiters.preparation)
             // One that was let go may still be changing what is here.
             let settled = Task { await sender.settle() }
             let worker = HousekeepingWorker(
                 route, in: self.buckets, holds: self.holds, disk: self.disk,
-                on: self.thread(named: "archives.retain", for: source.root))
+                on: threads.housekeeping)
             let cluster = key.split(separator: "/").suffix(2).joined(separator: "/")
             let tell: @Sendable (String) -> Void = { [log = self.tell] in log("\(cluster): \($0)") }
             let sending = Task { [clock, tell] in
@@ -279,11 +301,12 @@ public final class LogArchives: Sendable {
             && archive.storeChanges == known?.storeChanges
     }
 
-    private func thread(named name: String, for root: String) -> WorkerThread {
-        self.threads.withLock { threads in
-            let thread = threads[[name, root]] ?? WorkerThread(named: name)
-            threads[[name, root]] = thread
-            return thread
+    private func retainThreads(of root: String) -> SpoolThreads {
+        self.threads.withLock { all in
+            var threads = all[root] ?? SpoolThreads()
+            threads.users += 1
+            all[root] = threads
+            return threads
         }
     }
 
