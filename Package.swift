@@ -73,7 +73,7 @@ let sources: KeyValuePairs<String, [Module]> = [
             "ObjectRecovery",
             "Backups ClusterState Digests Domain EtcdAPI EtcdWire KubernetesStorage Platform Recovery Resources Runtimes",
             "WALArchive YAML"),
-        Module("WarmReplica", "Backups EtcdWire Platform Recovery Resources WALArchive"),
+        Module("WarmReplica", "Backups ControllerRuntime EtcdWire Platform Recovery Resources WALArchive"),
         Module("PlanningCore", "Backups ClusterState Detectors Domain EtcdWire Platform Resources Runtimes"),
         Module(
             "BackupPlanning",
@@ -82,10 +82,9 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("ControllerRuntime", "EtcdAPI EtcdWire Platform Logging"),
         Module("EmbeddedStore", "Bolt EtcdAPI EtcdWire Platform Store WriteAheadLog DequeModule"),
         Module(
-            "Operator",
-            "AdmissionRules BackupAccess BackupJobs BackupPlanning Backups ClusterObservation ClusterState Codecs",
-            "ControllerRuntime EtcdAPI EtcdWire ExternalClusters MemberAccess ObjectRecovery Planning Platform Recovery",
-            "RequestHistory Resources Restores Runtimes StateStore WALArchive WarmReplica Logging"),
+            "Operator", "AdmissionRules BackupAccess BackupJobs BackupPlanning Backups ClusterObservation ClusterState Codecs",
+            "ControllerRuntime EtcdAPI EtcdWire ExternalBackups ExternalClusters MemberAccess ObjectRecovery Planning",
+            "Platform Recovery RequestHistory Resources Restores Runtimes StateStore WALArchive WarmReplica Logging"),
         Module(
             "PKI",
             "Certificates ClusterState ControllerRuntime EtcdAPI MemberAccess Platform Resources Runtimes StateStore"),
@@ -103,23 +102,27 @@ let sources: KeyValuePairs<String, [Module]> = [
             "Agents",
             "Certificates ClusterState ControllerRuntime Domain EtcdAPI HTTPClients HTTPServer Platform Resources Runtimes",
             "StateStore AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix NIOSSL ServiceLifecycle"),
-        Module("ExternalClusters", "BackupAccess Backups ClusterState Codecs EtcdWire ExternalBackups Platform Resources"),
+        Module(
+            "ExternalClusters",
+            "BackupAccess Backups ClusterState Codecs ControllerRuntime EtcdWire ExternalBackups Platform Resources"),
         Module(
             "BackupAccess",
-            "Backups ClusterState Codecs Domain ExternalBackups Platform Recovery Resources Runtimes StateStore WALArchive"),
+            "Backups ClusterState Codecs ControllerRuntime Domain ExternalBackups Platform Recovery Resources Runtimes",
+            "StateStore WALArchive"),
         Module("RequestHistory", "ControllerRuntime Planning Platform Resources StateStore Logging"),
         Module(
             "BackupJobs",
-            "BackupAccess Backups ClusterState Codecs EtcdAPI EtcdWire ExternalBackups MemberAccess ObjectRecovery",
-            "PlanningCore Platform Recovery Resources Runtimes StateStore WALArchive WarmReplica"),
+            "BackupAccess Backups ClusterState Codecs ControllerRuntime EtcdAPI EtcdWire ExternalBackups MemberAccess",
+            "ObjectRecovery PlanningCore Platform Recovery Resources Runtimes StateStore WALArchive WarmReplica"),
         Module("AdmissionRules", "BackupAccess Backups ClusterState Codecs Domain Planning Platform Resources Runtimes"),
         Module(
             "Restores",
-            "BackupAccess Backups ClusterState Domain EtcdWire Platform Recovery Resources Runtimes WALArchive WarmReplica"),
+            "BackupAccess Backups ClusterState ControllerRuntime Domain EtcdWire Platform Recovery Resources Runtimes",
+            "WALArchive WarmReplica"),
         Module(
             "ClusterObservation",
-            "BackupAccess Backups ClusterState Domain EtcdAPI EtcdWire ExternalBackups ExternalClusters MemberAccess Planning",
-            "Platform Resources Runtimes StateStore WALArchive"),
+            "BackupAccess Backups ClusterState ControllerRuntime Domain EtcdAPI EtcdWire ExternalBackups ExternalClusters",
+            "MemberAccess Planning Platform Resources Runtimes StateStore WALArchive"),
     ],
     "Kubernetes": [
         Module("ManifestGenerator", "Resources YAML"),
@@ -302,12 +305,12 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("AdmissionRulesTests", "AdmissionRules ClusterState Domain Platform Resources Runtimes TestSupport"),
         Module(
             "BackupJobsTests",
-            "BackupJobs BackupPlanning Backups ClusterState Codecs Domain EtcdWire ExecutorFixtures FakeBackupStore Operator",
-            "Planning Platform Resources Runtimes TestSupport WALArchive WriteAheadLog"),
+            "BackupJobs BackupPlanning Backups ClusterState Codecs ControllerRuntime Domain EtcdWire ExecutorFixtures",
+            "FakeBackupStore Operator Planning Platform Resources Runtimes TestSupport WALArchive WriteAheadLog"),
         Module(
             "WarmReplicaTests",
-            "Backups ClusterState Domain EtcdWire ExecutorFixtures FakeBackupStore Operator Platform Recovery Resources",
-            "Runtimes Store TestSupport WarmReplica"),
+            "Backups ClusterState ControllerRuntime Domain EtcdWire ExecutorFixtures FakeBackupStore Operator Platform",
+            "Recovery Resources Runtimes Store TestSupport WarmReplica"),
         Module(
             "RequestHistoryTests",
             "ControllerRuntime EmbeddedStore Platform RequestHistory Resources StateStore TestSupport Logging"),
@@ -332,12 +335,13 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("StateStoreTests", "ControllerRuntime EmbeddedStore Platform Resources StateStore"),
         Module(
             "BackupAccessTests",
-            "AdmissionRules BackupAccess Backups ClusterModel ClusterState Domain Planning PlanningCore PlanningTestSupport",
-            "Platform Recovery Resources Runtimes TestSupport WALArchive"),
+            "AdmissionRules BackupAccess Backups ClusterModel ClusterState ControllerRuntime Domain Planning PlanningCore",
+            "PlanningTestSupport Platform Recovery Resources Runtimes TestSupport WALArchive"),
         Module(
             "ClusterObservationTests",
-            "BackupJobs ClusterModel ClusterObservation ClusterState Detectors Domain EtcdAPI EtcdWire ExecutorFixtures",
-            "Operator Planning PlanningCore PlanningTestSupport Platform Resources Runtimes TestSupport WALArchive"),
+            "BackupJobs ClusterModel ClusterObservation ClusterState ControllerRuntime Detectors Domain EtcdAPI EtcdWire",
+            "ExecutorFixtures Operator Planning PlanningCore PlanningTestSupport Platform Resources Runtimes TestSupport",
+            "WALArchive"),
     ],
     "Kubernetes": [
         Module("FakeKubernetes", "KubernetesClient Platform YAML"),

@@ -17,7 +17,7 @@ extension ProtectionPlan {
         let ready = status.conditions[.backupReady]
         let standby = status.conditions[.standby]
         let isReady =
-            status.isStandby
+            status.isPassive
             ? ready == nil && status.backup.lastSnapshot != nil && standby?.reason != BackupWriter.notSeenReason
             : ready?.status == .true && status.backup.writer != nil
         guard isReady else {
@@ -36,7 +36,7 @@ extension ProtectionPlan {
         if self.effective.spec.external?.hostFiles.isEmpty == false, !store.hasHostFiles {
             return "the store has no host files, which the writer's spec.external.hostFiles must name"
         }
-        if self.createsPolicy, !status.isStandby, case .absent = store.policy {
+        if self.createsPolicy, !status.isPassive, case .absent = store.policy {
             return status.backup.policy.flatMap { $0.problem == nil ? nil : $0.message } ?? "the store has no policy yet"
         }
         return nil

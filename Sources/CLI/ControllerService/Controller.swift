@@ -97,7 +97,8 @@ package enum Controller {
                     async let tended: Void = memory.client.tend()
                     // On Kubernetes the store is closed without the Lease, which is no fault.
                     async let checked: Void = memory.kubernetes == nil ? () : memory.client.look()
-                    await controller.lead(leadership, workers: options.workers) { objects in
+                    let ending: @Sendable () -> WorkEnding = { Task.isShuttingDownGracefully ? .handOver : .stop }
+                    await controller.lead(leadership, workers: options.workers, ending: ending) { objects in
                         async let drills: Void = drills.follow(objects)
                         async let hosts: Void = hosts.lead(objects, term: term)
                         async let pods: Void? = pods?.lead(objects, term: term, wake: controller.wake)
@@ -105,9 +106,7 @@ package enum Controller {
                         _ = await (drills, hosts, pods)
                     }
                     _ = await (tended, checked)
-                    executor.stopReplicas()
-                    await archives.end(sendingFor: self.archiveFlushTimeout)
-                    if Task.isShuttingDownGracefully { await executor.releaseLeases() }
+                    await archives.end()
                 }
             })
         if memory.kubernetes == nil { services.append(UntilShutdown { await memory.client.look() }) }
@@ -121,10 +120,6 @@ package enum Controller {
             await connector.close()
         }
     }
-
-    /// For how long the rest of archives is sent at the end: what a pod has not sent is gone with it. Who was deposed leaves
-    /// that to who leads now.
-    private static var archiveFlushTimeout: Duration { Task.isShuttingDownGracefully ? .seconds(10) : .zero }
 
     private static func run(
         _ services: [any Service], _ log: Logger, end: @Sendable () async -> Void
@@ -189,6 +184,7 @@ package enum Controller {
             runtime: runtime, connector: connector, archives: archives, authorities: authorities, clock: clock, disk: disk,
             buckets: stores)
         observer.http = HTTPMetricsReader()
+        observer.findCache = executor.planCache
         return (executor, observer)
     }
 

@@ -104,7 +104,7 @@ package struct BackupCheck {
             self.add("\(name), replica", replica.summary(at: self.now), isGood: true)
         }
         // The writer verifies and copies. A standby has a finding that says so.
-        guard !status.isStandby else { return }
+        guard !status.isPassive else { return }
         if status.hibernation != nil {
             self.add(name, "it is hibernated, so no verification is due", isGood: true)
         } else if let last = status.backup.verification?.lastGood?.time {

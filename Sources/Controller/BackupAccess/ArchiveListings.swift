@@ -1,12 +1,13 @@
 package import Backups
 package import ClusterState
+package import ControllerRuntime
 package import Platform
 internal import Recovery
+package import Resources
 internal import Runtimes
-internal import Synchronization
 internal import WALArchive
 
-/// The listings of clusters' WAL archives in their backup stores, for the catalog that `decide` uses.
+/// The listing of one cluster's WAL archives in one backup store, for the catalog that `decide` uses.
 ///
 /// An archive is listed again when the cluster's snapshots change, when the archiver reports what the listing cannot
 /// have, and once an hour. An observation waits only briefly for
@@ -33,7 +34,6 @@ package final class ArchiveListings: Sendable {
         var key: Key
         /// When the store was asked, by the clock's uptime.
         var askedAt: Duration
-        var isPending = true
         /// How many listings with this key have failed in a row.
         var failures = 0
         var listing = ArchiveListing()
@@ -59,101 +59,95 @@ package final class ArchiveListings: Sendable {
     private let disk: any Disk
     private let clock: any WallClock
     private let startedAt: Duration
-    private let limiter = StartupLimiter()
-    /// By the cluster's uid.
-    private let entries = Mutex<[String: Entry]>([:])
+    private let limiter: StartupLimiter?
+    private let task: PeriodicTask<Key, Entry>
 
-    package init(disk: any Disk, clock: any WallClock) {
+    /// - Parameter limiter: Shared by all clusters, for their first listings.
+    package init(disk: any Disk, workers: WorkerGroup, limiter: StartupLimiter? = nil) {
         self.disk = disk
-        self.clock = clock
-        self.startedAt = clock.uptime()
+        self.clock = workers.clock
+        self.startedAt = workers.clock.uptime()
+        self.limiter = limiter
+        self.task = PeriodicTask(in: workers)
     }
 
-    /// For another store of the same clusters.
-    package var withoutCache: ArchiveListings { ArchiveListings(disk: self.disk, clock: self.clock) }
+    /// The listing of the first store, for an observation that has its snapshots and the archive's state.
+    package func listing(of cluster: EtcdCluster, _ paths: ClusterPaths, _ observed: ObservedCluster) async -> ArchiveListing {
+        guard cluster.spec.backup?.archive != nil, !cluster.status.isPassive,
+            let snapshots = observed.snapshots?.archiveBases(for: cluster)
+        else { return ArchiveListing() }
+        let damaged = observed.damagedSegmentPaths(cluster.status)
+        // Listing a long archive takes seconds, which must not delay the start of a restored cluster.
+        let isRestoring = cluster.status.operation?.type == .restore && cluster.status.clusterID == nil
+        guard observed.storeTrouble == nil, !isRestoring else { return self.lastListing(damaged: damaged) }
+        return await self.listing(of: paths, snapshots, archive: observed.archive, damaged: damaged)
+    }
 
     /// - Parameters:
     ///   - damaged: The paths of the segments that verification found damaged.
-    ///   - waits: Whether to wait for the listing, however long it takes.
+    ///   - limit: How long to wait for a new listing; nil for however long it takes.
     package func listing(
         of places: ClusterPaths, _ snapshots: [SnapshotManifest], archive: ArchiveObservation?, damaged: Set<String>,
-        waits: Bool = false
+        waitingAtMost limit: Duration? = RemoteListings.timeout
     ) async -> ArchiveListing {
         let key = Key(
             root: places.archives, snapshots: snapshots.map(\.name), clusterID: places.timelineID, loss: archive?.loss,
             storeChanges: archive?.storeChanges ?? 0)
-        let (uid, now, disk) = (places.cluster.uid, self.clock.uptime(), self.disk)
-        let isFirst = self.entries.withLock { $0[uid] == nil }
-        let isDue = self.entries.withLock { entries in
-            if let entry = entries[uid] {
-                let lifetime = entry.listing.failure == nil ? Self.lifetime : Self.backoff.longestDelay(after: entry.failures)
-                let isOutdated = archive.map { entry.isOutdated(by: $0, at: now) } ?? false
-                if entry.isPending || entry.key == key && now - entry.askedAt < lifetime && !isOutdated { return false }
+        let (now, state) = (self.clock.uptime(), self.task.state)
+        if let archive, state.running == nil, state.last?.output.isOutdated(by: archive, at: now) == true {
+            self.task.invalidate()
+        }
+        await self.task.startIfDue(for: key, waitingAtMost: limit) { last in
+            func read() async -> (segments: [SegmentSummary], failure: String?)? {
+                try? await blocking { self.read(places, snapshots, at: now) }
             }
-            let last = entries[uid]
-            entries[uid] = Entry(
-                key: key, askedAt: now, failures: last?.key == key ? last?.failures ?? 0 : 0,
-                listing: last?.listing ?? ArchiveListing(), segments: last?.segments ?? [],
+            let found = if last == nil, let limiter = self.limiter { await limiter.run(read) } else { await read() }
+            var entry = Entry(
+                key: key, askedAt: now, listing: last?.listing ?? ArchiveListing(), segments: last?.segments ?? [],
                 runStart: archive?.storedRunStart, isPruned: archive?.base.index ?? 0 > 0)
-            return true
-        }
-        if isDue {
-            let work: @Sendable () async -> Void = {
-                // The spool is left out: the conditions are about what survives the loss of this host.
-                let reader = try? await blocking {
-                    defer { disk.releasePieces(at: key.root) }
-                    var source = places.backupSource(snapshots, current: key.clusterID)
-                    source.archiveRoots = [key.root]
-                    // A segment that does not match its manifest is read, as far as that needs no identity.
-                    let decoding = DecodingDisk(
-                        disk, keyring: Keyring(remedy: "it is not read"), scratch: places.cluster.dataDirectory)
-                    let reader = CatalogReader(source, disk: decoding, comparesManifests: true)
-                    let segments = self.times.adding(
-                        to: reader.contents.segments, of: places, source.inventory(on: disk), maxReads: Self.maxTimeReads,
-                        includesUnmarked: now - self.startedAt >= Self.startupPeriod)
-                    return (segments: segments, failure: reader.unreadableRoots.first?.message)
-                }
-                self.entries.withLock { entries in
-                    entries[uid]?.isPending = false
-                    entries[uid]?.listing.failure = reader?.failure
-                    entries[uid]?.failures += 1
-                    guard let reader, reader.failure == nil else { return }
-                    entries[uid]?.failures = 0
-                    entries[uid]?.segments = reader.segments
-                    entries[uid]?.unmerged = nil
-                }
+            entry.listing.failure = found?.failure
+            guard let found, found.failure == nil else {
+                entry.failures = (last?.key == key ? last?.failures ?? 0 : 0) + 1
+                return (entry, .every(Self.backoff.longestDelay(after: entry.failures)))
             }
-            let limited: @Sendable () async -> Void = { await self.limiter.run(work) }
-            if waits { await work() } else { await within(RemoteListings.timeout, self.clock, isFirst ? limited : work) }
+            entry.segments = found.segments
+            return (entry, .every(Self.lifetime))
         }
-        return self.listing(of: uid, damaged: damaged, currentFor: key)
+        return self.lastListing(damaged: damaged, currentFor: self.task.state.running == nil ? key : nil)
     }
 
     /// The last listing, for when the store does not respond.
-    package func lastListing(of places: ClusterPaths, damaged: Set<String>) -> ArchiveListing {
-        self.listing(of: places.cluster.uid, damaged: damaged, currentFor: nil)
-    }
+    package func lastListing(damaged: Set<String>) -> ArchiveListing { self.lastListing(damaged: damaged, currentFor: nil) }
 
-    private func listing(of uid: String, damaged: Set<String>, currentFor key: Key?) -> ArchiveListing {
-        self.entries.withLock { entries in
-            guard var entry = entries[uid] else {
-                var listing = ArchiveListing()
-                listing.isCurrent = false
-                return listing
-            }
+    private func lastListing(damaged: Set<String>, currentFor key: Key?) -> ArchiveListing {
+        var listing = ArchiveListing()
+        listing.isCurrent = false
+        self.task.amend { entry in
             if entry.unmerged != damaged {
                 entry.listing.segments = entry.segments.mergingRuns(except: damaged)
                 entry.unmerged = damaged
-                entries[uid] = entry
             }
-            entry.listing.isCurrent = !entry.isPending && entry.key == key && entry.listing.failure == nil
-            return entry.listing
+            listing = entry.listing
+            listing.isCurrent = entry.key == key && listing.failure == nil
         }
+        return listing
     }
 
-    package func forget(_ uid: String) {
-        self.entries.withLock { $0[uid] = nil }
-        self.times.forget(uid)
+    /// Leaves the spool out: the conditions are about what survives the loss of this host. Blocks.
+    private func read(
+        _ places: ClusterPaths, _ snapshots: [SnapshotManifest], at uptime: Duration
+    ) -> (segments: [SegmentSummary], failure: String?) {
+        defer { self.disk.releasePieces(at: places.archives) }
+        var source = places.backupSource(snapshots, current: places.timelineID)
+        source.archiveRoots = [places.archives]
+        // A segment that does not match its manifest is read, as far as that needs no identity.
+        let decoding = DecodingDisk(
+            self.disk, keyring: Keyring(remedy: "it is not read"), scratch: places.cluster.dataDirectory)
+        let reader = CatalogReader(source, disk: decoding, comparesManifests: true)
+        let segments = self.times.adding(
+            to: reader.contents.segments, of: places, source.inventory(on: self.disk), maxReads: Self.maxTimeReads,
+            includesUnmarked: uptime - self.startedAt >= Self.startupPeriod)
+        return (segments, reader.unreadableRoots.first?.message)
     }
 }
 

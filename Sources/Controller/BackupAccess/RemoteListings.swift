@@ -1,18 +1,18 @@
 package import Backups
 package import ClusterState
-package import Platform
+package import ControllerRuntime
+internal import Platform
 internal import Synchronization
 
-/// What backup stores have listed. A directory may be on a file server, so it is treated like a bucket. Whoever looks waits for
-/// an answer for a moment only: until there is one, what was listed before counts, with its time. So a store that is away holds
-/// nobody up.
+/// The listings of one cluster's snapshots, by store. A caller waits only briefly for a store, and otherwise gets the last
+/// listing with its time. A directory may be on a file server, so it is treated like a bucket.
 package final class RemoteListings: Sendable {
     package typealias List = @Sendable () async throws(BackupError) -> SnapshotListing
 
-    /// How long a store may take before that counts as a problem. A look waits so long if it has no usable listing.
+    /// How long a store may take before that counts as a problem. A caller without a usable listing waits this long.
     package static let timeout = BackupThreads.responseTimeout
-    /// How long a bucket's answer counts while this controller changes nothing there. Buckets charge for each request; a
-    /// directory is listed at every look.
+    /// How long a bucket's listing counts while this controller changes nothing there. Buckets charge for each request; a
+    /// directory is listed in every turn.
     package static let lifetime: Duration = .seconds(60)
     /// How long a bucket is left alone after errors.
     static let backoff = Backoff(base: .seconds(5), cap: .seconds(30))
@@ -20,164 +20,118 @@ package final class RemoteListings: Sendable {
     /// What is known of a store.
     package struct Listing: Sendable, Hashable {
         package var snapshots: SnapshotListing?
-        /// Nil where they are as the store has them now.
+        /// Nil if they are as the store has them now.
         package var trouble: BackupStoreProblem?
     }
 
-    /// The last look at a store, which is one cluster's.
-    private struct Seen {
-        var owner: SnapshotOwner
-        var snapshots: SnapshotListing?
-        var listedAt: Timestamp?
+    private struct Response {
+        /// The last listing that succeeded, when it was requested, and after how many changes.
+        var listed: (snapshots: SnapshotListing, at: Timestamp, changes: Int)?
         var error: BackupError?
         /// How many listings in a row have failed.
         var failures = 0
-        /// When the store was asked that gave this error.
-        var erredAt: Timestamp?
-        /// Since when no look found an answer without an error.
-        var troubledSince: Timestamp?
-        /// When the store was asked last, and whether that answer is still to come, or came when nobody waited any more.
-        var askedAt: (time: Timestamp, uptime: Duration)?
-        var isOut = false
-        var isNews = false
-        /// How often this controller changed the store before it was asked.
+    }
+
+    private struct Store {
+        let owner: SnapshotOwner
+        /// Its input is ``changes``.
+        let task: PeriodicTask<Int, Response>
+        /// How often this controller has changed the store.
         var changes = 0
-        /// The same for ``snapshots``.
-        var listedChanges = 0
-
-        init(_ owner: SnapshotOwner) { self.owner = owner }
+        /// The number of the last run whose response was returned.
+        var returnedRun: Int?
+        var troubledSince: Timestamp?
     }
 
-    /// Clusters may share a directory.
-    private struct Key: Hashable {
-        var path: String
-        var uid: String
-    }
-
-    private struct State {
-        var seen: [Key: Seen] = [:]
-        /// How often this controller changed each store, by its path.
-        var changes: [String: Int] = [:]
-    }
-
-    private let clock: any WallClock
+    private let workers: WorkerGroup
     private let lifetime: Duration
     private let timeout: Duration
     private let refreshTimeout: Duration
-    private let isBounded: Bool
-    private let state = Mutex(State())
+    /// By the store's path.
+    private let stores = Mutex<[String: Store]>([:])
 
     /// - Parameters:
-    ///   - lifetime: Zero for those who want to see what is there now.
-    ///   - refreshTimeout: How long a look waits when it only checks whether the last answer still holds.
-    ///   - isBounded: False to wait for every answer, however long it takes.
+    ///   - lifetime: Zero to list at every call.
+    ///   - refreshTimeout: How long a caller waits that only checks whether the last listing still holds.
     package init(
-        _ clock: any WallClock, lifetime: Duration = RemoteListings.lifetime, timeout: Duration = RemoteListings.timeout,
-        refreshTimeout: Duration = .milliseconds(250), isBounded: Bool = true
+        _ workers: WorkerGroup, lifetime: Duration = RemoteListings.lifetime, timeout: Duration = RemoteListings.timeout,
+        refreshTimeout: Duration = .milliseconds(250)
     ) {
-        self.clock = clock
+        self.workers = workers
         self.lifetime = lifetime
         self.timeout = timeout
         self.refreshTimeout = refreshTimeout
-        self.isBounded = isBounded
     }
 
-    /// Waits for work on a store, but no longer than `limit`. The work continues by itself then.
-    package func wait(atMost limit: Duration, for work: @escaping @Sendable () async -> Void) async {
-        guard self.isBounded else { return await work() }
-        await within(limit, self.clock, work)
-    }
+    /// Has a store listed again at the next call, because this controller has changed it, or tried to.
+    package func invalidate(_ location: BackupLocation) { self.stores.withLock { $0[location.path]?.changes += 1 } }
 
-    package func forget(_ uid: String) {
-        self.state.withLock { $0.seen = $0.seen.filter { $0.key.uid != uid } }
-    }
-
-    /// Says that this controller has changed a store, or tried to: it is asked again at the next look.
-    package func change(_ place: BackupLocation) {
-        self.state.withLock { $0.changes[place.path, default: 0] += 1 }
-    }
-
-    /// What a cluster has in a store.
-    package func look(at place: BackupLocation, for owner: SnapshotOwner, _ list: @escaping List) async -> Listing {
-        let key = Key(path: place.path, uid: owner.uid)
-        if let timeout = self.begin(key, owner, lifetime: place.isInBucket ? self.lifetime : .zero) {
-            await self.wait(atMost: timeout) {
-                let response: Result<SnapshotListing, BackupError>
-                do throws(BackupError) { response = .success(try await list()) } catch { response = .failure(error) }
-                self.receive(response, key, owner)
+    /// Calls `list` if that is due, and returns what is known then.
+    package func listing(of location: BackupLocation, for owner: SnapshotOwner, _ list: @escaping List) async -> Listing {
+        let store = self.stores.withLock { stores in
+            if let store = stores[location.path], store.owner == owner { return store }
+            let store = Store(owner: owner, task: PeriodicTask(in: self.workers))
+            stores[location.path] = store
+            return store
+        }
+        let (clock, lifetime) = (self.workers.clock, location.isInBucket ? self.lifetime : .zero)
+        let (last, now) = (store.task.state.last?.run, clock.now())
+        let isRefresh = last?.input == store.changes
+        // A response that came after its caller had left is returned first. Otherwise a slow store would always seem late.
+        if let last, isRefresh, last.number != store.returnedRun, clock.uptime() - last.uptime < Self.lifetime {
+            return self.result(of: store, at: location.path)
+        }
+        await store.task.startIfDue(for: store.changes, waitingAtMost: isRefresh ? self.refreshTimeout : self.timeout) {
+            before in
+            do throws(BackupError) {
+                return (Response(listed: (try await list(), now, store.changes)), .every(lifetime))
+            } catch {
+                let response = Response(listed: before?.listed, error: error, failures: (before?.failures ?? 0) + 1)
+                return (response, .every(min(lifetime, Self.backoff.longestDelay(after: response.failures))))
             }
         }
-        return self.take(key)
+        return self.result(of: store, at: location.path)
     }
 
     /// A bucket's last listing, if it is recent, shows no problem, and its owner has changed only as during a restore. Listing
     /// again after each of those changes would prolong the outage.
-    package func listingBeforeRestore(at place: BackupLocation, for owner: SnapshotOwner) -> SnapshotListing? {
-        let (seen, changes) = self.state.withLock { ($0.seen[Key(path: place.path, uid: owner.uid)], $0.changes[place.path]) }
-        guard place.isInBucket, let seen, !seen.isOut, seen.error == nil, seen.snapshots?.conflict == nil,
-            seen.listedChanges == changes ?? 0, let askedAt = seen.askedAt, self.clock.uptime() - askedAt.uptime < self.lifetime
+    package func listingBeforeRestore(of location: BackupLocation, for owner: SnapshotOwner) -> Listing? {
+        guard location.isInBucket, let store = self.stores.withLock({ $0[location.path] }) else { return nil }
+        let state = store.task.state
+        guard state.running == nil, let (run, response) = state.last, response.error == nil, let listed = response.listed,
+            listed.snapshots.conflict == nil, listed.changes == store.changes,
+            self.workers.clock.uptime() - run.uptime < self.lifetime
         else { return nil }
         var earlier = owner
-        earlier.clusterID = seen.owner.clusterID
-        earlier.succession = seen.owner.succession
-        return earlier == seen.owner ? seen.snapshots : nil
+        earlier.clusterID = store.owner.clusterID
+        earlier.succession = store.owner.succession
+        return earlier == store.owner ? Listing(snapshots: listed.snapshots) : nil
     }
 
-    /// - Returns: How long to wait for the answer; nil if the store is not to be asked now.
-    private func begin(_ key: Key, _ owner: SnapshotOwner, lifetime: Duration) -> Duration? {
-        let (time, uptime) = (self.clock.now(), self.clock.uptime())
-        return self.state.withLock { state in
-            var seen = state.seen[key].flatMap { $0.owner == owner ? $0 : nil } ?? Seen(owner)
-            guard !seen.isOut else { return nil }
-            let changes = state.changes[key.path] ?? 0
-            let isRefresh = seen.askedAt != nil && seen.changes == changes
-            if isRefresh, let askedAt = seen.askedAt {
-                let pause = Self.backoff.longestDelay(after: seen.failures)
-                let lasts = seen.isNews ? Self.lifetime : seen.error == nil ? lifetime : min(lifetime, pause)
-                if uptime - askedAt.uptime < lasts { return nil }
-            }
-            seen.askedAt = (time, uptime)
-            seen.isOut = true
-            seen.changes = changes
-            state.seen[key] = seen
-            return isRefresh ? self.refreshTimeout : self.timeout
+    private func result(of store: Store, at path: String) -> Listing {
+        let (state, clock) = (store.task.state, self.workers.clock)
+        let (listed, error) = (state.last?.output.listed, state.last?.output.error)
+        let isLate = state.running.map { listed?.changes != $0.input || clock.uptime() - $0.uptime >= self.timeout } ?? false
+        var listing = Listing(snapshots: listed?.snapshots)
+        if error != nil || isLate {
+            listing.trouble = BackupStoreProblem(
+                error ?? BackupError(.unavailable, "\(path): the store has not responded yet"),
+                since: store.troubledSince ?? state.running?.startedAt ?? clock.now(), listedAt: listed?.at,
+                askedAt: (error == nil ? state.running : state.last?.run)?.startedAt)
         }
+        self.stores.withLock { stores in
+            guard stores[path]?.task === store.task else { return }
+            stores[path]?.returnedRun = state.last?.run.number
+            stores[path]?.troubledSince = listing.trouble?.since
+        }
+        return listing
     }
+}
 
-    private func receive(_ response: Result<SnapshotListing, BackupError>, _ key: Key, _ owner: SnapshotOwner) {
-        self.state.withLock { state in
-            guard var seen = state.seen[key], seen.owner == owner else { return }
-            seen.isOut = false
-            seen.isNews = true
-            seen.failures = (try? response.get()) == nil ? seen.failures + 1 : 0
-            switch response {
-            case .success(let snapshots):
-                (seen.snapshots, seen.listedAt, seen.error) = (snapshots, seen.askedAt?.time, nil)
-                seen.listedChanges = seen.changes
-            case .failure(let error): (seen.error, seen.erredAt) = (error, seen.askedAt?.time)
-            }
-            state.seen[key] = seen
-        }
-    }
-
-    private func take(_ key: Key) -> Listing {
-        let (now, uptime) = (self.clock.now(), self.clock.uptime())
-        return self.state.withLock { state in
-            guard var seen = state.seen[key] else { return Listing() }
-            defer { state.seen[key] = seen }
-            seen.isNews = false
-            let silence = BackupError(.unavailable, "\(key.path): the store has not responded yet")
-            let isUsable = seen.snapshots != nil && seen.listedChanges == seen.changes
-            let isLate = seen.isOut && (!isUsable || uptime - (seen.askedAt?.uptime ?? .zero) >= self.timeout)
-            guard let error = isLate ? seen.error ?? silence : seen.error else {
-                seen.troubledSince = nil
-                return Listing(snapshots: seen.snapshots)
-            }
-            let since = seen.troubledSince ?? (seen.isOut ? seen.askedAt?.time : nil) ?? now
-            seen.troubledSince = since
-            let trouble = BackupStoreProblem(
-                error, since: since, listedAt: seen.listedAt, askedAt: seen.error == nil ? seen.askedAt?.time : seen.erredAt)
-            return Listing(snapshots: seen.snapshots, trouble: trouble)
-        }
+extension ObservedCluster {
+    package mutating func setListing(_ listing: RemoteListings.Listing) {
+        self.snapshots = listing.snapshots
+        self.storeTrouble = listing.trouble
+        self.backupFailure = listing.snapshots == nil ? listing.trouble?.error.message : nil
     }
 }

@@ -24,7 +24,7 @@ package final class RetentionRecorder: Sendable {
     package func update(
         _ listing: SnapshotListing, in store: any SnapshotStore, for owner: SnapshotOwner
     ) async -> SnapshotListing {
-        guard owner.claimsStore, listing.conflict == nil, let policy = owner.retentionPolicy,
+        guard !Task.isCancelled, owner.claimsStore, listing.conflict == nil, let policy = owner.retentionPolicy,
             let newest = listing.snapshots.last, let store = store as? FileSnapshotStore
         else { return listing }
         var record = listing.retentionRecord(under: policy)

@@ -1,20 +1,19 @@
 package import Backups
 package import ClusterState
 internal import Recovery
-internal import Runtimes
 internal import Synchronization
 package import WALArchive
 
 /// Remembers the time marks of closed WAL segments, which never change.
 ///
 /// A listing reads the marks of only a few segments, but an outage or a jump of the clock can be in any of them. The others are
-/// read here, each once in the life of the controller. The newest, and those around a marked jump, come first.
+/// read here, each once in a leadership term. The newest, and those around a marked jump, come first.
 package final class SegmentTimesCache: Sendable {
     /// How many segments count as the newest.
     private static let recentCount = 32
 
-    /// By the cluster's uid, and then by the segment's path.
-    private let runs = Mutex<[String: [String: [TimeRun]]]>([:])
+    /// By the segment's path.
+    private let runs = Mutex<[String: [TimeRun]]>([:])
 
     package init() {}
 
@@ -27,7 +26,7 @@ package final class SegmentTimesCache: Sendable {
         includesUnmarked: Bool = false
     ) -> [SegmentSummary] {
         var segments = segments
-        let known = self.runs.withLock { $0[places.cluster.uid] } ?? [:]
+        let known = self.runs.withLock { $0 }
         let unread = segments.indices.filter { place in
             let segment = segments[place]
             return segment.runs.isEmpty && segment.after < segment.last && segment.damage == nil && !segment.lacksTimes
@@ -43,12 +42,8 @@ package final class SegmentTimesCache: Sendable {
         for (place, segment) in zip(wanted, read) { segments[place] = segment }
         let whole = unread.map { segments[$0] }.filter { !$0.runs.isEmpty && !$0.lacksTimes }
         if !segments.isEmpty {
-            self.runs.withLock { $0[places.cluster.uid] = Dictionary(whole.map { ($0.path, $0.runs) }) { $1 } }
+            self.runs.withLock { $0 = Dictionary(whole.map { ($0.path, $0.runs) }) { $1 } }
         }
         return segments
-    }
-
-    func forget(_ uid: String) {
-        self.runs.withLock { $0[uid] = nil }
     }
 }

@@ -1,5 +1,6 @@
 package import Backups
 package import ClusterState
+internal import ControllerRuntime
 internal import Platform
 package import Resources
 package import Runtimes
@@ -11,9 +12,10 @@ extension StoreAccess {
     package func removeSnapshots(_ old: [SnapshotManifest], of cluster: EtcdCluster, _ places: ClusterPaths) async throws {
         try await self.requireMatchingIdentity(places)
         try await self.removeRequestedArchives(of: old, cluster)
-        defer { self.listings.change(places.backups) }
+        defer { self.noteChange(places.backups) }
         let store = try await self.store(places.backups).claimed(by: places.snapshotOwner)
         try self.requireNoReader(of: places.backups)
+        try Task.checkCancellation()
         try await store.remove(old)
     }
 
@@ -71,8 +73,8 @@ extension StoreAccess {
     /// Leaves a cluster's snapshots to the next cluster of its name. A cluster whose data goes with its namespace is lost, not
     /// deleted: it keeps its backup store, so that the next one waits for a decision instead of starting empty.
     package func releaseStore(of cluster: EtcdCluster, _ places: ClusterPaths, _ runtime: any Runtime) async throws {
-        guard !cluster.status.isStandby else { return }
-        defer { self.listings.change(places.backups) }
+        guard !cluster.status.isPassive else { return }
+        defer { self.noteChange(places.backups) }
         if cluster.mode.runsMembers,
             try await (runtime as? any NamespacedRuntime)?.isLostWithNamespace(places.cluster) == true
         {
@@ -80,7 +82,7 @@ extension StoreAccess {
         }
         let store = self.store(places.backups)
         let failure = Mutex<BackupError?>(BackupError(.unavailable, "\(places.backups.path): the store has not responded yet"))
-        await self.listings.wait(atMost: .seconds(10)) {
+        await self.workers.start(waitingAtMost: .seconds(10)) {
             do throws(BackupError) {
                 try await store.release(places.snapshotOwner)
                 failure.withLock { $0 = nil }

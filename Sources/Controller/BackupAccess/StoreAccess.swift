@@ -1,42 +1,85 @@
 package import Backups
 package import ClusterState
 package import Codecs
+package import ControllerRuntime
 internal import ExternalBackups
 package import Platform
 internal import Recovery
 package import Resources
 internal import Runtimes
-internal import Synchronization
 package import WALArchive
 
 /// Returns when a backup store has responded to a small read, with an error or not.
 package typealias StoreProbe = @Sendable () async -> Void
 
-/// Opens the backup stores of all clusters, and caches what was read from them.
-package struct StoreAccess: Sendable {
-    package let store: @Sendable (BackupLocation) -> any SnapshotStore
-    /// Also reads the Secrets with identities; nil where there are none.
-    package let buckets: (any BackupStores)?
+/// What all clusters share to reach their backup stores.
+package struct StoreEnvironment: Sendable {
+    let store: @Sendable (BackupLocation) -> any SnapshotStore
+    let buckets: (any BackupStores)?
     package let archives: LogArchives
-    package let disk: any Disk
-    package let clock: any WallClock
-    package let listings: RemoteListings
-    package let archiveListings: ArchiveListings
-    package let retentionRecorder: RetentionRecorder
-    package let identityChecks = IdentityChecks()
+    let disk: any Disk
+    let limiter = StartupLimiter()
 
     package init(
         store: @escaping @Sendable (BackupLocation) -> any SnapshotStore, buckets: (any BackupStores)?, archives: LogArchives,
-        disk: any Disk, clock: any WallClock, boundsWaits: Bool
+        disk: any Disk
     ) {
         self.store = store
         self.buckets = buckets
         self.archives = archives
         self.disk = disk
-        self.clock = clock
-        self.listings = RemoteListings(clock, isBounded: boundsWaits)
-        self.archiveListings = ArchiveListings(disk: disk, clock: clock)
-        self.retentionRecorder = RetentionRecorder(clock: clock)
+    }
+}
+
+/// Opens the backup stores of one cluster, and caches what was read from them.
+package struct StoreAccess: Sendable {
+    private struct IdentityInput: Equatable {
+        var source: IdentitySource
+        var recipients: [AgeRecipient]
+    }
+
+    package let store: @Sendable (BackupLocation) -> any SnapshotStore
+    /// Also reads the Secrets with identities; nil where there are none.
+    package let buckets: (any BackupStores)?
+    package let archives: LogArchives
+    package let disk: any Disk
+    package let workers: WorkerGroup
+    package let listings: RemoteListings
+    package let archiveListings: ArchiveListings
+    package let retentionRecorder: RetentionRecorder
+    /// Has every cluster that uses a store list it again.
+    package let noteChange: @Sendable (BackupLocation) -> Void
+    private let identityCheck: PeriodicTask<IdentityInput, Set<String>?>
+
+    package init(
+        _ environment: StoreEnvironment, workers: WorkerGroup, noteChange: @escaping @Sendable (BackupLocation) -> Void
+    ) {
+        self.store = environment.store
+        self.buckets = environment.buckets
+        self.archives = environment.archives
+        self.disk = environment.disk
+        self.workers = workers
+        self.listings = RemoteListings(workers)
+        self.archiveListings = ArchiveListings(disk: environment.disk, workers: workers, limiter: environment.limiter)
+        self.retentionRecorder = RetentionRecorder(clock: workers.clock)
+        self.noteChange = noteChange
+        self.identityCheck = PeriodicTask(in: workers)
+    }
+
+    package var clock: any WallClock { self.workers.clock }
+
+    /// Renews the cluster's claim on its first store if that is due, with its marks, pins and retention record.
+    /// - Returns: The listing that this has read.
+    package func claimStore(of cluster: EtcdCluster, _ paths: ClusterPaths) async -> RemoteListings.Listing {
+        let (store, owner) = (self.store(paths.backups), paths.snapshotOwner)
+        if cluster.status.operation?.type == .restore,
+            let known = self.listings.listingBeforeRestore(of: paths.backups, for: owner)
+        {
+            return known
+        }
+        return await self.listings.listing(of: paths.backups, for: owner) { [retentionRecorder] () throws(BackupError) in
+            await retentionRecorder.update(try await store.tend(owner), in: store, for: owner)
+        }
     }
 
     /// The files of a backup store. Blocks.
@@ -60,8 +103,9 @@ package struct StoreAccess: Sendable {
             }
         guard let target else { return nil }
         return {
-            _ = try? await blocking {
-                try self.files(of: ClusterPaths(cluster).reading(copy: target.copy).backups).read(target.file, at: 0, count: 1)
+            _ = try? await self.workers.run {
+                let store = try ClusterPaths(cluster).reading(copy: target.copy).backups
+                return try await blocking { try self.files(of: store).read(target.file, at: 0, count: 1) }
             }
         }
     }
@@ -116,13 +160,12 @@ package struct StoreAccess: Sendable {
     /// Reading a Secret is a request to Kubernetes, so this waits only briefly.
     package func observeIdentityIDs(_ places: ClusterPaths) async -> Set<String>? {
         guard let source = places.identity else { return nil }
-        let key = IdentityChecks.Key(uid: places.cluster.uid, source: source, recipients: places.encoding.recipients)
-        if self.identityChecks.begin(key, now: self.clock.uptime()) {
-            await self.listings.wait(atMost: .milliseconds(250)) {
-                self.identityChecks.end(key, identityIDs: await self.identityIDs(places))
-            }
+        let input = IdentityInput(source: source, recipients: places.encoding.recipients)
+        self.identityCheck.reset(unlessFor: input)
+        await self.identityCheck.startIfDue(for: input, waitingAtMost: .milliseconds(250)) { _ in
+            (await self.identityIDs(places), .every(.seconds(60)))
         }
-        return self.identityChecks.identityIDs(key)
+        return self.identityCheck.output(for: input) ?? nil
     }
 
     private func identityIDs(_ places: ClusterPaths) async -> Set<String>? {
@@ -169,48 +212,6 @@ extension IdentitySource {
             return try AgeIdentity.all(in: Array(text.utf8), from: "the key \(key) of \(name)")
         }
     }
-}
-
-/// The recipient IDs of each cluster's identities. They are read again every minute, and after a change.
-package final class IdentityChecks: Sendable {
-    struct Key: Hashable {
-        var uid: String
-        var source: IdentitySource
-        var recipients: [AgeRecipient]
-    }
-
-    private struct Entry {
-        var key: Key
-        /// By the clock's uptime.
-        var startedAt: Duration
-        var isPending = true
-        var identityIDs: Set<String>?
-    }
-
-    /// By the cluster's uid.
-    private let entries = Mutex<[String: Entry]>([:])
-
-    /// Whether a check is due. If so, the caller reports its result to ``end(_:identityIDs:)``.
-    func begin(_ key: Key, now: Duration) -> Bool {
-        self.entries.withLock { entries in
-            let last = entries[key.uid].flatMap { $0.key == key ? $0 : nil }
-            if let last, last.isPending || now - last.startedAt < .seconds(60) { return false }
-            entries[key.uid] = Entry(key: key, startedAt: now, identityIDs: last?.identityIDs)
-            return true
-        }
-    }
-
-    func end(_ key: Key, identityIDs: Set<String>?) {
-        self.entries.withLock { entries in
-            guard entries[key.uid]?.key == key else { return }
-            entries[key.uid]?.isPending = false
-            entries[key.uid]?.identityIDs = identityIDs
-        }
-    }
-
-    func identityIDs(_ key: Key) -> Set<String>? { self.entries.withLock { $0[key.uid]?.identityIDs } }
-
-    package func forget(_ uid: String) { self.entries.withLock { $0[uid] = nil } }
 }
 
 /// Whether something failed because a backup store does not answer, whoever read there.

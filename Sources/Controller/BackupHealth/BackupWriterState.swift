@@ -46,7 +46,7 @@ package struct BackupWriterState {
     // MARK: The first store
 
     private var firstStore: BackupFinding? {
-        var failure = self.status.isStandby ? self.standbyFailure : self.writerFailure
+        var failure = self.status.isPassive ? self.standbyFailure : self.writerFailure
         failure?.conditionKind = .backupReady
         // `BackupReady` waits a minute before it reports a store that does not respond.
         let outage = self.observed.storeTrouble.map { BackupFinding(.unknown, "StoreUnavailable", $0.error.message) }
@@ -165,7 +165,7 @@ package struct BackupWriterState {
     // MARK: Verification, copies and the heartbeat
 
     private var verification: BackupFinding? {
-        var finding = self.status.isStandby ? nil : self.status.backup.verification.flatMap(self.finding)
+        var finding = self.status.isPassive ? nil : self.status.backup.verification.flatMap(self.finding)
         finding?.conditionKind = .backupVerified
         return finding
     }
@@ -253,18 +253,18 @@ package struct BackupWriterState {
         func facts(_ catalog: BackupCatalog, _ listing: SnapshotListing?, _ archives: ArchiveListing) -> StoreFacts {
             var facts = StoreFacts(RestorePlanner(catalog, current: self.status.currentTimeline, divergences: divergences))
             guard self.spec.backup != nil, let listing else { return facts }
-            facts.isCurrent = archives.isCurrent && !self.status.isStandby
+            facts.isCurrent = archives.isCurrent && !self.status.isPassive
             facts.damagedFiles = listing.damaged
             // A request that names no snapshot pauses retention, which is a finding of its own.
             facts.pins = listing.pins(of: self.cluster).filter { name in
                 listing.snapshots.contains { $0.name == name }
                     || listing.damaged[name + SnapshotDirectory.manifestSuffix] != nil
             }.union(listing.brokenPins)
-            facts.identityIDs = self.status.isStandby ? nil : self.observed.identityIDs
+            facts.identityIDs = self.status.isPassive ? nil : self.observed.identityIDs
             return facts
         }
         var status = self.status
-        guard !status.isStandby else {
+        guard !status.isPassive else {
             // A standby's own results date from when it was the writer, and a snapshot may have been repaired since.
             status.backup.verification = VerificationStatus(self.observed.snapshots?.verifications[self.cluster.metadata.name])
             return [facts(BackupCatalog(self.observed, status), self.observed.snapshots, self.observed.archives)]
@@ -284,7 +284,7 @@ package struct BackupWriterState {
     // MARK: Retention
 
     private var retention: [BackupFinding] {
-        guard self.spec.backup != nil, !self.status.isStandby else { return [] }
+        guard self.spec.backup != nil, !self.status.isPassive else { return [] }
         var findings = self.status.backup.pendingRemovals.map {
             BackupFinding(.warning, "PolicyChanged", $0.message, condition: .backupRemovalPending)
         }
@@ -328,7 +328,7 @@ package struct BackupWriterState {
 
     /// On a standby that keeps less than the writer, and has no shared policy because it has no identity.
     private var retentionDiffers: BackupFinding? {
-        guard self.status.isStandby, self.status.backup.policy?.shared.id.isEmpty != false,
+        guard self.status.isPassive, self.status.backup.policy?.shared.id.isEmpty != false,
             let own = self.spec.backup?.retention,
             let writers = StoreRetention(self.cluster, self.status, self.observed.snapshots)?.record.policy.rules,
             !own.covers(writers)

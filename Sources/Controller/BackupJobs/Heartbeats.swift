@@ -1,22 +1,13 @@
 package import Backups
 internal import ClusterState
-internal import EtcdWire
+package import ControllerRuntime
 package import Platform
 package import Resources
-internal import Synchronization
 
-/// Requests each cluster's heartbeat URL while its backups are good. No message ever has the URL.
-package final class Heartbeats: Sendable {
+/// Requests a cluster's heartbeat URL. No message ever has the URL.
+package struct Heartbeats: Sendable {
     /// Requests a URL without following redirects, and returns why that failed; nil if it succeeded.
     package typealias Request = @Sendable (_ url: String) async -> String?
-
-    private struct Entry {
-        var spec: HeartbeatSpec
-        /// By the clock's uptime.
-        var dueAt: Duration
-        var isRunning = true
-        var failure: String?
-    }
 
     private static let maxURLSize = 4096
 
@@ -24,68 +15,38 @@ package final class Heartbeats: Sendable {
     private let request: Request
     private let disk: any Disk
     private let secrets: (any BackupStores)?
-    private let clock: any WallClock
-    /// By the cluster's uid.
-    private let entries = Mutex<[String: Entry]>([:])
+    /// Its result is why the last request failed.
+    private let task: PeriodicTask<HeartbeatSpec, String?>
 
     package init(
-        allowedURLs: [String]?, disk: any Disk, secrets: (any BackupStores)?, clock: any WallClock,
+        allowedURLs: [String]?, disk: any Disk, secrets: (any BackupStores)?, workers: WorkerGroup,
         request: @escaping Request
     ) {
         self.allowedURLs = allowedURLs
         self.request = request
         self.disk = disk
         self.secrets = secrets
-        self.clock = clock
+        self.task = PeriodicTask(in: workers)
     }
 
     package func failure(of cluster: EtcdCluster) -> String? {
-        self.entries.withLock { $0[cluster.metadata.uid] }.flatMap {
-            $0.spec == cluster.spec.backup?.heartbeat ? $0.failure : nil
-        }
+        cluster.spec.backup?.heartbeat.flatMap(self.task.output(for:)) ?? nil
     }
-
-    package func forget(_ uid: String) { self.entries.withLock { $0[uid] = nil } }
 
     /// Starts a request if one is due, and does not wait for it.
-    /// - Parameter cluster: With the status that was just decided.
-    @discardableResult
-    package func sendIfDue(for cluster: EtcdCluster) -> Task<Void, Never>? {
-        let (uid, uptime) = (cluster.metadata.uid, self.clock.uptime())
-        guard let spec = cluster.spec.backup?.heartbeat, Self.shouldSend(for: cluster) else {
-            // No request is made that would show whether the last failure still holds.
-            self.entries.withLock { $0[uid]?.failure = nil }
-            return nil
-        }
-        let isDue = self.entries.withLock { entries in
-            let last = entries[uid].flatMap { $0.spec == spec ? $0 : nil }
-            if let last, last.isRunning || uptime < last.dueAt { return false }
-            entries[uid] = Entry(spec: spec, dueAt: uptime + spec.interval, failure: last?.failure)
-            return true
-        }
-        guard isDue else { return nil }
-        return Task {
-            let failure: String?
+    /// - Parameter spec: See ``BackgroundWork/heartbeat``.
+    package func run(_ spec: HeartbeatSpec?, for cluster: EtcdCluster) async {
+        // No request is made that would show whether the last failure still holds.
+        guard let spec else { return self.task.amend { $0 = nil } }
+        self.task.reset(unlessFor: spec)
+        await self.task.startIfDue(for: spec) { _ in
             do {
                 let url = try await blocking { try self.url(spec, of: cluster) }
-                failure = await self.request(url).map { "The heartbeat's request failed: \($0)." }
+                return (await self.request(url).map { "The heartbeat's request failed: \($0)." }, .every(spec.interval))
             } catch {
-                failure = "The heartbeat is not sent: \(error)."
-            }
-            self.entries.withLock { entries in
-                guard entries[uid]?.spec == spec else { return }
-                entries[uid]?.isRunning = false
-                entries[uid]?.failure = failure
+                return ("The heartbeat is not sent: \(error).", .every(spec.interval))
             }
         }
-    }
-
-    /// Whether this controller is making backups, and no finding is a failure. The heartbeat's own failure is retried.
-    private static func shouldSend(for cluster: EtcdCluster) -> Bool {
-        let isStopped = cluster.spec.backup?.archive == nil && (cluster.spec.paused || cluster.spec.backup?.suspend == true)
-        return !isStopped && !cluster.status.isStandby && cluster.status.standby == nil
-            && (planted(.heartbeatIgnoresFindings)
-                || !cluster.status.backup.findings.contains { $0.severity.isFailure && $0.conditionKind != .heartbeatSent })
     }
 
     /// Reads the URL, and checks that it may be requested. Blocks.

@@ -27,7 +27,7 @@ extension SnapshotJobs {
         do { listing = .success(try await self.stores.store(places.backups).list()) } catch { listing = .failure(error) }
         let snapshots = (try? listing.get().snapshots) ?? []
         // The segments are read even so: the replica read their pieces, and did that earlier.
-        let replica = copy == nil ? self.replicas.progress(in: places.replicaDirectory) : nil
+        let replica = copy == nil ? self.replica.progress : nil
         let walLevel = replica?.hasVerifiedWAL(after: manifest, at: clock.now()) == true ? .checksum : level
         let hash = walLevel == .restore ? await self.hash(after: manifest, among: snapshots, of: cluster) : nil
         return try await blocking {

@@ -15,13 +15,13 @@ package struct SnapshotJobs: Sendable {
     let members: MemberClient
     let stores: StoreAccess
     let copies: CopyWorkers
-    let replicas: ReplicaWorkers
+    let replica: ReplicaWorker
 
-    package init(members: MemberClient, stores: StoreAccess, copies: CopyWorkers, replicas: ReplicaWorkers) {
+    package init(members: MemberClient, stores: StoreAccess, copies: CopyWorkers, replica: ReplicaWorker) {
         self.members = members
         self.stores = stores
         self.copies = copies
-        self.replicas = replicas
+        self.replica = replica
     }
 
     package func take(
@@ -34,7 +34,7 @@ package struct SnapshotJobs: Sendable {
             labels.isCheckpoint && labels.destinationCopy == nil && cluster.status.backup.replica?.lastMismatch == nil
         let manifest = try await self.takeSnapshot(
             name, labels, endpoint, target, isWithoutQuorum: isWithoutQuorum, mayUseReplica: mayUseReplica, report)
-        if let copy = labels.destinationCopy { self.copies.add(manifest, to: copy, of: cluster.metadata.uid) }
+        if let copy = labels.destinationCopy { self.copies.add(manifest, to: copy) }
         return manifest
     }
 
@@ -42,7 +42,7 @@ package struct SnapshotJobs: Sendable {
         _ name: String, _ labels: SnapshotLabels, _ endpoint: String, _ places: ClusterPaths, isWithoutQuorum: Bool,
         mayUseReplica: Bool, _ report: @escaping ActionProgress.Report
     ) async throws -> SnapshotManifest {
-        defer { self.stores.listings.change(places.backups) }
+        defer { self.stores.noteChange(places.backups) }
         let (owner, isCopy) = (places.snapshotOwner, labels.destinationCopy != nil)
         // A copy is never claimed here, because the first store cannot confirm the owner.
         let opened = self.stores.store(places.backups)
@@ -87,7 +87,7 @@ package struct SnapshotJobs: Sendable {
             }
             let pending = PendingSnapshot(
                 name: name, labels: labels, sizeBytes: size, isEncoded: !places.encoding.isPlain, firstStore: listing)
-            return try await self.copies.relaying(pending, from: writer, places, clock: self.stores.clock) {
+            return try await self.copies.relaying(pending, from: writer, places) {
                 let receive: @Sendable ([UInt8]) async throws -> Void = { bytes in
                     if let full = batch.add(bytes) { try await writer.write(full) }
                     report(batch.progress(of: size))
@@ -115,7 +115,7 @@ package struct SnapshotJobs: Sendable {
         after newest: SnapshotManifest?, revision: Int64, _ paths: ClusterPaths
     ) async -> (file: ReplicaCheckpoint, time: Timestamp)? {
         guard let newest, newest.labels.clusterID == paths.timelineID,
-            let (hash, time) = self.replicas.progress(in: paths.replicaDirectory)?.checkpoint(
+            let (hash, time) = self.replica.progress?.checkpoint(
                 after: newest, clusterRevision: revision)
         else { return nil }
         let file = await ReplicaCheckpoint.make(

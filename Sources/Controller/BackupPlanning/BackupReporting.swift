@@ -42,7 +42,7 @@ extension BackupRules {
     /// Finds how far the archive is, and which times can be restored. The stored status is up to a minute older: in a quiet
     /// cluster nothing else changes it.
     package mutating func measureArchive() {
-        guard self.spec.backup?.archive != nil, !self.status.isStandby else {
+        guard self.spec.backup?.archive != nil, !self.status.isPassive else {
             self.state.backup.archiveLag = nil
             self.state.backup.recoveryWindow = nil
             return

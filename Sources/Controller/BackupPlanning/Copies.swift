@@ -11,7 +11,7 @@ extension BackupRules {
 
     /// Sets the lag, the recovery window and the readiness of each copy.
     package mutating func reportCopies() {
-        let (specs, recorded) = (self.status.isStandby ? [] : self.spec.backup?.copies ?? [], self.status.backup.copies)
+        let (specs, recorded) = (self.status.isPassive ? [] : self.spec.backup?.copies ?? [], self.status.backup.copies)
         let locations = specs.isEmpty ? [] : ClusterPaths(self.cluster).copies
         let copies = zip(specs, locations).map { spec, location in
             let path = location.store.path

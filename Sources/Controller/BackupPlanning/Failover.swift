@@ -44,7 +44,7 @@ extension MembershipRules {
         }
         // A writer that has not seen a restore yet must not make a standby mistake the restored cluster for a foreign one.
         let seen = self.view.clusterID.map { String($0, radix: 16) }
-        let clusterID = self.status.isStandby ? seen ?? self.status.clusterID : lease.clusterID ?? seen
+        let clusterID = self.status.isPassive ? seen ?? self.status.clusterID : lease.clusterID ?? seen
         let timelineID = clusterID == lease.clusterID ? lease.timelineID : nil
         if let id = clusterID.flatMap({ UInt64($0, radix: 16) }),
             clusterID != self.status.clusterID || timelineID != self.status.timelineID
@@ -52,7 +52,7 @@ extension MembershipRules {
             self.followCluster(id, timelineID: timelineID, rollbackID: lease.rollbackID)
         }
         // The rules that follow compare the observation with the stored status.
-        return self.status.isStandby ? nil : self.wait("This controller takes the backups over.", for: .milliseconds(10))
+        return self.status.isPassive ? nil : self.wait("This controller takes the backups over.", for: .milliseconds(10))
     }
 
     private mutating func followCluster(_ id: UInt64, timelineID: String?, rollbackID: String?) {
@@ -70,7 +70,7 @@ extension MembershipRules {
 
     /// Ends a standby's turn. Two controllers that each defragment one member at a time could stop two at once.
     package mutating func standBy() -> RuleResult? {
-        self.status.isStandby ? self.wait("\(self.writerName) writes the backups.", for: Self.steadyInterval) : nil
+        self.status.isPassive ? self.wait("\(self.writerName) writes the backups.", for: Self.steadyInterval) : nil
     }
 }
 
@@ -82,7 +82,7 @@ extension RuleContext {
 
     /// Why a standby refuses a request that only the writer can serve; nil if this controller writes, or soon may.
     var standbyRefusal: String? {
-        guard self.status.isStandby, let lease = self.input.observed.external?.election?.lease,
+        guard self.status.isPassive, let lease = self.input.observed.external?.election?.lease,
             lease.liveness == .renewing || !lease.supportsFailover
         else { return nil }
         return "\(self.writerName) writes the backups, and this one stands by"

@@ -34,7 +34,7 @@ extension RuleContext {
     /// False once another cluster or controller is known to have the first store. That one takes the copies too.
     package var mayWriteToCopies: Bool {
         switch self.input.observed.snapshots?.conflict {
-        case nil, .missing?, .unknown?: !self.status.isStandby
+        case nil, .missing?, .unknown?: !self.status.isPassive
         default: false
         }
     }

@@ -28,7 +28,7 @@ extension BackupRules {
 
     /// Whether a restore of the latest point would repeat a replay that gave the wrong data.
     var needsSnapshotAfterMismatch: Bool {
-        guard let mismatch = self.status.backup.replica?.lastMismatch, !self.status.isStandby else { return false }
+        guard let mismatch = self.status.backup.replica?.lastMismatch, !self.status.isPassive else { return false }
         return !self.input.observed.hasSnapshot(since: mismatch) && self.mayBeginChain(in: self.input.observed.snapshots)
     }
 }

@@ -56,7 +56,7 @@ extension BackupRules {
                 until: "the store accepts the write; this is retried", isTransient: true)
         }
         let known = self.status.backup.pendingRemovals
-        let pending = (self.status.isStandby ? [] : self.storeNames).compactMap { copy -> PendingRemoval? in
+        let pending = (self.status.isPassive ? [] : self.storeNames).compactMap { copy -> PendingRemoval? in
             self.listing(ofCopy: copy) == nil ? known.first { $0.copy == copy } : self.pendingRemoval(inCopy: copy)?.summary
         }
         for removal in pending where removal.id != nil && !known.contains(where: { $0.id == removal.id }) {

@@ -65,7 +65,7 @@ extension BackupRules {
     package mutating func explainPendingSnapshots() {
         for request in self.openSnapshots {
             let obstacle = self.blocked.first { $0.action == "Snapshot \(request.metadata.name)" }?.reason
-            let standby = self.status.isStandby ? "waiting to see whether the writer of the backups is still running" : nil
+            let standby = self.status.isPassive ? "waiting to see whether the writer of the backups is still running" : nil
             let isWithoutQuorum = !self.view.isQuorate && self.status.clusterID != nil
             let isUnreachable = !self.mode.runsMembers && isWithoutQuorum && self.view.voters.allSatisfy { $0.response == nil }
             let unreachable = "no member responds. An etcd that was restarted without a quorum serves nothing until it has one"

@@ -22,7 +22,7 @@ extension BackupRules {
             listing.storeID != nil || snapshot.uri != self.status.backup.lastSnapshot?.uri
         else { return }
         // A standby lists any store. Only a new snapshot shows that the writer has accepted another one at this location.
-        if self.status.isStandby, self.status.backup.storeID != nil, let last = self.status.backup.lastSnapshot,
+        if self.status.isPassive, self.status.backup.storeID != nil, let last = self.status.backup.lastSnapshot,
             snapshot.labels.takenAt <= last.takenAt, FileName(snapshot.uri).folder == FileName(last.uri).folder
         {
             return
@@ -55,7 +55,7 @@ extension RuleContext {
     package typealias StoreNotice = (reason: String, message: String)
 
     /// Whether snapshots may be taken and removed, as far as the last listing shows.
-    package var ownsStore: Bool { self.input.observed.snapshots?.conflict == nil && !self.status.isStandby }
+    package var ownsStore: Bool { self.input.observed.snapshots?.conflict == nil && !self.status.isPassive }
 
     /// Why a new cluster does not start, for the condition `Available`; nil while the store is only slow to respond.
     package var emptyStartNotice: StoreNotice? {
@@ -129,7 +129,7 @@ extension RuleContext {
 
     /// Why nothing is written to the backup store; nil if the cluster may write there.
     package var ownershipProblem: StoreNotice? {
-        guard let conflict = self.input.observed.snapshots?.conflict, !self.status.isStandby else { return nil }
+        guard let conflict = self.input.observed.snapshots?.conflict, !self.status.isPassive else { return nil }
         if case .otherCluster = conflict {
             if let wait = self.emptyStartObstacle {
                 return ("ExistingBackups", "\(self.name) will not start empty: \(wait.why). It waits until \(wait.until)")

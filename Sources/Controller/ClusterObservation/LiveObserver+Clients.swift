@@ -5,18 +5,18 @@ internal import Resources
 internal import Runtimes
 internal import Synchronization
 
-/// When the clients of each cluster under adoption were last listed. That scans all connections of a host, so it is done
+/// When the clients of a cluster under adoption were last listed. That scans all connections of a host, so it is done
 /// rarely.
 final class ClientScans: Sendable {
-    /// By the cluster's uid: the uptime of the last look.
-    private let last = Mutex<[String: Duration]>([:])
+    /// The uptime of the last scan.
+    private let last = Mutex<Duration?>(nil)
 
     /// Whether it is time for another look, which is made then.
     /// - Parameter pause: How long the last look counts.
-    func begin(at uptime: Duration, of cluster: String, every pause: Duration) -> Bool {
+    func begin(at uptime: Duration, every pause: Duration) -> Bool {
         self.last.withLock { last in
-            if let before = last[cluster], uptime - before < pause { return false }
-            last[cluster] = uptime
+            if let before = last, uptime - before < pause { return false }
+            last = uptime
             return true
         }
     }
@@ -32,7 +32,7 @@ extension LiveObserver {
         guard let adoption = cluster.status.activeAdoption else { return false }
         // Before the last old member goes it must be right.
         let isLast = adoption.members.count { $0.removedAt == nil } < 2
-        return looks.begin(at: self.clock.uptime(), of: cluster.metadata.uid, every: .seconds(isLast ? 5 : 60))
+        return looks.begin(at: self.clock.uptime(), every: .seconds(isLast ? 5 : 60))
     }
 
     /// Adds to the old members who is connected to them, if somebody wants to know.

@@ -6,49 +6,68 @@ internal import EtcdWire
 internal import MemberAccess
 internal import Platform
 public import Resources
-internal import Runtimes
+package import Runtimes
 internal import StateStore
 internal import WALArchive
 
 extension LiveObserver {
     public func observe(_ cluster: EtcdCluster) async -> ObservedCluster {
-        let beganAt = self.clock.now()
-        var (cluster, places) = (cluster, ClusterPaths(cluster))
-        var observed =
-            if let external = places.external { await self.observeExternal(external, of: cluster) } else {
-                await self.observeMembers(of: cluster, places)
-            }
-        let continuesArchive = await self.followElection(&cluster, &observed)
-        if observed.external?.election != nil { places = ClusterPaths(cluster) }
-        if cluster.status.operation?.type == .restore,
-            let known = self.listings(places.backups).listingBeforeRestore(at: places.backups, for: places.snapshotOwner)
-        {
-            observed.snapshots = known
-        } else {
-            await self.observeSnapshots(places, &observed)
+        let (cache, paths) = (self.cache(of: cluster), ClusterPaths(cluster))
+        var observer = self
+        observer.credentials = cache.credentials
+        var observed = await observer.observeMembers(of: cluster, paths)
+        observed.setListing(await cache.list(self.store(paths.backups), at: paths.backups, for: paths.snapshotOwner))
+        if ArchiveWork(cluster.spec, cluster.status, observed).hasSource {
+            observed.archive = await self.archives.observation(of: cluster.storeKey)
         }
-        await self.storeHostFiles(of: cluster, &observed)
-        observed.archive = await self.archive(of: cluster, places, observed, beganAt, continuesArchive: continuesArchive)
-        if cluster.spec.backup?.archive != nil, !cluster.status.isStandby,
-            let snapshots = observed.snapshots?.archiveBases(for: cluster),
-            let listings = self.archiveListings
-        {
-            let damaged = observed.damagedSegmentPaths(cluster.status)
-            // Listing a long archive takes seconds, which must not delay the start of a restored cluster.
-            let isRestoring = cluster.status.operation?.type == .restore && cluster.status.clusterID == nil
-            observed.archives =
-                observed.storeTrouble == nil && !isRestoring
-                ? await listings.listing(of: places, snapshots, archive: observed.archive, damaged: damaged)
-                : listings.lastListing(of: places, damaged: damaged)
+        if self.listsArchives, let listings = cache.archiveListings {
+            observed.archives = await listings.listing(of: cluster, paths, observed)
         }
         return observed
     }
 
-    private func observeMembers(of cluster: EtcdCluster, _ places: ClusterPaths) async -> ObservedCluster {
-        var (observed, places) = (ObservedCluster(), places)
-        if self.wantsClients(of: cluster) { places.cluster.wantsClients = true }
+    /// A cluster's members as its runtime has listed them.
+    package struct ProcessListing: Sendable {
+        let configuration: RuntimeConfiguration
+        let result: Result<[MemberProcess], RuntimeError>
+    }
+
+    package func listProcesses(
+        of cluster: EtcdCluster, _ paths: ClusterPaths,
+        with list: (RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess]
+    ) async -> ProcessListing {
+        var configuration = paths.cluster
+        if self.wantsClients(of: cluster) { configuration.wantsClients = true }
         do {
-            observed.processes = try await self.processes(places.cluster)
+            return ProcessListing(configuration: configuration, result: .success(try await list(configuration)))
+        } catch {
+            return ProcessListing(configuration: configuration, result: .failure(error))
+        }
+    }
+
+    /// Observes all but the backups.
+    /// - Parameter processes: Nil unless the caller has just listed them.
+    package func observeMembers(
+        of cluster: EtcdCluster, _ paths: ClusterPaths, processes: ProcessListing? = nil
+    ) async -> ObservedCluster {
+        if let external = paths.external { return await self.observeExternal(external, of: cluster) }
+        let startedAt = self.clock.now()
+        let processes =
+            if let processes { processes } else { await self.listProcesses(of: cluster, paths, with: self.runtime.members) }
+        var observed = await self.observeManaged(cluster, paths, processes)
+        if ArchiveWork.isWanted(cluster.spec, cluster.status) {
+            observed.memberWAL = await self.memberWAL(of: cluster, observed, startedAt)
+        }
+        return observed
+    }
+
+    private func observeManaged(
+        _ cluster: EtcdCluster, _ places: ClusterPaths, _ processes: ProcessListing
+    ) async -> ObservedCluster {
+        var (observed, places) = (ObservedCluster(), places)
+        places.cluster = processes.configuration
+        do {
+            observed.processes = try processes.result.get()
             try await self.addDisplaced(to: &observed.processes, cluster, places.cluster)
             observed.hosts = await self.runtime.hosts(for: places.cluster)
             observed.strangers = try await self.runtime.strangers(of: places.cluster)
@@ -78,87 +97,39 @@ extension LiveObserver {
         return observed
     }
 
-    private func observeSnapshots(_ places: ClusterPaths, _ observed: inout ObservedCluster) async {
-        let (store, owner) = (self.store(places.backups), places.snapshotOwner)
-        let look = await self.listings(places.backups).look(at: places.backups, for: owner) { () throws(BackupError) in
-            try await store.list(of: owner)
-        }
-        observed.snapshots = look.snapshots
-        observed.storeTrouble = look.trouble
-        if observed.snapshots == nil { observed.backupFailure = observed.storeTrouble?.error.message }
-    }
-
-    /// - Parameter continuesArchive: See ``followElection(_:_:)``.
-    private func archive(
-        of cluster: EtcdCluster, _ places: ClusterPaths, _ observed: ObservedCluster, _ observedAt: Timestamp,
-        continuesArchive: Bool?
-    ) async -> ArchiveObservation? {
-        // Once the archive is complete, the members' hosts may be shut down.
-        if cluster.status.isDormant, ![.stopping, .archiving].contains(cluster.status.hibernation?.step) {
-            return await self.archives.state(of: cluster.storeKey, following: nil)
-        }
-        // While the store is missing, the spool keeps the writes for when it is back.
-        guard let spec = cluster.spec.backup?.archive, [nil, .missing].contains(observed.snapshots?.conflict),
-            let continuesArchive, !cluster.status.isStandby
-        else {
-            return await self.archives.state(of: cluster.storeKey, following: nil)
-        }
-        var source = LogArchives.Source(
-            cluster: "\(places.cluster.key)/\(places.snapshotOwner.uid)", root: places.spool,
-            store: places.backups, log: "", endpoints: [], maxLag: spec.maxLag,
-            kept: observed.storeTrouble == nil
-                ? KeptSnapshots(
-                    observed.snapshots, cluster, retention: StoreRetention(cluster, cluster.status, observed.snapshots)) : nil,
-            writer: places.snapshotOwner.writer)
-        source.storeID = places.snapshotOwner.storeID
-        source.encoding = places.encoding
-        source.spoolLimit = spec.spoolLimit
-        source.newestSnapshotEntry = observed.snapshots?.snapshots.last { $0.labels.clusterID == places.timelineID }?.lastEntry
-        source.damagedSegments = cluster.status.backup.verification?.damagedSegmentPaths ?? []
-        let hasSource =
-            places.external == nil
-            ? await self.addLog(of: cluster, observed, observedAt, to: &source)
-            : self.addWatch(of: cluster, observed, continuesArchive: continuesArchive, to: &source)
-        return hasSource ? await self.archives.state(of: cluster.storeKey, following: source) : nil
-    }
-
-    /// Makes the archive read the WAL of the leader, which is the first to know what is committed. Returns false if no member
-    /// has a WAL.
-    private func addLog(
-        of cluster: EtcdCluster, _ observed: ObservedCluster, _ observedAt: Timestamp, to source: inout LogArchives.Source
-    ) async -> Bool {
+    /// Prefers the WAL of the leader, which is the first to know what is committed. Nil if no member has a WAL.
+    private func memberWAL(of cluster: EtcdCluster, _ observed: ObservedCluster, _ observedAt: Timestamp) async -> MemberWAL? {
         if let hibernation = cluster.status.hibernation, let index = hibernation.raftIndex,
             let stopped = observed.processes.first(where: { $0.place.name == hibernation.member && $0.pid == nil })
         {
-            source.log = "\(stopped.place.dataDirectory)/member/wal"
-            source.commit = LogArchiver.Commit(index: index, at: observedAt)
-            return true
+            var wal = MemberWAL(dataDirectory: stopped.place.dataDirectory, clientURL: stopped.place.clientURL)
+            wal.commit = MemberWAL.Commit(index: index, at: observedAt)
+            return wal
         }
         let leader = Self.leader(observed, of: cluster.expectedClusterID(observed.probes))
         // Only a member with a process has a WAL that can be read.
         let running = observed.members.compactMap(\.process).filter { $0.pid != nil && $0.data == .present }
         let stopped = running.isEmpty ? self.unflushedMember(of: cluster, observed) : nil
         guard let member = running.first(where: { $0.place.name == leader }) ?? running.first ?? stopped?.process else {
-            return false
+            return nil
         }
         let isLeader = member.place.name == leader
         var said = observed.probes.first { isLeader && $0.name == leader }?.status
         if leader == nil, let other = observed.adopted?.leader { said = await self.follower(member.place, of: other) }
-        source.log = "\(member.place.dataDirectory)/member/wal"
+        var wal = MemberWAL(dataDirectory: member.place.dataDirectory, clientURL: member.place.clientURL)
         // Every member has the same WAL, but the watch stream of one whose data differs would contradict it.
         let differing = Set(cluster.status.members.filter(\.isReportedDifferent).map(\.name))
-        source.endpoints = running.filter { !differing.contains($0.place.name) }.map(\.place.clientURL)
-        source.credentials = self.credentials[member.place.clientURL]
-        source.commit =
-            said.map { LogArchiver.Commit(index: $0.raftIndex, at: observedAt, by: $0.header.memberID) } ?? stopped?.commit
-        return true
+        wal.endpoints = running.filter { !differing.contains($0.place.name) }.map(\.place.clientURL)
+        wal.commit =
+            said.map { MemberWAL.Commit(index: $0.raftIndex, at: observedAt, by: $0.header.memberID) } ?? stopped?.commit
+        return wal
     }
 
     /// The stopped member of a deleted cluster that had got furthest, if this controller started after the members were
     /// stopped. The deletion flushes the archive from that member's WAL.
     private func unflushedMember(
         of cluster: EtcdCluster, _ observed: ObservedCluster
-    ) -> (process: MemberProcess, commit: LogArchiver.Commit)? {
+    ) -> (process: MemberProcess, commit: MemberWAL.Commit)? {
         guard let deletedAt = cluster.metadata.deletionTimestamp, cluster.status.clusterID != nil,
             !self.archives.isFollowing(cluster.storeKey)
         else { return nil }
@@ -167,7 +138,7 @@ extension LiveObserver {
         let readable = present.contains { $0.lastOutput == nil } ? present.filter { $0.lastOutput == nil } : present
         for member in cluster.status.members.sorted(by: { $0.raftIndex > $1.raftIndex }) where member.state != .removing {
             guard let process = readable.first(where: { $0.place.name == member.name }) else { continue }
-            return (process, LogArchiver.Commit(index: member.raftIndex, at: deletedAt, by: UInt64(member.id, radix: 16)))
+            return (process, MemberWAL.Commit(index: member.raftIndex, at: deletedAt, by: UInt64(member.id, radix: 16)))
         }
         return nil
     }

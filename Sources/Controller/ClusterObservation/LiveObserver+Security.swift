@@ -71,7 +71,7 @@ extension LiveObserver {
             let login = if let adopted { adopted } else { await self.formerRoot(of: cluster, observed) }
             return self.credentials.logIn(as: login, at: urls)
         }
-        self.credentials.setLacksFormerRoot(false, cluster.metadata.uid)
+        self.credentials.lacksFormerRoot = false
         var root = RootObservation()
         defer { observed.root = root }
         let passwords: RootPasswords
@@ -110,11 +110,11 @@ extension LiveObserver {
     /// Root with the password that `spec.auth` named last. Authentication stays enabled when that field is removed, and without
     /// TLS the controller has no other way in.
     private func formerRoot(of cluster: EtcdCluster, _ observed: ObservedCluster) async -> UserLogin? {
-        guard cluster.spec.tls == nil, !self.credentials.lacksFormerRoot(cluster.metadata.uid),
+        guard cluster.spec.tls == nil, !self.credentials.lacksFormerRoot,
             let kept = try? await self.authorities.rootPasswords(of: cluster).kept
         else { return nil }
         // Only `spec.auth` adds a password. A kept one that is refused is tried again, since the refusal may not last.
-        self.credentials.setLacksFormerRoot(kept.isEmpty, cluster.metadata.uid)
+        self.credentials.lacksFormerRoot = kept.isEmpty
         let running = observed.members.filter { !$0.isStopped }.map(\.endpoint)
         for login in kept.map({ UserLogin(root: $0, of: cluster) }) {
             if running.isEmpty { return login }
@@ -143,11 +143,11 @@ extension LiveObserver {
         if observed.userRefusal != nil || observed.probes.contains(where: \.needsUser) { return true }
         guard cluster.spec.auth != nil, let member = observed.member(named: leader) else { return nil }
         let now = self.clock.uptime()
-        let key = "\(cluster.storeKey) \(cluster.metadata.uid) \(cluster.status.clusterID ?? "")"
+        let id = cluster.status.clusterID
         let index = observed.probes.first { $0.name == leader }?.status?.raftIndex ?? 0
-        if self.credentials.hasUsers(key, at: now, index: index) { return true }
+        if self.credentials.hasUsers(id, at: now, index: index) { return true }
         let isEnabled = try? await self.connect([member.endpoint], timeout: Self.probeTimeout).isAuthEnabled()
-        if isEnabled == true { self.credentials.rememberUsers(of: key, until: now + .seconds(60), index: index + 1) }
+        if isEnabled == true { self.credentials.rememberUsers(of: id, until: now + .seconds(60), index: index + 1) }
         return isEnabled
     }
 }

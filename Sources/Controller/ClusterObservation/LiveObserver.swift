@@ -1,6 +1,7 @@
 package import BackupAccess
 public import Backups
 internal import ClusterState
+internal import ControllerRuntime
 public import EtcdAPI
 internal import EtcdWire
 package import ExternalClusters
@@ -13,23 +14,23 @@ public import WALArchive
 /// The production observer. It has read-only access to runtimes and backup stores, so a plan writes no mark, archive or file.
 public struct LiveObserver: ClusterObserver {
     let runtime: any RuntimeReader
-    /// Lists a cluster's members. For the reconciler, this also repairs ownership marks.
-    let processes: @Sendable (RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess]
     let connector: any EtcdConnector
     let store: @Sendable (BackupLocation) -> any SnapshotReader
-    let listings: @Sendable (BackupLocation) -> RemoteListings
-    /// A simulation replaces it with one that it steps itself.
-    var archives: any ArchiveReader
+    let archives: LogArchives
     let authorities: any CertificateReader
     /// What to show members, by client URL; anew at each look at a cluster.
-    private(set) var credentials = Credentials()
+    var credentials = Credentials()
     let clock: any WallClock
     /// Nil for those who look once.
     private(set) var clientScans: ClientScans?
-    /// Nil if there is no disk to read WAL archives from.
-    var archiveListings: ArchiveListings?
-    /// Nil for an observer that changes nothing.
-    package var externalTasks: ExternalTasks?
+    /// Nil if there is none to read WAL archives from.
+    private(set) var disk: (any Disk)?
+    /// False for a caller that lists the WAL archives itself.
+    var listsArchives = true
+    /// Recognises a restored external cluster; nil in a plan.
+    private(set) var externalTasks: ExternalTasks?
+    /// Finds the cache in a cluster's supervisor. Without one, nothing is remembered between calls.
+    package var findCache: @Sendable (EtcdCluster) -> PlanCache? = { _ in nil }
     /// Nil if the members of an adopted cluster are not probed over HTTP.
     package var http: (any HTTPProbe)?
 
@@ -45,15 +46,10 @@ public struct LiveObserver: ClusterObserver {
         store: @escaping @Sendable (BackupLocation) -> any SnapshotReader, archives: LogArchives,
         authorities: any CertificateReader = NoAuthorities(), clock: any WallClock
     ) {
-        // A person who asks wants to see what is there now, and waits longer than the controller does. The first listing
-        // of a bucket reads the manifest of every snapshot.
-        let buckets = RemoteListings(clock, lifetime: .zero, timeout: .seconds(10), refreshTimeout: .seconds(10))
         self.runtime = runtime
-        self.processes = { cluster async throws(RuntimeError) in try await runtime.members(of: cluster) }
         self.connector = connector
         self.store = store
-        self.listings = { $0.isInBucket ? buckets : RemoteListings(clock, timeout: .seconds(5)) }
-        self.archives = ObservedArchives { await archives.observation(of: $0) }
+        self.archives = archives
         self.authorities = authorities
         self.clock = clock
         // A preview is the first contact, and has no next observation. Connecting and checking a password can take seconds.
@@ -70,22 +66,27 @@ public struct LiveObserver: ClusterObserver {
         self.init(
             runtime: runtime, connector: connector, store: { stores.open($0) }, archives: archives, authorities: authorities,
             clock: clock)
-        self.archiveListings = ArchiveListings(disk: disk, clock: clock)
+        self.disk = disk
     }
 
-    /// The reconciler's observer, which repairs ownership marks and keeps the WAL archives following.
-    package init(runtime: any Runtime, members: MemberClient, stores: StoreAccess, authorities: any CertificateReader) {
+    /// The observer of one cluster's supervisor.
+    package init(
+        runtime: any RuntimeReader, members: MemberClient, stores: StoreAccess, authorities: any CertificateReader,
+        externalTasks: ExternalTasks?
+    ) {
         self.runtime = runtime
-        self.processes = { cluster async throws(RuntimeError) in try await runtime.tend(cluster) }
         self.connector = members.connector
-        self.store = { ClaimingSnapshotReader(store: stores.store($0), recorder: stores.retentionRecorder) }
-        self.listings = { _ in stores.listings }
-        self.archives = FollowedArchives(archives: stores.archives, connector: members.connector)
+        self.store = stores.store
+        self.archives = stores.archives
         self.authorities = authorities
         self.credentials = members.credentials
         self.clock = stores.clock
         self.clientScans = ClientScans()
-        self.archiveListings = stores.archiveListings
+        self.externalTasks = externalTasks
+    }
+
+    func cache(of cluster: EtcdCluster) -> PlanCache {
+        self.findCache(cluster) ?? PlanCache(workers: WorkerGroup(Scheduler(clock: self.clock)), disk: self.disk)
     }
 
     public func unusedMarks(of cluster: EtcdCluster) async -> Set<String> {
@@ -192,52 +193,4 @@ struct MemberReader: Sendable {
             return error
         }
     }
-}
-
-/// Tells the state of clusters' archives.
-protocol ArchiveReader: Sendable {
-    /// - Parameters:
-    ///   - key: The cluster's, in the store.
-    ///   - source: What there is to follow; nil where the spec asks for no archive.
-    func state(of key: String, following source: LogArchives.Source?) async -> ArchiveObservation?
-    /// Whether this reader archives the cluster's WAL already.
-    func isFollowing(_ key: String) -> Bool
-}
-
-/// Reads the last reported state of the WAL archives, and starts none.
-private struct ObservedArchives: ArchiveReader {
-    let look: @Sendable (String) async -> ArchiveObservation?
-
-    func state(of key: String, following source: LogArchives.Source?) async -> ArchiveObservation? {
-        guard source != nil else { return nil }
-        return await self.look(key)
-    }
-
-    func isFollowing(_ key: String) -> Bool { false }
-}
-
-// MARK: While leading
-
-/// Lists snapshots for the reconciler, and lets the store repair ownership marks on the way.
-private struct ClaimingSnapshotReader: SnapshotReader {
-    let store: any SnapshotStore
-    let recorder: RetentionRecorder
-
-    func list() async throws(BackupError) -> SnapshotListing { try await self.store.list() }
-    func list(of owner: SnapshotOwner) async throws(BackupError) -> SnapshotListing {
-        await self.recorder.update(try await self.store.tend(owner), in: self.store, for: owner)
-    }
-}
-
-private struct FollowedArchives: ArchiveReader {
-    let archives: LogArchives
-    let connector: any EtcdConnector
-
-    func state(of key: String, following source: LogArchives.Source?) async -> ArchiveObservation? {
-        if let source { return await self.archives.follow(key, source, self.connector) }
-        await self.archives.end(key)
-        return nil
-    }
-
-    func isFollowing(_ key: String) -> Bool { self.archives.isFollowing(key) }
 }

@@ -201,7 +201,7 @@ extension SnapshotOwner {
         self.retentionApprovals = PendingRemoval.approvals(in: cluster.metadata)
         self.hasUsedStore = EmptyStoreAcceptance.isRequired(for: cluster, at: store) && !planted(.writesToReplacedStore)
         // A standby follows the writer, which may have been told to accept another store.
-        self.storeID = self.hasUsedStore && !status.isStandby ? status.backup.storeID : nil
+        self.storeID = self.hasUsedStore && !status.isPassive ? status.backup.storeID : nil
         self.storeIDSeed = cluster.metadata.annotations[EmptyStoreAcceptance.annotation] ?? ""
         // Whoever gave the cluster its data has already chosen what becomes of a lost cluster of this name.
         // With a bootstrap mode, the conflict tells which cluster was lost.
@@ -213,7 +213,7 @@ extension SnapshotOwner {
         // A cluster that is still waiting to be created takes nothing from another, and one that is deleted or released does
         // not take back what it has given up.
         let isLeaving = cluster.metadata.deletionTimestamp != nil || ReleaseRequest.isGiven(to: cluster.metadata)
-        self.claimsStore = (status.token != nil || status.clusterID != nil) && !isLeaving && !status.isStandby
+        self.claimsStore = (status.token != nil || status.clusterID != nil) && !isLeaving && !status.isPassive
     }
 }
 

@@ -65,6 +65,6 @@ extension SnapshotListing {
     /// The names of the snapshots that must stay: those with a pin, and those that are to get one. A standby
     /// cannot write pins, so its requests keep nothing.
     package func pins(of cluster: EtcdCluster) -> Set<String> {
-        self.pinned.union(cluster.status.isStandby ? [] : PinRequest(in: cluster.metadata).pinned)
+        self.pinned.union(cluster.status.isPassive ? [] : PinRequest(in: cluster.metadata).pinned)
     }
 }

@@ -54,7 +54,7 @@ package enum ElectionObservation: Sendable, Hashable {
         /// Whether the lease describes another controller's work, which a cluster with this status is to follow.
         package func isInherited(by status: EtcdClusterStatus, uid: String) -> Bool {
             let known = status.backup.writer
-            return self.writer.isStandby || status.isStandby || self.writer.uid != known?.uid ?? uid
+            return self.writer.isStandby || status.isPassive || self.writer.uid != known?.uid ?? uid
                 || self.writer.term != known?.term ?? 0
         }
     }

@@ -5,7 +5,7 @@ package import Resources
 public struct Job: Sendable, Hashable {
     public var action: Action
     public var startedAt: Timestamp
-    /// Whether it waits for the jobs of other clusters. See ``JobRunner``.
+    /// Whether it waits for the jobs of other clusters. See ``JobQueue``.
     public var isQueued = false
     /// The time since it was launched or last reported progress.
     public var idleTime = Duration.zero

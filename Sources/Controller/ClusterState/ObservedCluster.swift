@@ -55,6 +55,8 @@ public struct ObservedCluster: Sendable, Hashable {
         get { self.storedArchive }
         set { self.storedArchive = newValue }
     }
+    /// The WAL that the archive can read; nil if no member has one, or the cluster is external or not archived.
+    @Indirect package var memberWAL: MemberWAL?
     /// The segments of the cluster's WAL archives in the backup store.
     public var archives = ArchiveListing()
     /// Whether this controller is restoring from the backup store, for this cluster or another. Retention waits for that.
@@ -93,6 +95,9 @@ public struct ObservedCluster: Sendable, Hashable {
     @Indirect private var storedVolumes: VolumeObservation?
 
     public init() {}
+
+    /// Whether the cluster may write to its store, and has a snapshot there. Only that shows that the store is this cluster's.
+    package var ownsUsedStore: Bool { self.snapshots.map { $0.conflict == nil && !$0.snapshots.isEmpty } ?? false }
 }
 
 /// The segments of a cluster's WAL archives, as the backup store last listed them.

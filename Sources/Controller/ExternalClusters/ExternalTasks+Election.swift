@@ -2,6 +2,7 @@ internal import BackupAccess
 internal import Backups
 package import ClusterState
 internal import Codecs
+internal import ControllerRuntime
 internal import EtcdWire
 package import ExternalBackups
 internal import Platform
@@ -19,51 +20,57 @@ extension ExternalTasks {
     /// A few failed steps are as common as a slow bucket.
     private static let reportedFailures = 3
 
-    /// Takes the election's next step if that is due, and adds its result to the observation.
-    /// - Returns: Whether the archive of the previous writer can be continued.
-    package func elect(_ cluster: EtcdCluster, _ observed: inout ObservedCluster) async -> WriterElection.Continuity {
-        guard cluster.spec.backup != nil else {
-            observed.external?.election = .noLease
-            return .unknown
-        }
+    /// Whether the election's first step has begun. Until then, this host's role is not known.
+    package var hasHeldElection: Bool { self.elections.state.newest != nil }
+
+    /// Takes the election's next step if that is due. Each step needs an observation from after the step before: a takeover
+    /// compares the cluster's position with the one in the lease.
+    package func elect(_ cluster: EtcdCluster, _ observed: ObservedCluster) async {
         let (store, candidate) = (ClusterPaths(cluster).backups, self.candidate(cluster, observed))
         let own = candidate.lease
         let input = [
             store.path, "\(own.owner.term) \(own.access)", candidate.role.map { "\($0)" }, own.clusterID, own.timelineID,
             own.rollbackID, candidate.supersedes, candidate.cluster?.description, candidate.storeID,
         ]
-        let state = await self.elections.result(for: cluster.metadata.uid, input: input.map { $0 ?? "" }) { last in
+        await self.elections.startIfDue(
+            for: input.map { $0 ?? "" }, using: WorkerFiles("\(store.path)/lease/\(cluster.metadata.uid)"),
+            waitingAtMost: self.elections.turnTimeout
+        ) { last in
             let before = last.flatMap { $0.store == store ? $0 : nil } ?? ElectionState(store: store)
             let state = (try? await blocking { self.step(before, candidate) }) ?? before
             // The lease must follow the claim at once: without it, other hosts take the backups for another cluster's.
             let isUnclaimed = state.election.outcome == .noLease && state.failure == nil
-            return (state, isUnclaimed ? .zero : state.election.interval)
+            return (state, .every(isUnclaimed ? .zero : state.election.interval))
         }
-        guard let state, state.store == store else {
-            observed.external?.election = .pending
-            return .unknown
+    }
+
+    /// This host's role by the election's last step.
+    /// - Parameter fingerprint: Of the cluster at the endpoints; nil if that could not be read.
+    package func role(in cluster: EtcdCluster, seeing fingerprint: ClusterFingerprint?) -> WriterRole {
+        guard cluster.spec.backup != nil else { return WriterRole(election: .noLease) }
+        guard let state = self.elections.output, state.store == ClusterPaths(cluster).backups else {
+            return WriterRole(election: .pending)
         }
-        if let failure = state.failure, failure.count >= Self.reportedFailures {
-            observed.external?.electionFailure = failure.message
-        }
-        switch state.election.outcome(seeing: candidate.cluster) {
+        var role = WriterRole()
+        if let failure = state.failure, failure.count >= Self.reportedFailures { role.failure = failure.message }
+        switch state.election.outcome(seeing: fingerprint) {
         case nil: break
-        case .noLease: observed.external?.election = .noLease
+        case .noLease: role.election = .noLease
         case .standby(let lease, let liveness):
             var seen = ElectionObservation.Lease(lease, isStandby: true)
             seen.liveness =
                 state.failure != nil || liveness == .notSeen ? .notSeen : liveness == .expired ? .expired : .renewing
-            observed.external?.election = .elected(seen)
+            role.election = .elected(seen)
         case .excluded(let lease, let current):
             var seen = ElectionObservation.Lease(lease, isStandby: true)
             seen.liveness = .notSeen
             seen.exclusion = ElectionObservation.Exclusion(currentCluster: current.description, token: lease.takeoverToken)
-            observed.external?.election = .elected(seen)
+            role.election = .elected(seen)
         case .writer(let lease, let continuity):
-            observed.external?.election = .elected(ElectionObservation.Lease(lease, isStandby: false))
-            return continuity
+            role.election = .elected(ElectionObservation.Lease(lease, isStandby: false))
+            role.continuity = continuity
         }
-        return .unknown
+        return role
     }
 
     private func step(_ before: ElectionState, _ candidate: WriterElection.Candidate) -> ElectionState {
@@ -110,25 +117,22 @@ extension ExternalTasks {
         guard cluster.spec.backup != nil else { return false }
         let paths = ClusterPaths(cluster)
         let input = [paths.backups.path, other.description]
-        let record = await self.records.result(for: cluster.metadata.uid, input: input) { _ in
+        await self.records.startIfDue(for: input, waitingAtMost: self.records.turnTimeout) { _ in
             let record = try? await blocking {
                 try StoreRecord.read(of: paths.snapshotOwner.key, in: try self.stores.files(of: paths.backups))
             }
-            return (record ?? StoreRecord(), .seconds(5))
+            return (record ?? StoreRecord(), .every(.seconds(5)))
         }
-        return record.map { ![.unclaimed, .foreign].contains($0.standing(of: other)) } ?? false
+        return self.records.output.map { ![.unclaimed, .foreign].contains($0.standing(of: other)) } ?? false
     }
 
-    /// Releases the leases that this controller holds, so that standbys take over at once. Call it after the last upload.
-    package func releaseLeases() async {
-        // The caller is cancelled, and could not wait. A lease that is not released expires.
-        await Task {
-            await within(.seconds(3), self.stores.clock) {
-                for state in self.elections.states {
-                    try? await blocking { try state.election.release(in: try self.stores.files(of: state.store)) }
-                }
-            }
-        }.value
+    /// Releases the lease if this controller holds it, so that a passive host takes over at once. Call it after the last upload.
+    package func releaseLease() async {
+        guard let state = self.elections.output else { return }
+        // A lease that is not released expires.
+        await within(.seconds(3), self.stores.clock) {
+            try? await blocking { try state.election.release(in: try self.stores.files(of: state.store)) }
+        }
     }
 }
 

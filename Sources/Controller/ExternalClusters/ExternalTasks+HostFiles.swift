@@ -2,6 +2,7 @@ internal import BackupAccess
 internal import Backups
 package import ClusterState
 internal import Codecs
+internal import ControllerRuntime
 package import ExternalBackups
 internal import Platform
 package import Resources
@@ -36,32 +37,36 @@ extension ExternalTasks {
     /// Stores `spec.external.hostFiles` when they have changed, and checks that they have the keys for encryption at rest.
     /// - Parameter sample: Reads values of the cluster; nil if it does not respond.
     package func storeHostFiles(
-        of cluster: EtcdCluster, _ observed: inout ObservedCluster, sample: @escaping @Sendable () async -> EncryptionAtRest?
+        of cluster: EtcdCluster, _ observed: ObservedCluster, sample: @escaping @Sendable () async -> EncryptionAtRest?
     ) async {
-        guard cluster.spec.backup != nil, !cluster.status.isStandby else { return }
+        guard let listing = observed.snapshots else { return }
         let names = cluster.spec.external?.hostFiles ?? []
-        if !names.isEmpty { observed.external?.hostFiles = .pending }
-        // The first snapshot shows that the store is this cluster's.
-        guard let listing = observed.snapshots, listing.conflict == nil, !listing.snapshots.isEmpty else { return }
         let paths = ClusterPaths(cluster)
         let input = names + paths.encoding.recipients.map(\.description) + Self.destination(paths)
-        let state = await self.hostFiles.result(for: cluster.metadata.uid, input: input) { last in
+        let files = WorkerFiles("\(paths.backups.path)/host-files/\(cluster.metadata.uid)")
+        await self.hostFiles.startIfDue(for: input, using: files, waitingAtMost: self.hostFiles.turnTimeout) { last in
             let before = last ?? HostFileState()
             var state = (try? await blocking { self.update(before, cluster, listing) }) ?? before
             let now = self.stores.clock.uptime()
             if state.encryption.map({ now - $0.at >= Self.sampleInterval }) ?? true, let found = await sample() {
                 state.encryption = (found, now)
             }
+            guard !Task.isCancelled else { return (state, .onChange) }
             let assessed = state
             state = (try? await blocking { try self.record(assessed, cluster, listing) }) ?? assessed
-            return (state, Self.hostFileInterval)
+            return (state, .every(Self.hostFileInterval))
         }
-        guard let state else { return }
-        if !names.isEmpty {
-            observed.external?.hostFiles = state.failure.map { .failed($0) } ?? (state.stored == nil ? .pending : .stored)
-        }
-        observed.external?.missingEncryptionKeys = state.encryption?.found.missingKeys(in: state.stored?.files)
-        observed.external?.kmsAdvice = state.encryption?.found.kmsAdvice
+    }
+
+    /// Adds what ``storeHostFiles(of:_:sample:)`` found last.
+    package func addHostFiles(of cluster: EtcdCluster, to observed: inout ObservedCluster) {
+        let isWriter = cluster.spec.backup != nil && !cluster.status.isPassive
+        let state = isWriter && observed.ownsUsedStore ? self.hostFiles.output : nil
+        let backup: ExternalObservation.HostFileBackup =
+            state?.failure.map { .failed($0) } ?? (state?.stored == nil ? .pending : .stored)
+        observed.external?.hostFiles = isWriter && cluster.spec.external?.hostFiles.isEmpty == false ? backup : nil
+        observed.external?.missingEncryptionKeys = state?.encryption?.found.missingKeys(in: state?.stored?.files)
+        observed.external?.kmsAdvice = state?.encryption?.found.kmsAdvice
     }
 
     /// Leaves the state in the store for `quorate check`. Blocks.

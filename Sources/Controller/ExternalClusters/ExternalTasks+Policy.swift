@@ -1,6 +1,7 @@
 internal import BackupAccess
 internal import Backups
 internal import ClusterState
+internal import ControllerRuntime
 internal import ExternalBackups
 internal import Platform
 package import Resources
@@ -75,7 +76,7 @@ extension ExternalTasks {
         if stored.status.backup.policy == nil { status.isMigrating = stored.status.backup.writer != nil }
         status.recordEdits(
             of: stored.spec, isFromFile: stored.hasRestrictedFieldsFromFile, host: self.host, at: self.stores.clock.now())
-        guard stored.status.backup.writer != nil, self.isWriterOrStandby(stored) else { return status }
+        guard stored.status.backup.writer != nil, self.isWriterOrPassive(stored) else { return status }
         var cluster = stored
         cluster.status.backup.policy = status
         guard let first = await self.exchange(cluster, with: [ClusterPaths(cluster).backups], self.policies, .seconds(10))
@@ -88,7 +89,7 @@ extension ExternalTasks {
         // A copy has snapshots only after this cluster has claimed it.
         let claimed = cluster.status.backup.copies.filter { $0.lastSnapshotTime != nil }.map(\.name)
         let copies = ClusterPaths(cluster.effective).copies.filter { claimed.contains($0.name) }.map(\.store)
-        if !copies.isEmpty, !status.shared.id.isEmpty, !cluster.status.isStandby,
+        if !copies.isEmpty, !status.shared.id.isEmpty, !cluster.status.isPassive,
             let result = await self.exchange(cluster, with: copies, self.copiedPolicies, .seconds(60))
         {
             status.merge(result.policy)
@@ -103,21 +104,23 @@ extension ExternalTasks {
 
     /// Only the election shows that the store is this cluster's. Another cluster with the same key, such as a restored copy,
     /// must not change the policy.
-    private func isWriterOrStandby(_ cluster: EtcdCluster) -> Bool {
-        guard let state = self.elections.lastResult(for: cluster.metadata.uid), state.store == ClusterPaths(cluster).backups
+    private func isWriterOrPassive(_ cluster: EtcdCluster) -> Bool {
+        guard let state = self.elections.output, state.store == ClusterPaths(cluster).backups
         else { return false }
         return state.election.servesCurrentCluster
     }
 
     private func exchange(
-        _ cluster: EtcdCluster, with stores: [BackupLocation], _ tasks: PeriodicTasks<PolicyResult>, _ interval: Duration
+        _ cluster: EtcdCluster, with stores: [BackupLocation], _ task: PeriodicTask<[String], PolicyResult>,
+        _ interval: Duration
     ) async -> PolicyResult? {
         let input = stores.map(\.path) + [cluster.status.backup.policy?.shared.text ?? "", "\(cluster.metadata.generation)"]
-        return await tasks.result(for: cluster.metadata.uid, input: input) { last in
+        await task.startIfDue(for: input, waitingAtMost: task.turnTimeout) { last in
             var result = (try? await blocking { self.exchange(cluster, with: stores) }) ?? last ?? PolicyResult()
             result.failures = result.problem == .notStored ? (last?.failures ?? 0) + 1 : 0
-            return (result, result.failures == 0 ? interval : .seconds(5))
+            return (result, .every(result.failures == 0 ? interval : .seconds(5)))
         }
+        return task.output
     }
 
     /// Blocks.

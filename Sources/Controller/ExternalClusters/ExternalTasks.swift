@@ -1,34 +1,27 @@
 package import BackupAccess
+internal import ControllerRuntime
 internal import ExternalBackups
 
-/// The background work for external clusters that a running controller does, and a plan does not: it elects the writer of their
-/// backups, and stores their host files.
+/// The background work for an external cluster that a running controller does, and a plan does not: it elects the writer of its
+/// backups, and stores its host files.
 package struct ExternalTasks: Sendable {
     let host: String
     let stores: StoreAccess
-    let elections: PeriodicTasks<ElectionState>
+    let elections: PeriodicTask<[String], ElectionState>
     /// Read only while another cluster responds at the endpoints.
-    let records: PeriodicTasks<StoreRecord>
-    let hostFiles: PeriodicTasks<HostFileState>
+    let records: PeriodicTask<[String], StoreRecord>
+    let hostFiles: PeriodicTask<[String], HostFileState>
     /// The exchange of the policy with the first store, and with the copies, which must not delay that.
-    let policies: PeriodicTasks<PolicyResult>
-    let copiedPolicies: PeriodicTasks<PolicyResult>
+    let policies: PeriodicTask<[String], PolicyResult>
+    let copiedPolicies: PeriodicTask<[String], PolicyResult>
 
     package init(host: String, stores: StoreAccess) {
         self.host = host
         self.stores = stores
-        self.elections = PeriodicTasks(stores.clock)
-        self.records = PeriodicTasks(stores.clock)
-        self.hostFiles = PeriodicTasks(stores.clock)
-        self.policies = PeriodicTasks(stores.clock)
-        self.copiedPolicies = PeriodicTasks(stores.clock)
-    }
-
-    package func forget(_ uid: String) {
-        self.elections.forget(uid)
-        self.records.forget(uid)
-        self.hostFiles.forget(uid)
-        self.policies.forget(uid)
-        self.copiedPolicies.forget(uid)
+        self.elections = PeriodicTask(in: stores.workers)
+        self.records = PeriodicTask(in: stores.workers)
+        self.hostFiles = PeriodicTask(in: stores.workers)
+        self.policies = PeriodicTask(in: stores.workers)
+        self.copiedPolicies = PeriodicTask(in: stores.workers)
     }
 }

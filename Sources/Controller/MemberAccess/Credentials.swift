@@ -4,41 +4,22 @@ package import Resources
 internal import StateStore
 internal import Synchronization
 
-/// What the controller shows members, by client URL.
+/// The credentials that one cluster's members accept, by client URL. Clusters share none: an external cluster's spec can name
+/// any URL, including that of another cluster's member.
 package final class Credentials: Sendable {
     private let known = Mutex<[String: ClientCredentials]>([:])
-    /// Clusters whose authentication was seen to be enabled, and until which uptime or commit index that counts.
-    private let users = Mutex<[String: (end: Duration, index: UInt64)]>([:])
+    /// The cluster ID whose authentication was seen to be enabled, and until which uptime or commit index that counts.
+    private let users = Mutex<(clusterID: String?, end: Duration, index: UInt64)?>(nil)
     /// Client URLs of members that are not ours yet: they may accept other certificates than ours do.
     private let adopted = Mutex<Set<String>>([])
+    private let isWithoutFormerRoot = Mutex(false)
 
-    /// The uids of clusters without `spec.auth` for which no password is kept, so that none is looked for again.
-    private let withoutFormerRoot = Mutex<Set<String>>([])
+    package init() {}
 
-    /// The credentials of external clusters, by uid.
-    private let external = Mutex<[String: Credentials]>([:])
-    private let isScoped: Bool
-
-    package init(isScoped: Bool = false) {
-        self.isScoped = isScoped
-    }
-
-    /// Keeps an external cluster's credentials apart. Its spec can name any URL, including that of another cluster's member.
-    package func scoped(to cluster: EtcdCluster) -> Credentials {
-        guard !cluster.mode.runsMembers, !self.isScoped else { return self }
-        return self.external.withLock { all in
-            let own = all[cluster.metadata.uid] ?? Credentials(isScoped: true)
-            all[cluster.metadata.uid] = own
-            return own
-        }
-    }
-
-    package func forget(_ cluster: EtcdCluster) { self.external.withLock { $0[cluster.metadata.uid] = nil } }
-
-    package func lacksFormerRoot(_ uid: String) -> Bool { self.withoutFormerRoot.withLock { $0.contains(uid) } }
-
-    package func setLacksFormerRoot(_ isLacking: Bool, _ uid: String) {
-        self.withoutFormerRoot.withLock { if isLacking { $0.insert(uid) } else { $0.remove(uid) } }
+    /// Whether the cluster has neither `spec.auth` nor a stored password, so that none is looked for again.
+    package var lacksFormerRoot: Bool {
+        get { self.isWithoutFormerRoot.withLock { $0 } }
+        set { self.isWithoutFormerRoot.withLock { $0 = newValue } }
     }
 
     package subscript(endpoint: String) -> ClientCredentials? {
@@ -67,12 +48,12 @@ package final class Credentials: Sendable {
         return self.known.withLock { known in endpoints.filter { known[$0] == known[first] } }
     }
 
-    package func hasUsers(_ cluster: String, at uptime: Duration, index: UInt64) -> Bool {
-        self.users.withLock { $0[cluster] }.map { uptime < $0.end || index == $0.index } ?? false
+    package func hasUsers(_ clusterID: String?, at uptime: Duration, index: UInt64) -> Bool {
+        self.users.withLock { $0 }.map { $0.clusterID == clusterID && (uptime < $0.end || index == $0.index) } ?? false
     }
 
-    package func rememberUsers(of cluster: String, until end: Duration, index: UInt64) {
-        self.users.withLock { $0[cluster] = (end, index) }
+    package func rememberUsers(of clusterID: String?, until end: Duration, index: UInt64) {
+        self.users.withLock { $0 = (clusterID, end, index) }
     }
 }
 

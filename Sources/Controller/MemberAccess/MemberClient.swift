@@ -2,13 +2,13 @@ package import Backups
 package import ClusterState
 package import EtcdAPI
 internal import EtcdWire
-package import Resources
+internal import Resources
 
 /// Calls members through etcd's API, with the credentials that each accepts.
 package struct MemberClient: Sendable {
     package let connector: any EtcdConnector
     /// What to show members, by client URL; anew at each look at a cluster.
-    package var credentials = Credentials()
+    package let credentials = Credentials()
 
     /// How long one member may take to answer.
     package static let probeTimeout: Duration = .seconds(1)
@@ -17,13 +17,6 @@ package struct MemberClient: Sendable {
 
     package init(connector: any EtcdConnector) {
         self.connector = connector
-    }
-
-    /// The same client, with only the credentials that this cluster may use.
-    package func scoped(to cluster: EtcdCluster) -> MemberClient {
-        var client = self
-        client.credentials = self.credentials.scoped(to: cluster)
-        return client
     }
 
     /// Connects with what the first of the members accepts.

@@ -59,7 +59,7 @@ struct HistorySources: Sendable {
 
     /// - Throws: Also if the scratch directory has no room for their database.
     func members() async throws -> Members {
-        let observed = await self.running.observe()
+        let observed = await self.running.observeMembers()
         func term(_ member: ObservedMember) -> UInt64 {
             guard let status = member.status, status.leader == status.header.memberID else { return 0 }
             return status.raftTerm
@@ -173,11 +173,9 @@ struct HistorySources: Sendable {
                 + "\(size >> 20) MiB, for each request in progress")
     }
 
-    /// Observing tells the archiver a member's commit index. For an external cluster it could restore an outdated timeline.
     private func archive() async -> ArchiveObservation? {
-        self.cluster.spec.external == nil
-            ? await self.running.observe().archive
-            : await self.running.archives.observation(of: self.running.key)
+        if self.cluster.spec.external == nil { await self.running.confirmCommit() }
+        return await self.running.archives.observation(of: self.running.key)
     }
 }
 

@@ -19,7 +19,9 @@ package protocol RunningCluster: Sendable {
     var key: String { get }
     var prefixPreviews: PrefixPreviews { get }
 
-    func observe() async -> ObservedCluster
+    func observeMembers() async -> ObservedCluster
+    /// Tells the archiver what the leader has committed by now, so that it need not wait for the cluster's next turn.
+    func confirmCommit() async
     func connect(_ endpoints: [String]) -> any EtcdConnection
     /// The snapshots in the backup store: the cluster's own, and those of other clusters.
     func snapshots() async throws -> (own: [SnapshotManifest], others: [SnapshotManifest])

@@ -1,12 +1,9 @@
-internal import BackupAccess
-internal import BackupJobs
 public import ClusterState
-internal import ExternalClusters
 public import Resources
 
 /// Observes a cluster and carries out actions on it, in production or in a simulation. `decide` never calls it.
 public protocol ActionExecutor: Sendable {
-    /// Observes like a ``ClusterObserver``, and repairs ownership marks on the way.
+    /// Observes like a ``ClusterObserver``, and adds the results of the cluster's background work. It only reads.
     func observe(_ cluster: EtcdCluster) async -> ObservedCluster
     /// See ``RuntimeReader/unusedMarks(of:)``.
     func unusedMarks(of cluster: EtcdCluster) async -> Set<String>
@@ -16,20 +13,24 @@ public protocol ActionExecutor: Sendable {
     func perform(
         _ action: Action, on cluster: EtcdCluster, progress: @escaping @Sendable (ActionProgress) -> Void
     ) async throws -> Outcome
-    /// What else takes part in each turn; by default, nothing.
+    /// Lets the reconciler run background work. An executor that wraps another one forwards this.
     var hooks: ReconcilerHooks { get }
 }
 
 /// The reconciler's optional collaborators. An executor without real members and backup stores has none.
 public struct ReconcilerHooks: Sendable {
-    var idleMonitor: (any IdleClusters.Monitor)?
-    var heartbeats: Heartbeats?
-    var externalTasks: ExternalTasks?
-    var stores: StoreAccess?
+    var supervisors: ClusterSupervisors?
+    var pollsIdleClusters = false
 }
 
 extension ActionExecutor {
-    public var hooks: ReconcilerHooks { ReconcilerHooks() }
+    /// Finds a wrapped executor among the stored properties. A wrapper that forwards only `observe` and `perform` would
+    /// otherwise archive no WAL, without any sign of that.
+    public var hooks: ReconcilerHooks {
+        let wrapped = Mirror(reflecting: self).children.lazy.compactMap { ($0.value as? any ActionExecutor)?.hooks.supervisors }
+        return ReconcilerHooks(supervisors: wrapped.first)
+    }
+
     public func unusedMarks(of cluster: EtcdCluster) async -> Set<String> { [] }
 
     public func perform(

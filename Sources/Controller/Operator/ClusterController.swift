@@ -58,7 +58,11 @@ public final class ClusterController: Sendable {
     /// - Parameter key: The cluster's key in the state store.
     package func wake(_ key: String) { self.copies.withLock { $0 }?.wakeIfKnown(key) }
 
-    package func lead(_ term: Leadership, workers: Int, beside: @escaping @Sendable (ObjectStore) async -> Void) async {
+    /// - Parameter ending: Called when the term is over.
+    package func lead(
+        _ term: Leadership, workers: Int, ending: @escaping @Sendable () -> WorkEnding = { .keepArchive },
+        beside: @escaping @Sendable (ObjectStore) async -> Void
+    ) async {
         let objects = ObjectStore(self.client, fence: term.fence)
         let queue = WorkQueue(
             workers: workers, slowThreshold: Self.slowTurn, clock: self.clock, seed: UInt64(self.clock.now().nanoseconds))
@@ -87,7 +91,7 @@ public final class ClusterController: Sendable {
                 // Reconcile nothing before all informers are filled: an empty cache proves nothing.
                 await copies.waitUntilFilled()
                 await queue.run { key in await self.turn(key, reconciler, queue, watchdog) }
-                await reconciler.shutDown()
+                await reconciler.shutDown(ending())
             }
             group.addTask {
                 await watchdog.run(objects, clock: self.clock) { cluster in
@@ -134,12 +138,11 @@ public final class ClusterController: Sendable {
                 watchdog.refreshed(key)
                 self.clusterMetrics.show(cluster, histories)
             }
+            watchdog.expect(key, after: pause)
             guard let pause else {
-                watchdog.forget(key)
                 self.clusterMetrics.forget(namespace, name)
                 return .done
             }
-            watchdog.expect(key, after: pause)
             return .again(after: pause)
         } catch let error as ObjectStoreError where error.code == .conflict {
             return .again(after: .milliseconds(20))

@@ -1,3 +1,4 @@
+internal import BackupAccess
 public import ClusterState
 public import ControllerRuntime
 internal import ExternalClusters
@@ -24,14 +25,23 @@ public final class ClusterReconciler: Sendable {
     private let zones: @Sendable (String) -> ZoneRules?
     private let log: Logger
     private let events: EventRecorder
-    private let problems: ProblemLog
-    private let jobs: JobRunner
-    private let idle: IdleClusters?
+    private let jobs: JobQueue
+    private let wake: @Sendable (_ key: String) -> Void
     private let baseDirectory: String
     /// Whether this controller may act now: false once its election lease may have ended.
     private let mayAct: @Sendable () -> Bool
-    /// What is remembered of the cluster under each key, which may have been made anew since.
-    private let memories = Mutex<[String: (uid: String, memory: ClusterMemory)]>([:])
+    /// By the cluster's key in the state store.
+    private let states = Mutex<[String: TurnState]>([:])
+
+    /// What one turn of a cluster leaves to the next.
+    private struct TurnState {
+        let uid: String
+        /// Nil if the executor has no background work.
+        let supervisor: ClusterSupervisor?
+        let idle: IdlePoller?
+        let problems: ProblemLog
+        var memory = ClusterMemory()
+    }
 
     /// The requests of a cluster that are not finished. They may be a little old: every write compares revisions.
     public typealias RequestSource = @Sendable (EtcdCluster) async throws -> Requests
@@ -47,13 +57,12 @@ public final class ClusterReconciler: Sendable {
         mayAct: @escaping @Sendable () -> Bool, log: Logger, jobExecutor: any JobExecutor = TaskJobExecutor(),
         onJobCompletion: @escaping @Sendable (_ key: String) -> Void = { _ in }
     ) {
-        self.jobs = JobRunner(executor: jobExecutor, clock: clock, onCompletion: onJobCompletion)
-        self.idle = executor.hooks.idleMonitor.map { IdleClusters(monitor: $0, clock: clock, wake: onJobCompletion) }
+        self.jobs = JobQueue(executor: jobExecutor, clock: clock, onCompletion: onJobCompletion)
+        self.wake = onJobCompletion
         self.hooks = executor.hooks
         self.objects = objects
         self.clusters = DecodingCache(objects.reader)
         self.events = EventRecorder(objects: objects)
-        self.problems = ProblemLog(log)
         self.executor = executor
         self.clock = clock
         self.baseDirectory = baseDirectory
@@ -71,30 +80,23 @@ public final class ClusterReconciler: Sendable {
         _ namespace: String, _ name: String, onStatus: (EtcdCluster, [String: MetricsHistory]) -> Void = { _, _ in }
     ) async throws -> Duration? {
         let key = ObjectKey.key(plural: EtcdCluster.plural, namespace: namespace, name: name)
-        guard var cluster = try await self.clusters.get(key) else {
-            self.memories.withLock { $0[key] = nil }
-            self.problems.forget(key)
-            self.jobs.cancel(Set(JobKind.allCases), of: key)
-            self.idle?.forget(key)
-            return nil
-        }
-        guard !cluster.metadata.isHeldByOthers else {
-            self.idle?.forget(key)
+        guard var cluster = try await self.clusters.get(key), !cluster.metadata.isHeldByOthers else {
+            await self.endWork(on: key, .handOver)
             return nil
         }
         guard self.mayAct() else { return DecisionBuilder.steadyInterval }
+        let state = await self.state(of: cluster)
         cluster = try await self.recordBaseDirectory(cluster)
-        cluster = try await self.recordPolicy(cluster).effective
-        let stored = cluster
-        let known = self.memories.withLock { $0[key] }.flatMap { $0.uid == stored.metadata.uid ? $0.memory : nil }
-        var memory = known ?? ClusterMemory()
+        cluster = try await self.recordPolicy(cluster, state.supervisor).effective
+        var stored = cluster
+        var memory = state.memory
         // Results are collected first, so that the observation shows their effects.
         let (jobs, completed) = self.jobs.poll(cluster)
         for job in completed {
             await self.record(job.result, of: job.action, on: cluster, in: &memory)
             self.remember(memory, of: cluster)
         }
-        let observed = try await self.observe(cluster)
+        let observed = try await self.observe(cluster, state.supervisor)
         var requests = try await self.requests(cluster)
         let others = requests.removeOthers(than: cluster)
         let now = self.time(&memory)
@@ -103,28 +105,67 @@ public final class ClusterReconciler: Sendable {
             zones: cluster.spec.zones(self.zones)
         ).spreadingSchedules()
         var decision = decide(input)
-        if let pause = self.idle?.record(input, decision) { decision.requeueAfter = pause }
+        if let pause = state.idle?.record(input, decision) { decision.requeueAfter = pause }
         self.jobs.cancel(decision.cancelledJobs, of: key)
         cluster.status = decision.status
         onStatus(cluster, decision.memory.metrics)
-        self.problems.update(cluster, events: decision.events, at: now)
-        self.hooks.heartbeats?.sendIfDue(for: cluster)
+        state.problems.update(cluster, events: decision.events, at: now)
         do {
             try await self.end(others, "it was requested for an earlier cluster of this name")
-            return try await self.carryOut(decision, on: stored)
-        } catch let error as ObjectStoreError where error.code == .unavailable || error.code == .refused {
-            await self.startUnstored(decision, observed, on: stored)
+            stored = try await self.store(&decision, on: stored)
+        } catch {
+            // The lease is renewed and the WAL archived while the state store fails, but only as the stored status says.
+            var work = BackgroundWork(stored, ClusterPaths(stored), observed)
+            work.heartbeat = decision.work.heartbeat
+            if self.mayAct() { await state.supervisor?.run(work, for: stored, observed) }
+            if let error = error as? ObjectStoreError, error.code == .unavailable || error.code == .refused {
+                await self.startUnstored(decision, observed, on: stored)
+            }
             throw error
         }
+        if self.mayAct() { await state.supervisor?.run(decision.work, for: stored, observed) }
+        return try await self.act(decision, on: stored, state.supervisor)
     }
 
     /// Returns when the background jobs that are running now have ended. The next turn of each cluster gets their results.
     public func waitForJobs() async { await self.jobs.wait() }
 
-    /// Cancels all background jobs. Call it after the last turn.
-    public func shutDown() async {
-        self.idle?.forgetAll()
-        await self.jobs.shutDown(grace: .seconds(5))
+    /// Cancels all background work but the WAL archives, which `LogArchives.end(sendingFor:)` ends. Call it after the last turn.
+    public func shutDown() async { await self.shutDown(.keepArchive) }
+
+    func shutDown(_ ending: WorkEnding) async {
+        let essential = self.jobs.cancelAll()
+        await withTaskGroup(of: Void.self) { group in
+            for key in self.states.withLock({ $0.keys }) { group.addTask { await self.endWork(on: key, ending) } }
+        }
+        for job in essential { await job.wait() }
+    }
+
+    /// Creates the state in a cluster's first turn, after it has ended that of an earlier cluster of the same name.
+    private func state(of cluster: EtcdCluster) async -> TurnState {
+        let key = cluster.storeKey
+        if let known = self.states.withLock({ $0[key] }), known.uid == cluster.metadata.uid,
+            known.supervisor?.workers.isClosed != true
+        {
+            return known
+        }
+        await self.endWork(on: key, .handOver)
+        let supervisor = self.hooks.supervisors?.supervisor(of: cluster)
+        let idle = (self.hooks.pollsIdleClusters ? supervisor : nil).map {
+            IdlePoller(monitor: LiveIdleMonitor(members: $0.members, archives: $0.stores.archives), clock: self.clock) {
+                [wake] in wake(key)
+            }
+        }
+        let state = TurnState(uid: cluster.metadata.uid, supervisor: supervisor, idle: idle, problems: ProblemLog(self.log))
+        self.states.withLock { $0[key] = state }
+        return state
+    }
+
+    private func endWork(on key: String, _ ending: WorkEnding) async {
+        guard let state = self.states.withLock({ $0.removeValue(forKey: key) }) else { return }
+        state.idle?.stop()
+        self.jobs.cancel(Set(JobKind.allCases), of: key)
+        await self.hooks.supervisors?.end(key: key, uid: state.uid, ending)
     }
 
     /// Starts members on their own data though the store takes no writes: that needs no intent, and is always safe.
@@ -152,8 +193,15 @@ public final class ClusterReconciler: Sendable {
     }
 
     /// Observes, and first frees places that bear the mark of a cluster that was never made.
-    private func observe(_ cluster: EtcdCluster) async throws -> ObservedCluster {
-        let observed = await self.executor.observe(cluster)
+    private func observe(_ cluster: EtcdCluster, _ supervisor: ClusterSupervisor?) async throws -> ObservedCluster {
+        func observe() async throws -> ObservedCluster {
+            guard let supervisor else { return await self.executor.observe(cluster) }
+            let observed = await supervisor.beginTurn(cluster, observe: self.executor.observe)
+            // A cancelled turn has waited for no response.
+            try Task.checkCancellation()
+            return observed
+        }
+        let observed = try await observe()
         guard !observed.strangers.isEmpty, cluster.metadata.deletionTimestamp == nil else { return observed }
         let marks = try await self.objects.reader.unused(await self.executor.unusedMarks(of: cluster))
         guard !marks.isEmpty, self.mayAct() else { return observed }
@@ -166,7 +214,7 @@ public final class ClusterReconciler: Sendable {
                 "released directories that an earlier version had reserved for a plan",
                 metadata: .cluster(cluster))
         }
-        return await self.executor.observe(cluster)
+        return try await observe()
     }
 
     /// The clock's time. Remembered times are adjusted to it first.
@@ -178,23 +226,31 @@ public final class ClusterReconciler: Sendable {
 
     // MARK: Carrying out
 
-    private func carryOut(_ decision: Decision, on cluster: EtcdCluster) async throws -> Duration? {
-        var memory = decision.memory
-        var cluster = cluster
-        try await self.writeRequests(decision, of: cluster)
-        let now = self.time(&memory)
-        if Self.isWorthWriting(cluster.status, decision.status, memory.lastStatusWrite, now) {
-            cluster.status = decision.status
+    /// Stores the requests, the status and the events of a decision.
+    /// - Returns: The cluster with the new status. Its measurements may be stored only later.
+    private func store(_ decision: inout Decision, on stored: EtcdCluster) async throws -> EtcdCluster {
+        var cluster = stored
+        cluster.status = decision.status
+        try await self.writeRequests(decision, of: stored)
+        let now = self.time(&decision.memory)
+        if Self.isWorthWriting(stored.status, decision.status, decision.memory.lastStatusWrite, now) {
             cluster = try await self.objects.update(cluster.declared).effective
-            memory.lastStatusWrite = now
+            cluster.status = decision.status
+            decision.memory.lastStatusWrite = now
         }
         for event in decision.events { await self.record(event, on: cluster) }
+        return cluster
+    }
+
+    private func act(_ decision: Decision, on cluster: EtcdCluster, _ supervisor: ClusterSupervisor?) async throws -> Duration?
+    {
+        var memory = decision.memory
+        let now = self.time(&memory)
         guard let action = decision.action else {
             self.remember(memory, of: cluster)
             return decision.requeueAfter
         }
         guard self.mayAct() else { return DecisionBuilder.steadyInterval }
-        cluster.status = decision.status
         // An action that is repeated because it came too early is logged once.
         let isAgain = memory.failures[action.retryID]?.isTooEarly(at: now) ?? false
         self.log.log(
@@ -204,12 +260,12 @@ public final class ClusterReconciler: Sendable {
         for snapshot in action.removedSnapshots { try await self.removeObject(of: snapshot.name, cluster) }
         if let kind = action.jobKind {
             self.remember(memory, of: cluster)
-            self.startJob(action, as: kind, on: cluster)
+            self.startJob(action, as: kind, on: cluster, probe: supervisor?.stores.storeProbe(for: action, on: cluster))
             return .milliseconds(1)
         }
         do {
             let outcome = try await self.executor.perform(action, on: cluster)
-            if action == .forget { return try await self.forget(cluster) }
+            if action == .forget { return try await self.finishDeletion(of: cluster) }
             await self.record(.success(outcome), of: action, on: cluster, in: &memory)
         } catch let error as ActionError {
             await self.record(.failure(error), of: action, on: cluster, in: &memory)
@@ -218,9 +274,8 @@ public final class ClusterReconciler: Sendable {
         return .milliseconds(1)
     }
 
-    private func startJob(_ action: Action, as kind: JobKind, on cluster: EtcdCluster) {
-        self.jobs.start(action, as: kind, on: cluster, probe: self.hooks.stores?.storeProbe(for: action, on: cluster)) {
-            [executor, mayAct] progress in
+    private func startJob(_ action: Action, as kind: JobKind, on cluster: EtcdCluster, probe: StoreProbe?) {
+        self.jobs.start(action, as: kind, on: cluster, probe: probe) { [executor, mayAct] progress in
             func failure(_ message: String) -> Result<Outcome, ActionError> {
                 .failure(ActionError(action: action.description, reason: "Other", message: message))
             }
@@ -252,13 +307,12 @@ public final class ClusterReconciler: Sendable {
         }
     }
 
-    private func forget(_ cluster: EtcdCluster) async throws -> Duration? {
-        self.jobs.cancel(Set(JobKind.allCases), of: cluster.storeKey)
+    private func finishDeletion(of cluster: EtcdCluster) async throws -> Duration? {
+        await self.endWork(on: cluster.storeKey, .stop)
         // The next cluster of this name is another one: what was asked of this one is not for it.
         let unfinished = try await Self.listedRequests(self.objects.reader)(cluster)
         try await self.end(unfinished, "the cluster was deleted first")
         let isGone = try await self.objects.finish(cluster.declared, at: self.clock.now())
-        self.memories.withLock { $0[cluster.storeKey] = nil }
         let holders = cluster.metadata.foreignFinalizers.joined(separator: ", ")
         self.log.info(
             isGone
@@ -269,7 +323,7 @@ public final class ClusterReconciler: Sendable {
     }
 
     private func remember(_ memory: ClusterMemory, of cluster: EtcdCluster) {
-        self.memories.withLock { $0[cluster.storeKey] = (cluster.metadata.uid, memory) }
+        self.states.withLock { $0[cluster.storeKey]?.memory = memory }
     }
 
     /// Records a new failure as an event. A repeated one, and an action that came too early, are only logged.
@@ -365,8 +419,8 @@ public final class ClusterReconciler: Sendable {
     }
 
     /// Stores what has changed in an external cluster's shared policy, before anything acts on it.
-    private func recordPolicy(_ cluster: EtcdCluster) async throws -> EtcdCluster {
-        guard let policy = await self.hooks.externalTasks?.sharePolicy(of: cluster),
+    private func recordPolicy(_ cluster: EtcdCluster, _ supervisor: ClusterSupervisor?) async throws -> EtcdCluster {
+        guard let policy = await supervisor?.externalTasks?.sharePolicy(of: cluster),
             policy != cluster.status.backup.policy
         else { return cluster }
         var cluster = cluster

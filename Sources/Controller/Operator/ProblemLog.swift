@@ -16,8 +16,7 @@ final class ProblemLog: Sendable {
     }
 
     private let log: Logger
-    /// By the cluster's store key.
-    private let entries = Mutex<[String: Entry]>([:])
+    private let last = Mutex<Entry?>(nil)
 
     init(_ log: Logger) {
         self.log = log
@@ -30,7 +29,7 @@ final class ProblemLog: Sendable {
         let conditions =
             cluster.status.conditions.map { [$0.type, $0.status.rawValue, $0.reason] }
             + cluster.status.backup.findings.map { [$0.severity.rawValue, $0.reason] }
-        let last = self.entries.withLock { $0[cluster.storeKey] }
+        let last = self.last.withLock { $0 }
         if let last, last.conditions == conditions, last.nextAt.map({ now < $0 }) ?? true { return }
         var cluster = cluster
         cluster.status.blocked = []
@@ -46,8 +45,6 @@ final class ProblemLog: Sendable {
         for name in (last?.logged ?? []).subtracting(entry.logged).sorted() where cluster.metadata.deletionTimestamp == nil {
             self.log.info("No longer reported: \(name)", metadata: .cluster(cluster))
         }
-        self.entries.withLock { $0[cluster.storeKey] = entry }
+        self.last.withLock { $0 = entry }
     }
-
-    func forget(_ key: String) { self.entries.withLock { $0[key] = nil } }
 }

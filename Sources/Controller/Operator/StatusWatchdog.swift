@@ -17,8 +17,10 @@ final class StatusWatchdog: Sendable {
     func watch(_ key: String) { self.checks.withLock { $0[key] = $0[key] ?? 0 } }
     func refreshed(_ key: String) { self.checks.withLock { $0[key] = 0 } }
     /// Does not count the time for which the next turn is meant to wait.
-    func expect(_ key: String, after pause: Duration) { self.checks.withLock { $0[key]? -= Int(pause / Self.interval) } }
-    func forget(_ key: String) { self.checks.withLock { $0[key] = nil } }
+    /// - Parameter pause: Nil if the cluster gets no more turns.
+    func expect(_ key: String, after pause: Duration?) {
+        self.checks.withLock { if let pause { $0[key]? -= Int(pause / Self.interval) } else { $0[key] = nil } }
+    }
 
     /// Runs until the task is cancelled.
     /// - Parameter onStale: Receives each cluster that was marked.

@@ -50,6 +50,9 @@ public struct Decision: Sendable {
     /// The background jobs to cancel, before anything else is done.
     public var cancelledJobs: Set<JobKind> = []
 
+    /// What is to run in the background once ``status`` is stored.
+    package var work = BackgroundWork()
+
     /// Why what is wanted is not done.
     public var blocked: [BlockedAction] { self.status.blocked }
 }

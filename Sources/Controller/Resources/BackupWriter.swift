@@ -35,7 +35,7 @@ extension BackupWriter: Fielded {
 
 extension EtcdClusterStatus {
     /// Whether another controller writes this external cluster's backups, and maintains it.
-    package var isStandby: Bool { self.backup.writer?.isStandby == true }
+    package var isPassive: Bool { self.backup.writer?.isStandby == true }
 
     /// The cluster ID that an external cluster must have: the spec's, unless a restore replaced that, or the last known.
     package func pinnedClusterID(_ spec: ExternalSpec) -> String? {

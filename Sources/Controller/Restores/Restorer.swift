@@ -1,6 +1,7 @@
 package import BackupAccess
 internal import Backups
 package import ClusterState
+internal import ControllerRuntime
 internal import Domain
 internal import EtcdWire
 internal import Platform
@@ -13,12 +14,12 @@ package import WarmReplica
 package struct Restorer: Sendable {
     let runtime: any Runtime
     let stores: StoreAccess
-    let replicas: ReplicaWorkers
+    let replica: ReplicaWorker
 
-    package init(runtime: any Runtime, stores: StoreAccess, replicas: ReplicaWorkers) {
+    package init(runtime: any Runtime, stores: StoreAccess, replica: ReplicaWorker) {
         self.runtime = runtime
         self.stores = stores
-        self.replicas = replicas
+        self.replica = replica
     }
 
     /// Restores a target on a copy, beside the members' data, and keeps the result for the approval or the restore.
@@ -32,19 +33,19 @@ package struct Restorer: Sendable {
         )
         let staged = StagedData(places.cluster, disk: disk)
         // The replica's timeline ends with this restore, so its file need not be copied. It is, if the follower is busy.
-        let replica = self.replicas.progress(in: places.replicaDirectory)?.status
+        let replica = self.replica.progress?.status
         let takesReplica = question.stagesData && question.reusablePreview == nil && replica != nil
         let handover = ReplicaHandover()
         if takesReplica {
             // A comparison may be running. Waiting for it, about 2 s for each GiB, costs less than a copy and its sync.
-            await self.stores.listings.wait(atMost: .milliseconds(500 + min(10_000, (replica?.sizeBytes ?? 0) >> 19))) {
-                await self.replicas.suspend(places.replicaDirectory, for: handover)
+            await self.stores.workers.start(waitingAtMost: .milliseconds(500 + min(10_000, (replica?.sizeBytes ?? 0) >> 19))) {
+                await self.replica.suspend(for: handover)
             }
         }
         var hasTakenReplica = false
         defer {
             handover.close()
-            if takesReplica, !hasTakenReplica { self.replicas.resume(places.replicaDirectory) }
+            if takesReplica, !hasTakenReplica { self.replica.resume() }
         }
         do {
             let built = try await self.build(question, places, staged, disk, handover, report)

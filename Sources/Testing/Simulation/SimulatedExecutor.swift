@@ -19,6 +19,8 @@ public struct SimulatedExecutor: ActionExecutor {
             boundsStoreWaits: false)
     }
 
+    public var hooks: ReconcilerHooks { self.live.hooks }
+
     public func observe(_ cluster: EtcdCluster) async -> ObservedCluster {
         let observed = await self.live.observe(cluster)
         self.world.with { state in

@@ -2,6 +2,7 @@
 @testable import ClusterModel
 internal import AdmissionRules
 import Backups
+import ControllerRuntime
 import Domain
 import Platform
 import Recovery
@@ -113,27 +114,27 @@ struct BucketTests {
     @Test("It is asked once a minute, and at once after a change of ours")
     func lifetime() async {
         let (clock, store) = (TestClock(), CountedStore())
-        let listings = RemoteListings(clock)
+        let listings = RemoteListings(WorkerGroup(Scheduler(clock: clock)))
         func look() async -> RemoteListings.Listing {
-            await listings.look(at: Self.place, for: Self.owner) { () throws(BackupError) in Self.listing(store.ask()) }
+            await listings.listing(of: Self.place, for: Self.owner) { () throws(BackupError) in Self.listing(store.ask()) }
         }
         #expect(await look() == .init(snapshots: Self.listing(1)))
         clock.advance(by: .seconds(59))
         #expect(await look().snapshots == Self.listing(1))
         clock.advance(by: .seconds(1))
         #expect(await look().snapshots == Self.listing(2))
-        listings.change(Self.place)
+        listings.invalidate(Self.place)
         #expect(await look().snapshots == Self.listing(3))
     }
 
     @Test("While it does not answer, nobody waits, and what it had before counts, with its age")
     func silence() async throws {
         let (clock, store) = (TestClock(), CountedStore())
-        let listings = RemoteListings(clock)
+        let listings = RemoteListings(WorkerGroup(Scheduler(clock: clock)))
         let begin = clock.now()
         let (gate, open) = AsyncStream.makeStream(of: Void.self)
         func look() async -> RemoteListings.Listing {
-            await listings.look(at: Self.place, for: Self.owner) { () throws(BackupError) in
+            await listings.listing(of: Self.place, for: Self.owner) { () throws(BackupError) in
                 let count = store.ask()
                 if count == 2 { for await _ in gate {} }
                 return Self.listing(count)
@@ -163,10 +164,10 @@ struct BucketTests {
     @Test("An error is told at once, and the store is asked again some seconds later")
     func errors() async {
         let (clock, store) = (TestClock(), CountedStore())
-        let listings = RemoteListings(clock)
+        let listings = RemoteListings(WorkerGroup(Scheduler(clock: clock)))
         let error = BackupError(.denied, "AccessDenied")
         func look() async -> RemoteListings.Listing {
-            await listings.look(at: Self.place, for: Self.owner) { () throws(BackupError) in
+            await listings.listing(of: Self.place, for: Self.owner) { () throws(BackupError) in
                 if store.ask() == 1 { throw error }
                 return Self.listing(store.count)
             }

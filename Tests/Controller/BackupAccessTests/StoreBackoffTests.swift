@@ -1,4 +1,5 @@
 import Backups
+import ControllerRuntime
 import Platform
 import Synchronization
 import TestSupport
@@ -13,10 +14,10 @@ struct StoreBackoffTests {
     func listings() async {
         let clock = TestClock()
         let count = Mutex(0)
-        let listings = RemoteListings(clock)
+        let listings = RemoteListings(WorkerGroup(Scheduler(clock: clock)))
         let owner = SnapshotOwner(uid: "u1", key: "default/orders", clusterID: nil)
         for _ in 0..<600 {
-            _ = await listings.look(at: .s3(S3Location(bucket: "etcd")), for: owner) { () throws(BackupError) in
+            _ = await listings.listing(of: .s3(S3Location(bucket: "etcd")), for: owner) { () throws(BackupError) in
                 count.withLock { $0 += 1 }
                 throw BackupError(.denied, "AccessDenied")
             }

@@ -1,4 +1,5 @@
 import Backups
+import ControllerRuntime
 import Platform
 import Resources
 import Runtimes
@@ -41,7 +42,10 @@ struct HeartbeatTests {
     private func heartbeats(
         _ service: Service, allowing origins: [String]?, disk: any Disk = SimulatedDisk(seed: 1)
     ) -> Heartbeats {
-        Heartbeats(allowedURLs: origins, disk: disk, secrets: service, clock: self.clock) { url in
+        Heartbeats(
+            allowedURLs: origins, disk: disk, secrets: service,
+            workers: WorkerGroup(Scheduler(clock: self.clock, isInline: true))
+        ) { url in
             service.requests.withLock { $0.append(url) }
             return nil
         }
@@ -55,11 +59,11 @@ struct HeartbeatTests {
         good.status.backup.findings.append(BackupFinding(.critical, "RequestFailed", "", condition: .heartbeatSent))
         suspended.spec.backup?.suspend = true
         for cluster in [self.cluster([.critical]), self.cluster([.unknown]), suspended] {
-            await heartbeats.sendIfDue(for: cluster)?.value
+            await heartbeats.sendIfDue(for: cluster)
         }
         #expect(service.requests.withLock(\.count) == 0)
         for _ in 0..<4 {
-            await heartbeats.sendIfDue(for: good)?.value
+            await heartbeats.sendIfDue(for: good)
             self.clock.advance(by: .seconds(30))
         }
         #expect(service.requests.withLock(\.self) == [service.url, service.url])
@@ -76,7 +80,7 @@ struct HeartbeatTests {
     func origins(url: String, isAllowed: Bool) async {
         let service = Service(url: url)
         let heartbeats = self.heartbeats(service, allowing: ["https://ping.example"])
-        await heartbeats.sendIfDue(for: self.cluster())?.value
+        await heartbeats.sendIfDue(for: self.cluster())
         let failure = heartbeats.failure(of: self.cluster())
         #expect(service.requests.withLock(\.self) == (isAllowed ? [url] : []))
         #expect((failure == nil) == isAllowed && failure?.contains("token") != true)
@@ -85,9 +89,9 @@ struct HeartbeatTests {
     @Test("A failure is no longer reported once bad backups have stopped the requests")
     func staleFailure() async {
         let heartbeats = self.heartbeats(Service(url: ""), allowing: nil)
-        await heartbeats.sendIfDue(for: self.cluster(file: "/missing"))?.value
+        await heartbeats.sendIfDue(for: self.cluster(file: "/missing"))
         #expect(heartbeats.failure(of: self.cluster(file: "/missing")) != nil)
-        await heartbeats.sendIfDue(for: self.cluster([.critical], file: "/missing"))?.value
+        await heartbeats.sendIfDue(for: self.cluster([.critical], file: "/missing"))
         #expect(heartbeats.failure(of: self.cluster(file: "/missing")) == nil)
     }
 
@@ -96,7 +100,13 @@ struct HeartbeatTests {
         let (service, disk) = (Service(url: "https://ping.example/token"), SimulatedDisk(seed: 1))
         try disk.replace("/ping", with: Array("\u{FEFF}\(service.url)\r\n".utf8))
         let heartbeats = self.heartbeats(service, allowing: isTenant ? ["https://ping.example"] : nil, disk: disk)
-        await heartbeats.sendIfDue(for: self.cluster(file: "/ping"))?.value
+        await heartbeats.sendIfDue(for: self.cluster(file: "/ping"))
         #expect(service.requests.withLock(\.self) == (isTenant ? [] : [service.url]))
+    }
+}
+
+extension Heartbeats {
+    fileprivate func sendIfDue(for cluster: EtcdCluster) async {
+        await self.run(BackgroundWork(cluster, ClusterPaths(cluster), ObservedCluster()).heartbeat, for: cluster)
     }
 }

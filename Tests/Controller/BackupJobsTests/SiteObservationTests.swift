@@ -30,14 +30,7 @@ import WriteAheadLog
         let executor = LiveExecutor(
             runtime: ProcessRuntime(disk: disk, clock: clock, settings: ProcessRuntime.Settings()), connector: FakeConnector(),
             archives: LogArchives(disk: disk, clock: clock), clock: clock, disk: disk, boundsStoreWaits: false)
-        let deadline = ContinuousClock.now + hangTimeout
-        while ContinuousClock.now < deadline {
-            if let site = await executor.sites.observeSites(of: cluster, ClusterPaths(cluster), ObservedCluster()) {
-                return site
-            }
-            try await Task.sleep(for: .milliseconds(10))
-        }
-        throw TestSupportError("the round did not end")
+        return try #require(await executor.beginTurn(cluster).site)
     }
 
     @Test(arguments: [false, true]) func aPausedRoundDoesNotCountAsAWithdrawal(isPaused: Bool) async throws {

@@ -154,9 +154,8 @@ struct AdoptedObservationTests {
     @Test("A controller looks for clients once a minute, and more often before the last old member goes")
     func pause() {
         let looks = ClientScans()
-        let times = [0, 59, 60, 64, 65].map { looks.begin(at: .seconds($0), of: "a", every: .seconds($0 < 61 ? 60 : 5)) }
+        let times = [0, 59, 60, 64, 65].map { looks.begin(at: .seconds($0), every: .seconds($0 < 61 ? 60 : 5)) }
         #expect(times == [true, false, true, false, true])
-        #expect(looks.begin(at: .seconds(65), of: "b", every: .seconds(60)))
     }
 
     @Test("Once ours are alone, and once the adoption is over, nobody else is asked")

@@ -1,3 +1,4 @@
+import ControllerRuntime
 import Domain
 import EtcdAPI
 import Platform
@@ -12,9 +13,7 @@ import Testing
 @Suite("Members are asked for their figures", .timeLimit(.minutes(5)))
 struct MetricsPollerTests {
     private let clock = TestClock()
-    private let place = RuntimeConfiguration(
-        name: "orders", dataDirectory: "/orders", host: "127.0.0.1",
-        engine: EngineChoice(type: .etcd, version: "3.5", binaryDirectory: nil))
+    private var workers: WorkerGroup { WorkerGroup(Scheduler(clock: self.clock)) }
 
     private static func member(_ name: String, space: MemberSpace? = nil) -> ObservedMember {
         let place = MemberLocation(
@@ -29,7 +28,8 @@ struct MetricsPollerTests {
         _ watch: MetricsPoller, at members: [ObservedMember], until isDone: ([String: MemberMetrics]) -> Bool
     ) async throws -> [String: MemberMetrics] {
         try await poll(every: .milliseconds(1), "the metrics arrive") {
-            let metrics = watch.look(at: members, of: self.place) { _ in nil }
+            await watch.scrape(members) { _ in nil }
+            let metrics = watch.latest(of: members)
             return isDone(metrics) ? metrics : nil
         }
     }
@@ -37,13 +37,14 @@ struct MetricsPollerTests {
     @Test("Every 15 seconds, side by side; one that does not answer delays nobody, and is given up")
     func interval() async throws {
         let reader = ScriptedReader()
-        let watch = MetricsPoller(reader, self.clock)
+        let watch = MetricsPoller(reader, self.workers)
         let members = [Self.member("m1"), Self.member("m2"), Self.member("silent")]
         let first = try await self.look(watch, at: members) { $0.count == 2 && reader.asked("silent") == 1 }
         #expect(first["m1"]?.slowApplies == 1 && first["m1"]?.time == self.clock.now())
 
         self.clock.advance(by: .seconds(14))
-        #expect(watch.look(at: members, of: self.place) { _ in nil } == first)
+        await watch.scrape(members) { _ in nil }
+        #expect(watch.latest(of: members) == first)
         self.clock.advance(by: .seconds(1))
         let second = try await self.look(watch, at: members) { $0["m1"]?.slowApplies == 2 && $0["m2"]?.slowApplies == 2 }
         #expect(second["silent"] == nil)
@@ -55,13 +56,14 @@ struct MetricsPollerTests {
         }
         _ = try await self.look(watch, at: members) { _ in reader.asked("silent") > 1 }
         // Who has no place any more has no figures.
-        #expect(watch.look(at: [members[0]], of: self.place) { _ in nil }.keys.sorted() == ["m1"])
+        await watch.scrape([members[0]]) { _ in nil }
+        #expect(watch.latest(of: members).keys.sorted() == ["m1"])
     }
 
     @Test("What the machine tells of the disk is there though the member says nothing")
-    func space() {
+    func space() async throws {
         let members = [Self.member("m1", space: MemberSpace(logBytes: 1, freeBytes: 2, totalBytes: 3)), Self.member("m2")]
-        let metrics = MetricsPoller(nil, self.clock).look(at: members, of: self.place) { _ in nil }
+        let metrics = try await self.look(MetricsPoller(nil, self.workers), at: members) { !$0.isEmpty }
         #expect(metrics.keys.sorted() == ["m1"])
         #expect(metrics["m1"].map { [$0.logBytes, $0.diskFreeBytes, $0.diskBytes] } == [1, 2, 3])
     }
@@ -71,25 +73,26 @@ struct MetricsPollerTests {
         let reader = ScriptedReader()
         var members = [Self.member("stopped"), ObservedMember(name: "m1", endpoint: "http://m1")]
         members[0].process?.pid = nil
-        let metrics = try await self.look(MetricsPoller(reader, self.clock), at: members) { $0["m1"] != nil }
+        let metrics = try await self.look(MetricsPoller(reader, self.workers), at: members) { $0["m1"] != nil }
         #expect(metrics.keys.sorted() == ["m1"] && reader.asked("stopped") == 0)
     }
 
     @Test("Figures keep their age when the clock is set")
     func clockSet() async throws {
-        let watch = MetricsPoller(ScriptedReader(), self.clock)
+        let watch = MetricsPoller(ScriptedReader(), self.workers)
         let members = [Self.member("m1")]
         let time = try await self.look(watch, at: members) { !$0.isEmpty }["m1"]?.time
         self.clock.shiftWallTime(by: .seconds(3600))
-        #expect(watch.look(at: members, of: self.place) { _ in nil }["m1"]?.time == time.map { $0 + .seconds(3600) })
+        await watch.scrape(members) { _ in nil }
+        #expect(watch.latest(of: members)["m1"]?.time == time.map { $0 + .seconds(3600) })
     }
 
     @Test("Members with TLS are shown what they accept")
     func credentials() async throws {
         let reader = ScriptedReader()
         let shown = ClientCredentials(certificate: "c", key: "k", authorities: "a")
-        let watch = MetricsPoller(reader, self.clock)
-        _ = watch.look(at: [Self.member("m1")], of: self.place) { $0 == "http://m1" ? shown : nil }
+        let watch = MetricsPoller(reader, self.workers)
+        await watch.scrape([Self.member("m1")]) { $0 == "http://m1" ? shown : nil }
         _ = try await self.look(watch, at: [Self.member("m1")]) { !$0.isEmpty }
         #expect(reader.state.withLock { $0.shown } == ["http://m1": shown])
     }

@@ -103,9 +103,11 @@ final class LifecycleMembers: Runtime, EtcdConnector {
     private static let refusal = RuntimeError(.refused, "members are changed in the model")
 
     private let connector = Mutex(FakeConnector())
-    private let processes: [MemberProcess]
+    private let processes: Mutex<[MemberProcess]>
+    /// How often marks and records were written beside the members.
+    let writeCount = Atomic(0)
 
-    init(processes: [MemberProcess] = []) { self.processes = processes }
+    init(processes: [MemberProcess] = []) { self.processes = Mutex(processes) }
 
     /// Sets what the next snapshot streams.
     func serve(_ image: [UInt8], clusterID: UInt64) {
@@ -126,8 +128,16 @@ final class LifecycleMembers: Runtime, EtcdConnector {
     func release(_ cluster: RuntimeConfiguration) async throws(RuntimeError) {}
 
     func checkEngine(of cluster: RuntimeConfiguration) async throws(RuntimeError) {}
-    func members(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] { [] }
-    func tend(_ cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] { self.processes }
+    func members(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] {
+        self.processes.withLock { $0 }
+    }
+    func tend(_ cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] {
+        self.writeCount.add(1, ordering: .relaxed)
+        return try await self.members(of: cluster)
+    }
+    func keep(_ record: ClusterRecord, of cluster: RuntimeConfiguration) async throws(RuntimeError) {
+        self.writeCount.add(1, ordering: .relaxed)
+    }
     func strangers(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [String] { [] }
     func unusedMarks(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String> { [] }
     func provision(
@@ -140,7 +150,8 @@ final class LifecycleMembers: Runtime, EtcdConnector {
         _ member: String, of cluster: RuntimeConfiguration, with options: StartOptions
     ) async throws(RuntimeError) -> MemberProcess { throw Self.refusal }
     func stop(_ member: String, of cluster: RuntimeConfiguration, grace: Duration) async throws(RuntimeError) {
-        throw Self.refusal
+        self.processes.withLock { all in for index in all.indices where all[index].place.name == member { all[index].pid = nil }
+        }
     }
     func retire(
         _ member: String, of cluster: RuntimeConfiguration, label: String

@@ -1,4 +1,5 @@
 import Backups
+import ControllerRuntime
 import Domain
 import EtcdWire
 import FakeBackupStore
@@ -86,9 +87,9 @@ struct ReplicaTests {
             (DirectoryFiles(path: path, disk: disk), disk)
         }
         disk.kill(afterChanges: count)
-        let status = await ReplicaWorkers(disk: disk, clock: world.clock, isAwaited: true).follow(
-            source, in: world.replicaDirectory)
-        return disk.isKilled ? nil : status
+        let worker = ReplicaWorker(disk: disk, workers: WorkerGroup(Scheduler(clock: world.clock, isInline: true)))
+        await worker.follow(source, in: world.replicaDirectory)
+        return disk.isKilled ? nil : worker.status
     }
 
     @Test("A replay fault is reported by the next comparison, and causes a snapshot", arguments: [true, false])
@@ -175,7 +176,7 @@ struct ReplicaTests {
         defer { world.killController() }
         let (executor, snapshot) = (try #require(world.controller).executor, try self.newestSnapshot(world))
         func replays() async throws -> Bool {
-            let found = try await executor.snapshots(of: world.stored.cluster).verify(
+            let found = try await executor.supervisor(of: world.stored.cluster).snapshots.verify(
                 snapshot, .restore, inCopy: nil, of: world.stored.cluster
             ) { _ in }
             #expect(found.result.isGood, "\(found)")
@@ -255,15 +256,17 @@ struct ReplicaTests {
             (bucket, reading)
         }
         // On its own clock, the archive is never quiet.
-        let workers = ReplicaWorkers(disk: host.local, clock: TestClock(), isAwaited: true)
-        let before = await workers.follow(source, in: "/replica")
+        let worker = ReplicaWorker(disk: host.local, workers: WorkerGroup(Scheduler(clock: TestClock(), isInline: true)))
+        await worker.follow(source, in: "/replica")
+        let before = try #require(worker.status)
         try await world.run(for: .seconds(60))
         let others = Mutex<[String]>([])
         world.bucket.fail { operation, name in
             if operation != .read || !name.contains(SnapshotDirectory.piecesSuffix) { others.withLock { $0.append(name) } }
             return nil
         }
-        #expect(await workers.follow(source, in: "/replica").revision > before.revision)
+        await worker.follow(source, in: "/replica")
+        #expect(try #require(worker.status).revision > before.revision)
         #expect(others.withLock { $0 } == [])
     }
 

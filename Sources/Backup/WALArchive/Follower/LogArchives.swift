@@ -26,7 +26,7 @@ public final class LogArchives: Sendable {
     private let limiters = (preparation: StartupLimiter(limit: 8), rounds: StartupLimiter(), housekeeping: StartupLimiter())
 
     /// How long a turn waits for a follower, whose thread may be blocked on the backup store.
-    private static let timeout: Duration = .milliseconds(250)
+    package static let timeout: Duration = .milliseconds(250)
     /// How long a reader waits for the watch stream.
     private static let keyListTimeout: Duration = .seconds(5)
     /// How long the watch stream and housekeeping wait if nothing wakes them.
@@ -50,6 +50,8 @@ public final class LogArchives: Sendable {
         var route: Source.Route
         var follower: LogArchiveFollower
         let latest = LatestObservation()
+        /// Separate from `latest`, so that a pending read never makes a turn skip its redirection.
+        let redirection = LatestObservation()
         var tasks: [Task<Void, Never>]
         /// The uploader, and which of the tasks runs it.
         var sending: (sender: ArchiveSender, task: Task<Void, Never>)
@@ -211,10 +213,12 @@ public final class LogArchives: Sendable {
     package var isIdle: Bool { self.threads.withLock(\.isEmpty) }
 
     /// The state of a cluster's archive; nil while none is followed.
-    package func observation(of key: String) async -> ArchiveObservation? {
+    /// - Parameter limit: After this long, the last known state is returned.
+    package func observation(
+        of key: String, within limit: Duration = BackupThreads.responseTimeout
+    ) async -> ArchiveObservation? {
         guard let following = self.state.withLock({ $0.followed[key] }) else { return nil }
-        return await following.latest.refresh(within: BackupThreads.responseTimeout, self.clock) {
-            [follower = following.follower] in
+        return await following.latest.refresh(within: limit, self.clock) { [follower = following.follower] in
             await follower.observation
         }
     }
@@ -285,7 +289,7 @@ public final class LogArchives: Sendable {
             return state.followed[key]
         }
         guard let following else { return nil }
-        return await following.latest.refresh(within: Self.timeout, self.clock) { [follower = following.follower] in
+        return await following.redirection.refresh(within: Self.timeout, self.clock) { [follower = following.follower] in
             await follower.redirect(to: source)
         }
     }
@@ -296,7 +300,7 @@ public final class LogArchives: Sendable {
         guard let following = self.state.withLock({ $0.followed[key] }),
             let archive = following.follower.confirmCommit(index, at: time)
         else { return false }
-        let known = following.latest.value
+        let known = following.latest.value ?? following.redirection.value
         return archive.failure == nil && archive.loss == known?.loss && archive.disagreement == known?.disagreement
             && archive.storeChanges == known?.storeChanges
     }

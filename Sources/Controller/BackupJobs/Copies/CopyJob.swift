@@ -40,14 +40,7 @@ struct CopyJob: Sendable {
         self.location = location
         self.snapshots = Self.copyable(in: listing, cluster)
         self.archive = observed.archive.flatMap { $0.clusterID == status.currentTimeline ? $0 : nil }
-        self.spool = observed.archive.flatMap { first in
-            guard let spool = first.spool, spool.clusterID == status.currentTimeline, let end = spool.end else { return nil }
-            var archive = ArchiveObservation(
-                base: first.base, position: spool.position, clusterID: spool.clusterID, openedAt: first.openedAt)
-            archive.completeUntil = spool.completeUntil
-            archive.runStart = spool.runStart
-            return (archive, end)
-        }
+        self.spool = Self.spool(of: observed.archive, status)
         // A bucket charges for each piece, and a directory does not.
         let backup = cluster.spec.backup
         let interval = min((backup?.archive?.maxLag ?? .zero) * 3 / 5, (backup?.copies[place].maxLag ?? .zero) / 3)
@@ -65,6 +58,19 @@ struct CopyJob: Sendable {
         // A pin follows its snapshot. An unpin applies to the copy only by the annotation, like any other removal.
         for name in listing?.pinned ?? [] where owner.pinChanges[name] == nil { owner.pinChanges[name] = true }
         self.owner = owner
+    }
+
+    static func spool(
+        of first: ArchiveObservation?, _ status: EtcdClusterStatus
+    ) -> (archive: ArchiveObservation, end: SpoolEnd)? {
+        guard let first, let spool = first.spool, spool.clusterID == status.currentTimeline, let end = spool.end else {
+            return nil
+        }
+        var archive = ArchiveObservation(
+            base: first.base, position: spool.position, clusterID: spool.clusterID, openedAt: first.openedAt)
+        archive.completeUntil = spool.completeUntil
+        archive.runStart = spool.runStart
+        return (archive, end)
     }
 
     private static func copyable(in listing: SnapshotListing?, _ cluster: EtcdCluster) -> [SnapshotManifest] {

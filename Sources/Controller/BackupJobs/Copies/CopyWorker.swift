@@ -1,41 +1,24 @@
 internal import BackupAccess
 internal import Backups
 internal import ClusterState
+internal import ControllerRuntime
 internal import ExternalBackups
 internal import Platform
 internal import Resources
+internal import Runtimes
 internal import Synchronization
 internal import WALArchive
 
 /// Keeps one copy of a cluster's backups up to date, in three independent activities: sending the WAL from the spool, catching
 /// up on WAL from the first store, and copying snapshots. So neither a large snapshot nor the first store makes the copy lag.
 final class CopyWorker: Sendable {
-    /// The schedule and the last result of one of the activities.
-    private struct Lane<Input: Equatable & Sendable>: Sendable {
-        var isRunning = false
-        var input: Input?
-        /// By the clock's uptime.
-        var dueAt = Duration.zero
+    /// The last result of one of the activities.
+    private struct LaneResult {
+        /// How many runs in a row have failed.
         var failures = 0
         var problem: BackupStoreProblem?
-
-        /// Whether to run now. A change of the input does not end the delay after a failure.
-        mutating func begin(_ input: Input, at uptime: Duration) -> Bool {
-            guard !self.isRunning, uptime >= self.dueAt || self.failures == 0 && input != self.input else { return false }
-            self.isRunning = true
-            self.input = input
-            return true
-        }
-
-        mutating func end(
-            _ error: BackupError?, isDone: Bool, _ clock: any WallClock, period: Duration = RemoteListings.lifetime
-        ) {
-            self.isRunning = false
-            self.failures = error == nil ? 0 : self.failures + 1
-            self.problem = error.map { [since = self.problem?.since] in BackupStoreProblem($0, since: since ?? clock.now()) }
-            let backoff = Backoff(base: .seconds(2), cap: .seconds(30)).longestDelay(after: self.failures)
-            self.dueAt = clock.uptime() + (error != nil ? backoff : isDone ? period : .seconds(2))
-        }
+        /// The time until the next upload from the spool; nil unless this one has reached its end.
+        var uploadInterval: Duration?
     }
 
     private struct SnapshotInput: Equatable {
@@ -71,18 +54,14 @@ final class CopyWorker: Sendable {
         var updatedAt = Duration.zero
         var lacksSpoolSince: Duration?
         var isStopped = false
-        var snapshotLane = Lane<SnapshotInput>()
         /// A snapshot that was received as it was taken. The lane waits, at most until this uptime, for a turn to see it in the
         /// first store. Otherwise that store would seem to be behind, and retention would act on an outdated job.
         var received: (name: String, until: Duration)?
         /// The timelines of the fallback snapshots that were added since the snapshot lane began its last listing.
         var fallbackTimelines: Set<String> = []
-        var walLane = Lane<SpoolInput>()
-        var catchUpLane = Lane<CatchUpInput>()
         /// Rises when the copy needs WAL that the spool does not have.
         var catchUpRequests = 0
-        /// The uptimes before which nothing is uploaded from the spool, and a copy that is behind requests no catch-up.
-        var nextUpload = Duration.zero
+        /// The uptime before which a copy that is behind requests no catch-up.
         var nextCatchUp = Duration.zero
         var observation: CopyObservation
         /// Set once the copy is listed and owned.
@@ -117,8 +96,10 @@ final class CopyWorker: Sendable {
         }
     }
 
-    /// Work stops when no turn has come for this long: another controller may be the leader by now.
+    /// Work stops when no turn has come for this long: the policy may have changed by now.
     private static let maxJobAge = Duration.seconds(300)
+    /// How soon an activity that has more to do runs again.
+    private static let busyInterval = Duration.seconds(2)
     private static let retryInterval = Duration.seconds(3600)
 
     let location: CopyLocation
@@ -126,13 +107,23 @@ final class CopyWorker: Sendable {
     private let stores: StoreAccess
     private let listings: ArchiveListings
     private let clock: any WallClock
+    private let files: WorkerFiles
     private let state: Mutex<State>
+    /// Its input is nil for a snapshot that is received as it is taken.
+    private let snapshotLane: PeriodicTask<SnapshotInput?, LaneResult>
+    private let walLane: PeriodicTask<SpoolInput, LaneResult>
+    private let catchUpLane: PeriodicTask<CatchUpInput, LaneResult>
 
-    init(_ location: CopyLocation, of source: BackupLocation, stores: StoreAccess) {
+    init(_ location: CopyLocation, of paths: ClusterPaths, stores: StoreAccess) {
         self.location = location
-        self.source = source
+        self.source = paths.backups
         self.stores = stores
-        self.listings = ArchiveListings(disk: stores.disk, clock: stores.clock)
+        self.listings = ArchiveListings(disk: stores.disk, workers: stores.workers)
+        // The last worker may hang on a first store that was replaced. It checks `mayContinue` before its next change.
+        self.files = WorkerFiles("\(location.store.path)/\(paths.cluster.key)", timeout: .seconds(30))
+        self.snapshotLane = PeriodicTask(in: stores.workers)
+        self.walLane = PeriodicTask(in: stores.workers)
+        self.catchUpLane = PeriodicTask(in: stores.workers)
         self.clock = stores.clock
         var observation = CopyObservation(name: location.name)
         observation.observedSince = stores.clock.now()
@@ -143,14 +134,16 @@ final class CopyWorker: Sendable {
         self.state.withLock { state in
             var observation = state.observation
             observation.archives.isCurrent = observation.archives.isCurrent && state.changes == state.listedChanges
-            observation.failure = state.walLane.problem ?? state.catchUpLane.problem ?? state.snapshotLane.problem
+            observation.failure =
+                self.walLane.output?.problem ?? self.catchUpLane.output?.problem ?? self.snapshotLane.output?.problem
             observation.sourceDamage =
                 state.job?.snapshots.last.flatMap { state.damaged[$0.name]?.message } ?? observation.sourceDamage
             return observation
         }
     }
 
-    func update(_ job: CopyJob) {
+    /// Starts the activities that are due.
+    func run(_ job: CopyJob) async {
         let (uptime, now) = (self.clock.uptime(), self.clock.now())
         self.state.withLock { state in
             // A listing from before the mode was set lacks the earlier cluster's WAL.
@@ -161,13 +154,22 @@ final class CopyWorker: Sendable {
             state.job = job
             state.updatedAt = uptime
             state.lacksSpoolSince = job.spool == nil ? state.lacksSpoolSince ?? uptime : nil
-            // Nothing was written since, so the copy is as complete as the spool.
-            if let reached = state.observation.archive, let spooled = job.spool?.archive,
-                reached.clusterID == spooled.clusterID,
+        }
+        self.noteSpool(job.spool?.archive)
+        await self.copySnapshots()
+        await self.sendWAL()
+        await self.catchUp()
+        // A simulation has few turns, and lists what this one has sent.
+        if self.stores.workers.isInline { await self.copySnapshots() }
+    }
+
+    /// If nothing was written since the last upload, the copy is as complete as the spool.
+    func noteSpool(_ spooled: ArchiveObservation?) {
+        self.state.withLock { state in
+            guard let reached = state.observation.archive, reached.clusterID == spooled?.clusterID,
                 SpoolInput(reached) == SpoolInput(spooled)
-            {
-                state.observation.archive = spooled
-            }
+            else { return }
+            state.observation.archive = spooled
         }
     }
 
@@ -177,15 +179,26 @@ final class CopyWorker: Sendable {
             state.observation.snapshots?.snapshots.removeAll { $0.name == snapshot.name }
             state.observation.snapshots?.snapshots.append(snapshot)
             state.fallbackTimelines.insert(snapshot.labels.clusterID)
-            state.snapshotLane.input = nil
         }
+        self.snapshotLane.invalidate()
     }
 
-    func stop() { self.state.withLock { $0.isStopped = true } }
+    func stop() {
+        self.state.withLock { $0.isStopped = true }
+        self.stores.workers.cancel(using: self.files)
+    }
+
+    /// A change of the input does not end the delay after a failure.
+    private func failure(_ error: any Error, after last: LaneResult?) -> (LaneResult, NextRun) {
+        let problem = BackupStoreProblem(BackupError(wrapping: error), since: last?.problem?.since ?? self.clock.now())
+        let result = LaneResult(failures: (last?.failures ?? 0) + 1, problem: problem)
+        let delay = Backoff(base: .seconds(2), cap: .seconds(30)).longestDelay(after: result.failures)
+        return (result, .after(delay, atLeast: delay))
+    }
 
     private var mayContinue: Bool {
         let uptime = self.clock.uptime()
-        return self.state.withLock { !$0.isStopped && uptime - $0.updatedAt < Self.maxJobAge }
+        return !self.stores.workers.isClosed && self.state.withLock { !$0.isStopped && uptime - $0.updatedAt < Self.maxJobAge }
     }
 
     /// Blocks.
@@ -199,93 +212,76 @@ final class CopyWorker: Sendable {
 
     // MARK: The WAL
 
-    /// Sends until the copy has what the last turn observed. An idle cluster may not have another turn soon.
-    func keepSendingWAL() async {
-        while let pause = await self.sendWAL() {
-            guard (try? await self.clock.sleep(for: pause)) != nil else { return }
+    /// Sends new WAL from the spool, until the copy has what the last turn observed. An idle cluster may not have another turn
+    /// soon.
+    private func sendWAL() async {
+        guard self.mayContinue else { return }
+        let job = self.state.withLock { $0.request != nil || $0.observation.isOwned ? $0.job : nil }
+        guard let job, job.cluster.spec.backup?.archive != nil else {
+            self.walLane.amend { $0 = LaneResult() }
+            return self.walLane.invalidate()
+        }
+        await self.walLane.startIfDue(for: SpoolInput(job.spool?.archive), using: self.files) { last in
+            do { return try await self.send(job) } catch { return self.failure(error, after: last) }
+        } then: { result in
+            guard let pause = result.uploadInterval, !self.stores.workers.isInline else { return }
+            if (try? await self.clock.sleep(for: pause)) != nil { await self.sendWAL() }
         }
     }
 
-    /// Sends new WAL from the spool, if that is due and not running.
-    /// - Returns: The time until the next upload may start; nil unless it has reached the end of the spool.
-    @discardableResult
-    func sendWAL() async -> Duration? {
-        guard self.mayContinue else { return nil }
+    private func send(_ job: CopyJob) async throws -> (LaneResult, NextRun) {
         let uptime = self.clock.uptime()
-        let started = self.state.withLock { state -> (CopyJob, UInt64)? in
-            guard let job = state.job, job.cluster.spec.backup?.archive != nil,
-                state.request != nil || state.observation.isOwned
-            else {
-                if !state.walLane.isRunning { state.walLane = Lane() }
-                return nil
-            }
-            guard uptime >= state.nextUpload, state.walLane.begin(SpoolInput(job.spool?.archive), at: uptime) else {
-                return nil
-            }
-            return (job, state.observation.snapshots?.snapshots.last?.lastEntry ?? 0)
+        let newestEntry = self.state.withLock { $0.observation.snapshots?.snapshots.last?.lastEntry ?? 0 }
+        let outcome = try await blocking {
+            try self.writer(job).send(
+                through: job.spool?.end, encoding: job.paths.encoding, newestEntry: newestEntry, now: self.clock.now(),
+                uptime: uptime)
         }
-        guard let (job, newestEntry) = started else { return nil }
-        do {
-            let outcome = try await blocking {
-                try self.writer(job).send(
-                    through: job.spool?.end, encoding: job.paths.encoding, newestEntry: newestEntry, now: self.clock.now(),
-                    uptime: uptime)
+        let isBehind = job.spool != nil && !outcome.isReached
+        self.state.withLock { state in
+            if outcome.isReached {
+                state.observation.archive = job.spool?.archive
+                state.relistIfWindowHasMoved()
             }
-            self.state.withLock { state in
-                let isBehind = job.spool != nil && !outcome.isReached
-                if outcome.isReached {
-                    state.observation.archive = job.spool?.archive
-                    state.nextUpload = uptime + job.uploadInterval
-                    state.relistIfWindowHasMoved()
-                }
-                if outcome.hasFoundLoss || isBehind && !state.catchUpLane.isRunning && uptime >= state.nextCatchUp {
-                    state.catchUpRequests += 1
-                }
-                state.walLane.end(nil, isDone: !isBehind, self.clock)
+            if outcome.hasFoundLoss || isBehind && self.catchUpLane.state.running == nil && uptime >= state.nextCatchUp {
+                state.catchUpRequests += 1
             }
-            return outcome.isReached ? job.uploadInterval : nil
-        } catch {
-            self.state.withLock { $0.walLane.end(BackupError(wrapping: error), isDone: false, self.clock) }
-            return nil
         }
+        guard outcome.isReached else { return (LaneResult(), .after(isBehind ? Self.busyInterval : RemoteListings.lifetime)) }
+        return (LaneResult(uploadInterval: job.uploadInterval), .every(RemoteListings.lifetime, atLeast: job.uploadInterval))
     }
 
-    /// Copies the WAL that the copy lacks from the first store, if that is due and not running.
-    /// - Returns: Whether it has run to its end.
-    func catchUp() async -> Bool {
-        let uptime = self.clock.uptime()
-        let started = self.state.withLock { state -> (CopyJob, ArchiveCopier.Request)? in
-            guard let job = state.job, job.mayCopy, var request = state.request,
-                String(request.timeline, radix: 16) == job.cluster.status.currentTimeline
-            else {
-                state.catchUpLane.problem = nil
-                return nil
+    /// Copies the WAL that the copy lacks from the first store.
+    private func catchUp() async {
+        let (state, uptime) = (self.state.withLock { $0 }, self.clock.uptime())
+        guard let job = state.job, job.mayCopy, var request = state.request,
+            String(request.timeline, radix: 16) == job.cluster.status.currentTimeline
+        else { return self.catchUpLane.amend { $0.problem = nil } }
+        // A controller that has just started opens its spool within a few turns.
+        request.hasSpool = uptime - (state.lacksSpoolSince ?? uptime) < .seconds(20)
+        let input = CatchUpInput(
+            timelines: Set(request.oldestEntries.keys).union([request.timeline]),
+            openedAt: job.archive?.openedAt ?? self.catchUpLane.state.newest?.input.openedAt, requests: state.catchUpRequests,
+            hasSpool: request.hasSpool)
+        await self.catchUpLane.startIfDue(for: input, using: self.files) { [request] last in
+            do {
+                let (damage, hasChanged) = try await blocking {
+                    let copier = ArchiveCopier(from: try self.stores.files(of: self.source), to: try self.writer(job))
+                    try copier.run(request)
+                    return (copier.sourceDamage, copier.hasChanged)
+                }
+                self.state.withLock { state in
+                    state.observation.sourceDamage = damage
+                    state.nextCatchUp = self.clock.uptime() + (hasChanged ? .zero : .seconds(30))
+                }
+                return (LaneResult(), .after(Self.retryInterval))
+            } catch {
+                return self.failure(error, after: last)
             }
-            // A controller that has just started opens its spool within a few turns.
-            request.hasSpool = uptime - (state.lacksSpoolSince ?? uptime) < .seconds(20)
-            let input = CatchUpInput(
-                timelines: Set(request.oldestEntries.keys).union([request.timeline]),
-                openedAt: job.archive?.openedAt ?? state.catchUpLane.input?.openedAt, requests: state.catchUpRequests,
-                hasSpool: request.hasSpool)
-            return state.catchUpLane.begin(input, at: uptime) ? (job, request) : nil
-        }
-        guard let (job, request) = started else { return false }
-        do {
-            let (damage, hasChanged) = try await blocking {
-                let copier = ArchiveCopier(from: try self.stores.files(of: self.source), to: try self.writer(job))
-                try copier.run(request)
-                return (copier.sourceDamage, copier.hasChanged)
-            }
-            self.state.withLock { state in
-                state.observation.sourceDamage = damage
-                state.nextCatchUp = self.clock.uptime() + (hasChanged ? .zero : .seconds(30))
-                state.catchUpLane.end(nil, isDone: true, self.clock, period: Self.retryInterval)
-                state.walLane.input = nil
-            }
-            return true
-        } catch {
-            self.state.withLock { $0.catchUpLane.end(BackupError(wrapping: error), isDone: false, self.clock) }
-            return false
+        } then: { result in
+            guard result.failures == 0 else { return }
+            self.walLane.invalidate()
+            await self.sendWAL()
         }
     }
 
@@ -309,28 +305,26 @@ final class CopyWorker: Sendable {
 
     // MARK: Snapshots and retention
 
-    /// Takes the snapshot lane for ``receive(_:from:_:)``, which must follow.
-    /// - Returns: Nil if the lane is busy or failing, or the copy is not known to be the cluster's.
-    func reserveSnapshotLane() -> CopyJob? {
-        self.state.withLock { state -> CopyJob? in
-            guard let job = state.job, job.mayCopy, let listing = state.observation.snapshots, listing.conflict == nil,
-                !state.snapshotLane.isRunning, state.snapshotLane.failures == 0
-            else { return nil }
-            state.snapshotLane.isRunning = true
-            return job
-        }
+    /// False if the snapshot lane is busy or failing, or the copy is not known to be the cluster's.
+    var canReceive: Bool {
+        let lane = self.snapshotLane.state
+        guard lane.running == nil, lane.last?.output.failures == 0 else { return false }
+        return self.state.withLock { $0.job?.mayCopy == true && $0.observation.snapshots.map { $0.conflict == nil } == true }
     }
 
-    /// Stores a snapshot as it is taken, and releases the lane. After a failure, the catch-up retries and reports the cause.
-    func receive(_ snapshot: PendingSnapshot, from relay: SnapshotRelay, _ job: CopyJob) async {
-        let isStored = (try? await self.store(snapshot, from: relay, job)) ?? false
-        relay.cancel()
-        let until = self.clock.uptime() + .seconds(30)
-        self.state.withLock { state in
-            if isStored { state.received = (snapshot.name, until) }
-            state.snapshotLane.isRunning = false
-            state.snapshotLane.input = nil
+    /// Starts to store a snapshot as it is taken. After a failure, the snapshot is copied later, which reports the cause.
+    func receive(_ snapshot: PendingSnapshot, from relay: SnapshotRelay) async {
+        guard let job = self.state.withLock({ $0.job }) else { return relay.cancel() }
+        let isStarted = await self.snapshotLane.startIfDue(for: nil, using: self.files) { last in
+            let isStored = (try? await self.store(snapshot, from: relay, job)) ?? false
+            relay.cancel()
+            let until = self.clock.uptime() + .seconds(30)
+            if isStored { self.state.withLock { $0.received = (snapshot.name, until) } }
+            return (last ?? LaneResult(), .after(.zero))
+        } then: { _ in
+            await self.copySnapshots()
         }
+        if !isStarted { relay.cancel() }
     }
 
     private func store(_ snapshot: PendingSnapshot, from relay: SnapshotRelay, _ job: CopyJob) async throws -> Bool {
@@ -345,33 +339,41 @@ final class CopyWorker: Sendable {
         return true
     }
 
-    /// Lists the copy, copies snapshots and applies retention, if that is due and not running.
-    func copySnapshots() async {
+    /// Lists the copy, copies snapshots and applies retention.
+    private func copySnapshots() async {
+        // Read in this order, because a snapshot is recorded as received before its lane is free.
+        guard self.snapshotLane.state.running == nil, let input = self.nextSnapshotInput() else { return }
+        await self.snapshotLane.startIfDue(for: input, using: self.files) { last in
+            do {
+                while self.mayContinue, let job = self.state.withLock({ $0.job }), try await self.step(job) {}
+            } catch {
+                return self.failure(error, after: last)
+            }
+            let copy = self.state.withLock { $0.observation }
+            // A missing volume may be mounted again at any time.
+            let interval = copy.snapshots?.conflict == .missing ? .seconds(10) : RemoteListings.lifetime
+            return (LaneResult(), .after(copy.archives.isCurrent ? interval : Self.busyInterval))
+        }
+    }
+
+    /// Nil while the lane waits for a turn to see the snapshot that was received.
+    private func nextSnapshotInput() -> SnapshotInput? {
         let uptime = self.clock.uptime()
-        let isStarted = self.state.withLock { state in
-            guard let job = state.job else { return false }
+        return self.state.withLock { state in
+            guard let job = state.job else { return nil }
             if let (name, until) = state.received, uptime < until, job.mayCopy,
                 !job.snapshots.contains(where: { $0.name == name })
             {
-                return false
+                return nil
             }
             state.received = nil
-            let input = SnapshotInput(
+            return SnapshotInput(
                 snapshots: job.snapshots.map(\.name), owner: job.owner,
                 restoreSnapshots: job.cluster.status.backup.restoreSnapshots,
                 permissions: [job.mayCopy, job.mayRemove, job.archive == nil, job.cluster.comparesCopies],
                 changes: state.changes + state.relistings,
                 damagedSegments: job.damagedSegments, runStart: state.observation.archive?.runStart)
-            return state.snapshotLane.begin(input, at: uptime)
         }
-        guard isStarted else { return }
-        var failure: BackupError?
-        do {
-            while self.mayContinue, let job = self.state.withLock({ $0.job }), try await self.step(job) {}
-        } catch {
-            failure = BackupError(wrapping: error)
-        }
-        self.state.withLock { $0.snapshotLane.end(failure, isDone: $0.observation.archives.isCurrent, self.clock) }
     }
 
     /// Lists the copy, and makes one change.
@@ -388,11 +390,11 @@ final class CopyWorker: Sendable {
         let missing = job.missing(from: listing).filter { damaged[$0.name] == nil }
         self.state.withLock { $0.request = job.walRequest(listing, missing: missing) }
         let copy = try await self.publish(listing, job)
-        guard job.mayCopy, listing.conflict == nil else { return false }
+        guard self.mayContinue, job.mayCopy, listing.conflict == nil else { return false }
         let broken = job.snapshots.filter { listing.damaged["\($0.name).manifest.json"] != nil && damaged[$0.name] == nil }
         do {
             for snapshot in missing.prefix(1) + broken where try await self.copy(snapshot, job) { return true }
-            if !listing.snapshots.isEmpty { try await self.copyRecords(job) }
+            if self.mayContinue, !listing.snapshots.isEmpty { try await self.copyRecords(job) }
         } catch {
             // A copy that is full accepts nothing before retention has made room.
             if (try? await self.applyRetention(listing, copy, missing: missing, job)) == true { return true }
@@ -407,13 +409,16 @@ final class CopyWorker: Sendable {
     ) async throws -> Bool {
         if let failure = copy.archives.failure { throw BackupError(.unavailable, failure) }
         // Copying may have taken minutes, in which the policy, the pins or the restores have changed.
-        guard !self.stores.archives.holds.isHeld(self.location.store.path), let job = self.state.withLock({ $0.job }),
+        guard self.mayContinue, !self.stores.archives.holds.isHeld(self.location.store.path),
+            let job = self.state.withLock({ $0.job }),
             job.owner.retentionPolicy == listedJob.owner.retentionPolicy, job.damagedSegments == listedJob.damagedSegments
         else { return false }
         let expired = job.expired(in: copy)
         var rest = listing
         if !expired.isEmpty {
-            try await self.stores.store(self.location.store).claimed(by: job.owner).remove(expired)
+            let store = try await self.stores.store(self.location.store).claimed(by: job.owner)
+            guard self.mayContinue else { return false }
+            try await store.remove(expired)
             rest.snapshots.removeAll(where: Set(expired).contains)
             self.state.withLock { $0.observation.snapshots = rest }
         }
@@ -450,7 +455,7 @@ final class CopyWorker: Sendable {
             archives = await self.listings.listing(
                 of: try job.paths.reading(copy: self.location.name), listing.archiveBases(for: job.cluster), archive: key,
                 damaged: job.damagedSegments,
-                waits: true)
+                waitingAtMost: nil)
         }
         self.state.withLock { state in
             state.observation.snapshots = listing

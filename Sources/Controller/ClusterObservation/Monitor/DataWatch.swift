@@ -1,14 +1,14 @@
 internal import Backups
 internal import ClusterState
+internal import ControllerRuntime
 internal import Domain
 internal import EtcdAPI
 internal import EtcdWire
-package import Platform
-package import Runtimes
-internal import Synchronization
+internal import Platform
+internal import Runtimes
 
-/// Compares members' data beside the turns of their clusters: a member reads its whole database for that.
-package final class DataWatch: Sendable {
+/// Compares members' data beside the turns of their cluster: a member reads its whole database for that.
+struct DataWatch: Sendable {
     /// The least time between two comparisons.
     private static let interval: Duration = .seconds(60)
     /// How many times longer than a comparison took members are left alone: it costs them less than a hundredth of their time.
@@ -38,67 +38,36 @@ package final class DataWatch: Sendable {
         var replicaTimeline: String?
     }
 
-    private struct Seen {
-        var isOut = true
-        /// The uptime from which on the next one may begin.
-        var next: Duration = .zero
-        var number = 0
-        var last: DataComparison?
-    }
-
     private let clock: any WallClock
-    /// By the cluster.
-    private let seen = Mutex<[String: Seen]>([:])
+    private let task: PeriodicTask<NoInput, DataComparison>
 
-    package init(_ clock: any WallClock) { self.clock = clock }
+    init(_ workers: WorkerGroup) {
+        self.clock = workers.clock
+        self.task = PeriodicTask(in: workers)
+    }
 
-    /// The last comparison; nil where there was none. Begins another one when it is time.
-    func look(
-        at cluster: RuntimeConfiguration, _ observed: ObservedCluster, _ questions: Questions, observedAt: Timestamp? = nil
-    ) -> DataComparison? {
-        guard let membership = observed.membership else { return self.seen.withLock { $0[Self.key(cluster)]?.last } }
-        let (key, uptime) = (Self.key(cluster), self.clock.uptime())
-        let (number, last) = self.seen.withLock { all -> (Int?, DataComparison?) in
-            var seen = all[key] ?? Seen(isOut: false)
-            guard !seen.isOut, uptime >= seen.next else { return (nil, seen.last) }
-            (seen.isOut, seen.number) = (true, seen.number + 1)
-            all[key] = seen
-            return (seen.number, seen.last)
-        }
-        guard let number else { return last }
-        let plan = Self.plan(observed, membership)
-        guard case .success(let (voters, revision)) = plan else {
-            if case .failure(let obstacle) = plan {
-                self.end(DataComparison(number: number, revision: 0, hashes: [:], failure: obstacle.message), key, uptime)
+    /// Nil until the first comparison has ended.
+    var lastComparison: DataComparison? { self.task.output }
+
+    /// Starts a comparison if one is due.
+    /// - Parameter observedAt: When the observation began.
+    func run(_ observed: ObservedCluster, _ questions: Questions, observedAt: Timestamp?) async {
+        guard let membership = observed.membership else { return }
+        await self.task.startIfDue(for: NoInput()) { last in
+            let (number, start) = ((last?.number ?? 0) + 1, self.clock.uptime())
+            var comparison: DataComparison
+            switch Self.plan(observed, membership) {
+            case .failure(let obstacle):
+                comparison = DataComparison(number: number, revision: 0, hashes: [:], failure: obstacle.message)
+            case .success(let (voters, revision)):
+                comparison = await Self.compare(voters, number, revision, questions)
+                comparison.observedAt = observedAt
             }
-            return self.seen.withLock { $0[key]?.last }
-        }
-        Task {
-            var comparison = await Self.compare(voters, number, revision, questions)
-            comparison.observedAt = observedAt
-            self.end(comparison, key, uptime)
-        }
-        return last
-    }
-
-    package func forget(_ cluster: RuntimeConfiguration) {
-        self.seen.withLock { $0[Self.key(cluster)] = nil }
-    }
-
-    private static func key(_ cluster: RuntimeConfiguration) -> String { "\(cluster.key)/\(cluster.uid)" }
-
-    private func end(_ comparison: DataComparison, _ cluster: String, _ begin: Duration) {
-        let now = self.clock.uptime()
-        let took = now - begin
-        let pause =
-            comparison.verdict == .same
-            ? max(Self.interval, took * Self.rest) : max(Self.retryInterval, took * Self.retryRest)
-        self.seen.withLock { all in
-            guard var seen = all[cluster], seen.number == comparison.number else { return }
-            seen.isOut = false
-            seen.next = now + pause
-            seen.last = comparison
-            all[cluster] = seen
+            let duration = self.clock.uptime() - start
+            let pause =
+                comparison.verdict == .same
+                ? max(Self.interval, duration * Self.rest) : max(Self.retryInterval, duration * Self.retryRest)
+            return (comparison, .after(pause))
         }
     }
 

@@ -1,48 +1,64 @@
 package import ClusterState
+package import ControllerRuntime
 package import MemberAccess
 package import Platform
 package import Resources
-internal import Runtimes
 
 /// The checks of members that run between turns: metrics, data comparisons and database sizes.
 package struct MemberMonitor: Sendable {
     private let members: MemberClient
     private let clock: any WallClock
-    package let metrics: MetricsPoller
-    /// Nil where members' data is not compared.
-    package var dataWatch: DataWatch?
-    package var migrationWatch: MigrationWatch?
-    package var sizeRefresher: SizeRefresher?
+    private let metrics: MetricsPoller
+    /// Each is nil if its check is not made.
+    private let dataWatch: DataWatch?
+    private let migrationWatch: MigrationWatch?
+    private let sizeRefresher: SizeRefresher?
 
-    package init(members: MemberClient, metrics: (any MetricsReader)?, clock: any WallClock) {
+    package init(
+        members: MemberClient, metrics: (any MetricsReader)?, workers: WorkerGroup, comparesData: Bool, refreshesSizes: Bool
+    ) {
         self.members = members
-        self.metrics = MetricsPoller(metrics, clock)
-        self.clock = clock
+        self.clock = workers.clock
+        self.metrics = MetricsPoller(metrics, workers)
+        self.dataWatch = comparesData ? DataWatch(workers) : nil
+        self.migrationWatch = comparesData ? MigrationWatch(workers) : nil
+        self.sizeRefresher = refreshesSizes ? SizeRefresher(workers) : nil
     }
 
-    /// Adds the results of the last comparisons, and begins the comparisons and size refreshes that are due.
-    package func check(
-        _ cluster: EtcdCluster, _ paths: ClusterPaths, _ observed: inout ObservedCluster, observedAt: Timestamp
-    ) async {
-        let members = self.members.scoped(to: cluster)
-        await self.sizeRefresher?.refresh(cluster, observed) { members.connect([$0], timeout: SizeRefresher.timeout) }
-        // Each comparison makes the members read their whole database, so it is left to the writer.
-        guard !cluster.status.isStandby else { return }
-        var questions = DataWatch.Questions { members.connect([$0], timeout: DataWatch.timeout) }
-        questions.replicaTimeline = cluster.replicaSpec == nil ? nil : paths.timelineID
-        observed.comparison = self.dataWatch?.look(at: paths.cluster, observed, questions, observedAt: observedAt)
-        guard observed.external == nil else { return }
-        observed.migration = self.migrationWatch?.result(for: paths.cluster.uid, observed, questions)
-    }
-
-    /// The members' latest metrics, by name. Starts the scrapes that are due, and waits for none.
-    package func latestMetrics(of members: [ObservedMember], in cluster: EtcdCluster) -> [String: MemberMetrics] {
-        let (place, credentials) = (ClusterPaths(cluster).cluster, self.members.credentials.scoped(to: cluster))
-        guard let external = cluster.spec.external else { return self.metrics.look(at: members, of: place) { credentials[$0] } }
-        let targets = members + Set(external.metricsURLs).sorted().map(ObservedMember.init(metricsURL:))
+    /// Starts the scrapes, comparisons and size refreshes that are due.
+    /// - Parameter observedAt: When the observation began.
+    package func run(_ work: BackgroundWork, for cluster: EtcdCluster, _ observed: ObservedCluster, observedAt: Timestamp) async
+    {
+        let (client, members) = (self.members, observed.members)
         // An external cluster has one client certificate for all of its URLs.
-        let shared = members.first.flatMap { credentials[$0.endpoint] }
-        let samples = self.metrics.look(at: members.isEmpty ? [] : targets, of: place) { _ in shared }
+        let shared = cluster.spec.external == nil ? nil : members.first?.endpoint
+        await self.metrics.scrape(Self.targets(members, of: cluster)) { client.credentials[shared ?? $0] }
+        await self.sizeRefresher?.refresh(members.filter { work.refreshedSizes.contains($0.name) }) {
+            client.connect([$0], timeout: SizeRefresher.timeout)
+        }
+        guard work.comparesData else { return }
+        var questions = DataWatch.Questions { client.connect([$0], timeout: DataWatch.timeout) }
+        questions.replicaTimeline = cluster.replicaSpec == nil ? nil : cluster.status.currentTimeline
+        await self.dataWatch?.run(observed, questions, observedAt: observedAt)
+        if observed.external == nil { await self.migrationWatch?.run(observed, questions) }
+    }
+
+    /// Adds the last results.
+    package func addResults(of cluster: EtcdCluster, to observed: inout ObservedCluster) {
+        observed.metrics = self.latestMetrics(of: observed.members, in: cluster)
+        guard !cluster.status.isPassive else { return }
+        observed.comparison = self.dataWatch?.lastComparison
+        if observed.external == nil { observed.migration = self.migrationWatch?.result(for: observed) }
+    }
+
+    private static func targets(_ members: [ObservedMember], of cluster: EtcdCluster) -> [ObservedMember] {
+        guard let external = cluster.spec.external, !members.isEmpty else { return members }
+        return members + Set(external.metricsURLs).sorted().map(ObservedMember.init(metricsURL:))
+    }
+
+    private func latestMetrics(of members: [ObservedMember], in cluster: EtcdCluster) -> [String: MemberMetrics] {
+        let samples = self.metrics.latest(of: Self.targets(members, of: cluster))
+        guard let external = cluster.spec.external else { return samples }
         var result: [String: MemberMetrics] = [:]
         for member in members {
             let scraped = member.metrics(among: samples)

@@ -1,7 +1,8 @@
 internal import ClusterState
+internal import ControllerRuntime
 public import EtcdAPI
 internal import Platform
-package import Runtimes
+internal import Runtimes
 internal import Synchronization
 
 /// Reads `/metrics` of members.
@@ -10,109 +11,79 @@ public protocol MetricsReader: Sendable {
     func metrics(at endpoint: String, as credentials: ClientCredentials?) async -> [UInt8]?
 }
 
-/// Scrapes members' metrics in the background. Neither the reconciler nor another member waits for a slow one.
+/// Scrapes the metrics of a cluster's members in the background. Neither the reconciler nor another member waits for a slow one.
 package final class MetricsPoller: Sendable {
     /// How long an answer counts.
     package static let interval: Duration = .seconds(15)
     /// How long a member may take to answer.
     static let timeout: Duration = .seconds(5)
 
-    private struct Seen {
-        /// The uptime then.
-        var askedAt: Duration
-        var isOut = true
-        var metrics: MemberMetrics?
-        /// When the uptime began, by the clock that the figures have their time of.
+    private struct Sample {
+        var metrics: MemberMetrics
+        /// The wall time at uptime zero. It changes when the clock is set.
         var origin: Timestamp
-
-        /// With their time by the clock as it is now: it may have been set since.
-        func metrics(since origin: Timestamp) -> MemberMetrics? {
-            guard var metrics = self.metrics else { return nil }
-            metrics.time = metrics.time + (origin - self.origin)
-            return metrics
-        }
     }
 
-    let reader: (any MetricsReader)?
-    private let clock: any WallClock
-    /// By the cluster, and the member's name.
-    private let seen = Mutex<[String: [String: Seen]]>([:])
+    private let reader: (any MetricsReader)?
+    private let workers: WorkerGroup
+    /// By the member's name.
+    private let tasks = Mutex<[String: PeriodicTask<NoInput, Sample?>]>([:])
 
-    /// - Parameter reader: Nil where nobody is to be asked. Then only what machines tell of disks is known.
-    init(_ reader: (any MetricsReader)?, _ clock: any WallClock) {
+    /// - Parameter reader: Nil to scrape nothing. Then only the disk space that hosts report is known.
+    init(_ reader: (any MetricsReader)?, _ workers: WorkerGroup) {
         self.reader = reader
-        self.clock = clock
+        self.workers = workers
     }
 
-    /// The last figures of members, by name. Has those asked whose figures are old.
-    /// - Parameter credentials: What to show at a client URL.
-    func look(
-        at members: [ObservedMember], of place: RuntimeConfiguration, _ credentials: (_ endpoint: String) -> ClientCredentials?
-    ) -> [String: MemberMetrics] {
-        let (cluster, now, uptime) = (Self.key(place), self.clock.now(), self.clock.uptime())
-        let names = Set(members.map(\.name))
-        let due = self.seen.withLock { all in
-            var seen = (all[cluster] ?? [:]).filter { names.contains($0.key) }
-            let due = members.filter { member in
-                // What is told of a machine that does not answer is from before.
-                guard member.process?.isUnreachable != true else { return false }
-                let last = seen[member.name]
-                return last.map { !$0.isOut && uptime - $0.askedAt >= Self.interval } ?? true
-            }
-            for member in due {
-                let before = seen[member.name]?.metrics(since: now - uptime)
-                seen[member.name] = Seen(askedAt: uptime, metrics: before, origin: now - uptime)
-            }
-            all[cluster] = seen.isEmpty ? nil : seen
-            return due
+    /// The last metrics of these members, by name, with their times by the clock as it is now.
+    func latest(of members: [ObservedMember]) -> [String: MemberMetrics] {
+        let (origin, names) = (self.workers.clock.now() - self.workers.clock.uptime(), Set(members.map(\.name)))
+        return self.tasks.withLock { $0 }.filter { names.contains($0.key) }.compactMapValues { task in
+            guard var sample = task.output ?? nil else { return nil }
+            sample.metrics.time = sample.metrics.time + (origin - sample.origin)
+            return sample.metrics
         }
-        for member in due {
-            let url = member.endpoint
-            guard let reader = self.reader, !member.isStopped else {
-                self.receive(nil, of: member, in: cluster, at: now, uptime)
-                continue
-            }
-            let shown = credentials(url)
-            Task {
-                let text = await self.ask { await reader.metrics(at: url, as: shown) }
-                self.receive(text, of: member, in: cluster, at: now, uptime)
-            }
-        }
-        return self.seen.withLock { all in (all[cluster] ?? [:]).compactMapValues { $0.metrics(since: now - uptime) } }
     }
 
-    package func forget(_ cluster: RuntimeConfiguration) {
-        self.seen.withLock { $0[Self.key(cluster)] = nil }
+    /// Starts the scrapes that are due, and drops the metrics of other members.
+    func scrape(_ members: [ObservedMember], _ credentials: (_ endpoint: String) -> ClientCredentials?) async {
+        let tasks = self.tasks.withLock { tasks in
+            tasks = Dictionary(members.map { ($0.name, tasks[$0.name] ?? PeriodicTask(in: self.workers)) }) { $1 }
+            return tasks
+        }
+        let (now, uptime) = (self.workers.clock.now(), self.workers.clock.uptime())
+        // What is known of an unreachable host is from before.
+        for member in members where member.process?.isUnreachable != true {
+            let credentials = credentials(member.endpoint)
+            await tasks[member.name]?.startIfDue(for: NoInput()) { last in
+                let metrics = await self.metrics(of: member, as: credentials, at: now)
+                return (metrics.map { Sample(metrics: $0, origin: now - uptime) } ?? last ?? nil, .every(Self.interval))
+            }
+        }
     }
 
-    private static func key(_ cluster: RuntimeConfiguration) -> String { "\(cluster.key)/\(cluster.uid)" }
-
-    private func ask(_ read: @escaping @Sendable () async -> [UInt8]?) async -> [UInt8]? {
-        let (clock, response) = (self.clock, Task { await read() })
-        let alarm = Task {
-            try? await clock.sleep(for: Self.timeout)
-            response.cancel()
-        }
-        defer { alarm.cancel() }
-        return await response.value
+    private func metrics(
+        of member: ObservedMember, as credentials: ClientCredentials?, at time: Timestamp
+    ) async -> MemberMetrics? {
+        let scraped = await self.read(member, as: credentials).map { MemberMetrics(metrics: $0, at: time) }
+        guard let space = member.process?.space else { return scraped }
+        var metrics = scraped ?? MemberMetrics(time: time)
+        metrics.logBytes = Double(space.logBytes)
+        metrics.diskFreeBytes = Double(space.freeBytes)
+        metrics.diskBytes = Double(space.totalBytes)
+        return metrics
     }
 
-    private func receive(
-        _ text: [UInt8]?, of member: ObservedMember, in cluster: String, at time: Timestamp, _ uptime: Duration
-    ) {
-        var metrics = text.map { MemberMetrics(metrics: $0, at: time) }
-        if let space = member.process?.space {
-            var all = metrics ?? MemberMetrics(time: time)
-            (all.logBytes, all.diskFreeBytes, all.diskBytes) = (
-                Double(space.logBytes), Double(space.freeBytes), Double(space.totalBytes)
-            )
-            metrics = all
-        }
-        self.seen.withLock { all in
-            // The member may be gone, or another cluster have its name.
-            guard let seen = all[cluster]?[member.name], seen.isOut, seen.askedAt == uptime else { return }
-            all[cluster]?[member.name]?.isOut = false
-            if let metrics { all[cluster]?[member.name]?.metrics = metrics }
+    private func read(_ member: ObservedMember, as credentials: ClientCredentials?) async -> [UInt8]? {
+        guard let reader, !member.isStopped else { return nil }
+        return await withTaskGroup(of: [UInt8]?.self) { group in
+            group.addTask { await reader.metrics(at: member.endpoint, as: credentials) }
+            group.addTask {
+                try? await self.workers.clock.sleep(for: Self.timeout)
+                return nil
+            }
+            defer { group.cancelAll() }
+            return await group.next() ?? nil
         }
     }
 }

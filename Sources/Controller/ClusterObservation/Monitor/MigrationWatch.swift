@@ -1,63 +1,45 @@
 internal import ClusterState
+internal import ControllerRuntime
 internal import Domain
 internal import EtcdWire
-package import Platform
+internal import Platform
 internal import Runtimes
-internal import Synchronization
 
 /// Compares the data of voters while they run different engines or releases, or while some belong to an adopted cluster.
 ///
 /// ``DataWatch`` replaces a member that differs from a majority, and therefore compares only members that are alike. This
 /// comparison replaces nobody: it holds up the change, so that the members with the original data stay.
-package final class MigrationWatch: Sendable {
+struct MigrationWatch: Sendable {
     /// The voters that a result is about, each with what it runs. A restart with another engine makes the result void.
     private typealias Composition = [UInt64: String]
 
-    private struct Entry {
-        var composition: Composition
-        var result = MigrationResult.pending
-        /// The uptime from which the next comparison may begin; nil while one is running.
-        var next: Duration?
-    }
-
     private let clock: any WallClock
-    /// By the cluster's uid.
-    private let entries = Mutex<[String: Entry]>([:])
+    private let task: PeriodicTask<Composition, MigrationResult>
 
-    package init(_ clock: any WallClock) { self.clock = clock }
-
-    /// The result for the voters as they are now; nil if they are alike. Begins a comparison if one is due.
-    func result(for uid: String, _ observed: ObservedCluster, _ questions: DataWatch.Questions) -> MigrationResult? {
-        let (voters, composition) = Self.voters(of: observed)
-        guard Set(composition.values).count > 1 else {
-            self.forget(uid)
-            return nil
-        }
-        let begin = self.clock.uptime()
-        let (result, isDue) = self.entries.withLock { entries in
-            var entry =
-                entries[uid].flatMap { $0.composition == composition ? $0 : nil }
-                ?? Entry(composition: composition, next: begin)
-            let isDue = entry.next.map { $0 <= begin } ?? false
-            if isDue { entry.next = nil }
-            entries[uid] = entry
-            return (entry.result, isDue)
-        }
-        guard isDue else { return result }
-        Task {
-            let result = await Self.compare(voters, questions)
-            let now = self.clock.uptime()
-            // Every member reads its whole database for it.
-            let pause = result == .same ? max(.seconds(60), (now - begin) * 200) : max(.seconds(1), (now - begin) * 10)
-            self.entries.withLock { entries in
-                guard entries[uid]?.composition == composition else { return }
-                entries[uid] = Entry(composition: composition, result: result, next: now + pause)
-            }
-        }
-        return result
+    init(_ workers: WorkerGroup) {
+        self.clock = workers.clock
+        self.task = PeriodicTask(in: workers)
     }
 
-    package func forget(_ uid: String) { self.entries.withLock { $0[uid] = nil } }
+    /// The result for the voters as they are now; nil if they are alike.
+    func result(for observed: ObservedCluster) -> MigrationResult? {
+        let (_, composition) = Self.voters(of: observed)
+        return Set(composition.values).count > 1 ? self.task.output(for: composition) ?? .pending : nil
+    }
+
+    /// Starts a comparison if one is due.
+    func run(_ observed: ObservedCluster, _ questions: DataWatch.Questions) async {
+        let (voters, composition) = Self.voters(of: observed)
+        self.task.reset(unlessFor: composition)
+        guard Set(composition.values).count > 1 else { return }
+        await self.task.startIfDue(for: composition) { _ in
+            let start = self.clock.uptime()
+            let result = await Self.compare(voters, questions)
+            // Every member reads its whole database for it.
+            let duration = self.clock.uptime() - start
+            return (result, .after(result == .same ? max(.seconds(60), duration * 200) : max(.seconds(1), duration * 10)))
+        }
+    }
 
     /// The voters that respond. The rules wait for the others by themselves.
     private static func voters(of observed: ObservedCluster) -> ([DataWatch.Voter], Composition) {

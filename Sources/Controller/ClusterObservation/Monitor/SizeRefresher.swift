@@ -1,9 +1,7 @@
-internal import BackupAccess
 internal import ClusterState
+internal import ControllerRuntime
 internal import EtcdAPI
 internal import EtcdWire
-package import Platform
-internal import Resources
 internal import Runtimes
 
 /// Brings the `dbSizeInUse` of idle etcd members up to date, where a defragmentation depends on it.
@@ -13,7 +11,7 @@ internal import Runtimes
 ///
 /// A physical compaction at revision -1 discards nothing: etcd always refuses it as already compacted. But the member first
 /// waits for running compactions, and commits (etcd, `EtcdServer.Compact` and `store.updateCompactRev`).
-package struct SizeRefresher: Sendable {
+struct SizeRefresher: Sendable {
     private struct State {
         var revision: Int64
         /// The number of applied entries that made no revision, after the last refresh. Every compaction is such an entry.
@@ -27,47 +25,27 @@ package struct SizeRefresher: Sendable {
     /// A member responds only once its compaction has ended.
     static let timeout = Duration.seconds(120)
 
-    private let tasks: PeriodicTasks<State>
+    private let task: PeriodicTask<NoInput, State>
 
-    package init(_ clock: any WallClock) { self.tasks = PeriodicTasks(clock) }
-
-    package func forget(_ uid: String) { self.tasks.forget(uid) }
+    init(_ workers: WorkerGroup) { self.task = PeriodicTask(in: workers) }
 
     /// Starts a refresh if one is due. A later observation has the new sizes.
-    func refresh(
-        _ cluster: EtcdCluster, _ observed: ObservedCluster, connect: @escaping @Sendable (String) -> any EtcdConnection
-    ) async {
-        let members = Self.members(of: cluster, observed)
+    func refresh(_ members: [ObservedMember], connect: @escaping @Sendable (String) -> any EtcdConnection) async {
         guard let newest = members.compactMap(\.status).max(by: { $0.raftAppliedIndex < $1.raftAppliedIndex }) else { return }
         let revision = newest.header.revision
         let otherEntries = newest.raftAppliedIndex &- UInt64(truncatingIfNeeded: revision)
-        _ = await self.tasks.result(for: cluster.metadata.uid, input: []) { last in
+        await self.task.startIfDue(for: NoInput(), waitingAtMost: self.task.turnTimeout) { last in
             var state = State(revision: revision, otherEntries: last?.otherEntries)
-            guard last?.revision == revision, state.otherEntries != otherEntries else { return (state, Self.interval) }
+            guard last?.revision == revision, state.otherEntries != otherEntries else { return (state, .every(Self.interval)) }
             var added: UInt64 = 0
             for member in members {
                 guard let entries = try? await Self.commit(member, connect(member.endpoint)) else {
-                    return (state, .seconds(60))
+                    return (state, .every(.seconds(60)))
                 }
                 added += entries
             }
             state.otherEntries = otherEntries &+ added
-            return (state, Self.interval)
-        }
-    }
-
-    /// The etcd voters that the controller would defragment if they had enough free pages.
-    static func members(of cluster: EtcdCluster, _ observed: ObservedCluster) -> [ObservedMember] {
-        let needsSpace =
-            cluster.status.maintenance.isQuotaRaised
-            || cluster.status.hasAlarm(.noSpace) && cluster.spec.external?.clearNoSpace != false
-        guard !cluster.spec.paused, !cluster.status.isStandby, let clusterID = observed.membership?.clusterID,
-            String(clusterID, radix: 16) == cluster.status.clusterID,
-            let minSize = needsSpace ? 0 : cluster.spec.maintenance.defragmentation?.minReclaim
-        else { return [] }
-        return observed.members.filter { member in
-            guard let status = member.status, member.process?.engine != .native else { return false }
-            return status.header.clusterID == clusterID && status.leader != 0 && !status.isLearner && status.dbSize >= minSize
+            return (state, .every(Self.interval))
         }
     }
 

@@ -16,7 +16,7 @@ package enum RetentionPause: Sendable, Hashable {
 
     /// - Parameter status: The cluster's status, which may be newer than the one in `cluster`.
     package init?(_ cluster: EtcdCluster, _ status: EtcdClusterStatus, _ observed: ObservedCluster) {
-        if observed.snapshots == nil || observed.snapshots?.conflict != nil || observed.storeTrouble != nil || status.isStandby
+        if observed.snapshots == nil || observed.snapshots?.conflict != nil || observed.storeTrouble != nil || status.isPassive
         {
             self = .storeUnavailable
         } else if cluster.spec.paused {

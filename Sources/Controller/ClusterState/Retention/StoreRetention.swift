@@ -21,7 +21,7 @@ package struct StoreRetention: Sendable {
     ///   - copy: The name of the copy that was listed; nil for the first store.
     package init?(_ cluster: EtcdCluster, _ status: EtcdClusterStatus, _ listing: SnapshotListing?, copy: String? = nil) {
         guard let backup = cluster.spec.backup, let listing else { return nil }
-        if status.isStandby, case .readable(let writers)? = listing.storedRetention {
+        if status.isPassive, case .readable(let writers)? = listing.storedRetention {
             self.record = writers
         } else {
             self.record = listing.retentionRecord(under: RetentionPolicy(backup, status, copy: copy))

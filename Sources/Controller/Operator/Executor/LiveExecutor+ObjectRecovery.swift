@@ -1,10 +1,14 @@
+internal import BackupAccess
 internal import Backups
+internal import ClusterObservation
 internal import ClusterState
 internal import EtcdAPI
+internal import MemberAccess
 package import ObjectRecovery
 internal import Platform
 internal import Recovery
 public import Resources
+internal import StateStore
 internal import WALArchive
 
 /// Reads and recovers the Kubernetes objects of running clusters.
@@ -24,24 +28,37 @@ extension LiveExecutor: KeyUndeleter, ObjectService {
 }
 
 private struct ExecutorCluster: RunningCluster {
-    let executor: LiveExecutor
+    let supervisor: ClusterSupervisor
     let resource: EtcdCluster
+    let prefixPreviews: PrefixPreviews
 
-    private var paths: ClusterPaths { ClusterPaths(self.resource) }
-    var clock: any WallClock { self.executor.stores.clock }
-    var disk: any Disk { self.executor.stores.disk }
-    var backupDisk: any Disk { self.executor.stores.backupDisk(for: self.paths) }
-    var archives: LogArchives { self.executor.stores.archives }
-    var key: String { self.resource.storeKey }
-    var prefixPreviews: PrefixPreviews { self.executor.prefixPreviews }
-
-    func observe() async -> ObservedCluster { await self.executor.observe(self.resource) }
-    func connect(_ endpoints: [String]) -> any EtcdConnection {
-        self.executor.members.scoped(to: self.resource).connect(endpoints)
+    init(executor: LiveExecutor, resource: EtcdCluster) {
+        self.supervisor = executor.supervisors.find(resource) ?? executor.supervisors.makeTemporary(for: resource)
+        self.resource = resource
+        self.prefixPreviews = executor.prefixPreviews
     }
 
+    private var paths: ClusterPaths { ClusterPaths(self.resource) }
+    var clock: any WallClock { self.supervisor.stores.clock }
+    var disk: any Disk { self.supervisor.stores.disk }
+    var backupDisk: any Disk { self.supervisor.stores.backupDisk(for: self.paths) }
+    var archives: LogArchives { self.supervisor.stores.archives }
+    var key: String { self.resource.storeKey }
+
+    func observeMembers() async -> ObservedCluster {
+        var observed = await self.supervisor.observer.observeMembers(of: self.resource, self.paths)
+        self.supervisor.monitor.addResults(of: self.resource, to: &observed)
+        return observed
+    }
+
+    func confirmCommit() async {
+        if let commit = await self.observeMembers().memberWAL?.commit { self.supervisor.confirm(commit) }
+    }
+
+    func connect(_ endpoints: [String]) -> any EtcdConnection { self.supervisor.members.connect(endpoints) }
+
     func snapshots() async throws -> (own: [SnapshotManifest], others: [SnapshotManifest]) {
-        let listing = try await self.executor.stores.store(self.paths.backups).list(of: self.paths.snapshotOwner)
+        let listing = try await self.supervisor.stores.store(self.paths.backups).list(of: self.paths.snapshotOwner)
         return (listing.snapshots, listing.others)
     }
 
@@ -50,6 +67,6 @@ private struct ExecutorCluster: RunningCluster {
     }
 
     func holdingBackups(and source: String?, _ work: () async -> Void) async {
-        await self.executor.stores.holdingBackups(of: self.paths, and: source, work)
+        await self.supervisor.stores.holdingBackups(of: self.paths, and: source, work)
     }
 }

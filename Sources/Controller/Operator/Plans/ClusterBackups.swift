@@ -31,7 +31,7 @@ extension ClusterPlans {
         let source = places.backupSource(snapshots, current: cluster.status.currentTimeline)
         // Segments that do not match their manifests are read, which a listing does without identities.
         let disk = DecodingDisk(disk, keyring: Keyring(remedy: "it is not read"), scratch: places.cluster.dataDirectory)
-        let listings = lister?.archiveListings
+        let listings = lister?.archiveListings(cluster)
         let times = listings?.times ?? SegmentTimesCache()
         let found = try await blocking {
             let reader = CatalogReader(source, disk: disk, comparesManifests: true)
@@ -44,7 +44,7 @@ extension ClusterPlans {
         // An archive that cannot be listed now has not lost its files.
         var earlier: [SegmentSummary] = []
         if !found.failures.isEmpty, !found.segments.contains(where: { $0.directory.hasPrefix(places.archives) }) {
-            earlier = listings?.lastListing(of: places, damaged: damaged).segments ?? []
+            earlier = listings?.lastListing(damaged: damaged).segments ?? []
         }
         input.observed.archives.segments += earlier
         var report = BackupAccount.report(input)

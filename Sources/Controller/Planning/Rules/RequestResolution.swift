@@ -56,7 +56,7 @@ extension DecisionBuilder {
                 else: "\(shown) is not the file name of status.backup.lastSnapshot")
         case RollbackAcceptance.annotation:
             if value == self.cluster.status.rollbackID || value == self.status.rollbackID { return .accepted }
-            guard let snapshots = self.snapshotsInAllStores, !self.status.isStandby else { return .unknown }
+            guard let snapshots = self.snapshotsInAllStores, !self.status.isPassive else { return .unknown }
             return .accepted(
                 if: snapshots.contains { $0.labels.rollbackID == value || $0.labels.acceptedRollbackID == value },
                 else: "no rollback has the ID \(shown); see status.rollbackID")
@@ -69,7 +69,7 @@ extension DecisionBuilder {
             }
             return .accepted(
                 if: namesAny, else: "it names no backup of this object; \(self.cluster.howTo(.readBackups, "see "))")
-        case PinRequest.pinAnnotation where self.status.isStandby:
+        case PinRequest.pinAnnotation where self.status.isPassive:
             let isStored = self.input.observed.snapshots?.pinned.isSuperset(of: PinRequest(in: self.cluster.metadata).pinned)
             return isStored == false ? .notInEffect("this controller stands by; pin the snapshots on the writer") : .inEffect
         case PinRequest.pinAnnotation:
@@ -79,7 +79,7 @@ extension DecisionBuilder {
         case PinRequest.unpinAnnotation: return self.resolveUnpins()
         case PendingRemoval.approvalAnnotation:
             let pending = [self.cluster.status, self.status].flatMap(\.backup.pendingRemovals).compactMap(\.id)
-            guard !self.status.isStandby else { return .unknown }
+            guard !self.status.isPassive else { return .unknown }
             return .accepted(
                 if: !PendingRemoval.approvals(in: self.cluster.metadata).isDisjoint(with: pending),
                 else: "no pending removal has the ID \(shown); \(self.cluster.howTo(.readBackups, "see "))")

@@ -29,7 +29,7 @@ extension Conditions {
         case .paused: self.paused()
         case .hibernated: self.hibernated()
         case .standbyReady: self.standbyReady()
-        case .backupVerified where !self.builder.mode.runsMembers && self.status.isStandby: nil
+        case .backupVerified where !self.builder.mode.runsMembers && self.status.isPassive: nil
         case .backupVerified: self.backupVerified()
         case .updateAdvised: self.updateAdvised()
         case .synced: self.synced()
@@ -49,7 +49,7 @@ extension Conditions {
         case .restartAdvised: self.restartAdvised()
         case .restarting: self.restarting()
         // A standby leaves the comparison of the members' data to the writer.
-        case .memberDiffers where self.status.isStandby: nil
+        case .memberDiffers where self.status.isPassive: nil
         default:
             self.builder.troubles[kind].map { self.make(kind, $0.status, $0.reason, $0.message) }
                 ?? self.displayFinding(as: kind, failing: .true)

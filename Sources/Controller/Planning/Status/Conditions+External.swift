@@ -52,7 +52,7 @@ extension Conditions {
     }
 
     func standby() -> Condition? {
-        guard self.status.isStandby else { return nil }
+        guard self.status.isPassive else { return nil }
         let (type, writer) = (ConditionKind.standby, self.builder.writerName)
         let lease = self.builder.input.observed.external?.election?.lease
         if let message = self.builder.exclusionMessage { return self.make(type, .false, "StoreNotOwned", message) }

@@ -142,7 +142,7 @@ package final class Conditions {
     /// A standby has it only while it could not take over, or has a critical finding.
     func backupReady() -> Condition? {
         if let failure = self.displayFinding(as: .backupReady) { return failure }
-        guard !self.status.isStandby, let last = self.status.backup.lastSnapshot else { return nil }
+        guard !self.status.isPassive, let last = self.status.backup.lastSnapshot else { return nil }
         let end = self.builder.spec.backup?.suspend == true ? " No more are taken: spec.backup.suspend is true." : ""
         let window = self.status.backup.recoveryWindow?.summary ?? ""
         let hasDamage = self.builder.input.observed.snapshots?.damaged.isEmpty == false

@@ -24,6 +24,7 @@ private struct RuleOutput {
     var cancelledJobs: Set<JobKind> = []
     var blocked: [BlockedAction] = []
     var events: [PendingEvent] = []
+    var awaitsSource = false
     /// The actions that the rules asked for in this turn, whether or not they are tried now; by ``Action/historyID``.
     var wanted: Set<ActionID> = []
     /// The same, by ``Action/retryID``. Both include the running jobs.
@@ -58,6 +59,8 @@ package struct RuleContext<State> {
     package var exitedMembers: Set<String> { self.all.exitedMembers }
     package var blocked: [BlockedAction] { self.output.blocked }
     package var events: [PendingEvent] { self.output.events }
+    /// Whether a rule has called ``awaitSource(_:until:isTransient:)``.
+    package var awaitsSource: Bool { self.output.awaitsSource }
     package var jobs: [JobKind: Job] { self.output.jobs }
     package var cancelledJobs: Set<JobKind> { self.output.cancelledJobs }
     package var now: Timestamp { self.input.now }
@@ -121,6 +124,12 @@ package struct RuleContext<State> {
             BlockedAction(
                 action: action, reason: reason, since: before?.since ?? since ?? self.now,
                 unblockedWhen: until, isTransient: isTransient))
+    }
+
+    /// Asks for a fresh read of the other site's store, and says in the status what is waiting for it.
+    package mutating func awaitSource(_ reason: String, until: String, isTransient: Bool = false) {
+        self.output.awaitsSource = true
+        self.block(StandbyStatus.sourceCheck, reason, until: until, isTransient: isTransient)
     }
 
     /// - Parameter series: See ``PendingEvent/series``.
@@ -201,10 +210,13 @@ extension DecisionBuilder {
     package mutating func health<Value>(_ body: (inout HealthRules) -> Value) -> Value { self.enter(HealthState.self, body) }
 
     package func decision(_ turn: RuleResult, status: EtcdClusterStatus, requeueAfter: Duration) -> Decision {
-        Decision(
+        var cluster = self.cluster
+        cluster.status = status
+        return Decision(
             status: status, action: turn.action, why: turn.why, requeueAfter: requeueAfter, events: self.events,
-            memory: self.memory, snapshots: self.snapshotWrites, restores: self.restoreWrites, cancelledJobs: self.cancelledJobs
-        )
+            memory: self.memory, snapshots: self.snapshotWrites, restores: self.restoreWrites,
+            cancelledJobs: self.cancelledJobs,
+            work: BackgroundWork(cluster, self.input.paths, self.input.observed, awaitsSource: self.awaitsSource))
     }
 
     package mutating func cancelJob(_ kind: JobKind) { self.cancel(kind) }

@@ -103,7 +103,7 @@ extension BackupFaultWorld {
         let executor = LiveExecutor(
             runtime: LifecycleMembers(), connector: FakeConnector(), archives: LogArchives(disk: disk, clock: self.clock),
             clock: self.clock, disk: disk)
-        return (host, paths, executor.stores.backupDisk(for: paths, reserve: .disabled))
+        return (host, paths, executor.supervisor(of: self.stored.cluster).stores.backupDisk(for: paths, reserve: .disabled))
     }
 
     /// Restores on another host, and compares the keys with the ledger.

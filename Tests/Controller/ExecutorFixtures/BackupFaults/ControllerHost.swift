@@ -38,6 +38,8 @@ final class ProcessDisk: Disk {
 
     var isKilled: Bool { self.state.withLock { $0.isKilled } }
 
+    var openPaths: [String] { self.state.withLock { $0.files.values.map(\.path) } }
+
     /// Files that are open stay on the disk that they were opened on.
     func setMounted(_ isMounted: Bool) { self.state.withLock { $0.host.isMounted = isMounted } }
 

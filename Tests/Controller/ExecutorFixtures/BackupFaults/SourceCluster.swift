@@ -6,6 +6,7 @@ import Platform
 import Resources
 import Runtimes
 import Store
+import Synchronization
 import Testing
 import WriteAheadLog
 
@@ -15,13 +16,17 @@ import WriteAheadLog
 
 /// The cluster that is backed up: one member with a real database and WAL, on a disk that never fails. It serves the part of
 /// etcd's API that the observer, snapshots and the archive of an external cluster use.
-// Unchecked: the test awaits each call before it makes the next.
+// Unchecked: the test writes only while no call is running, and calls take `lock`.
 final class SourceCluster: EtcdConnector, @unchecked Sendable {
     /// The object of a managed cluster that has just become ready.
     let object: EtcdCluster
     let process: MemberProcess
     let disk = SimulatedDisk(seed: 1)
 
+    /// The requests that would have changed the cluster.
+    let refusedChanges = Mutex<[String]>([])
+
+    private let lock = Mutex(())
     private let membership: ObservedMembership
     private let initialStatus: StatusResponse
     private let backend: BoltBackend
@@ -109,22 +114,23 @@ final class SourceCluster: EtcdConnector, @unchecked Sendable {
 
     func connect(to endpoints: [String], timeout: Duration, as credentials: ClientCredentials?) -> any EtcdConnection {
         var answers = FakeConnector()
-        answers.status = { _ in self.status }
+        answers.status = { _ in self.locked { self.status } }
+        answers.onChange = { method in self.refusedChanges.withLock { $0.append(method) } }
         answers.authStatus = { _ in false }
         answers.memberList = { _ in
             var list = MemberListResponse()
-            list.header = self.store.header
+            list.header = self.locked { self.store.header }
             list.members = self.membership.members
             return list
         }
         answers.range = { request throws(EtcdError) in
-            do { return try self.store.range(request) } catch { throw EtcdError(.outOfRange, "\(error)") }
+            do { return try self.locked { try self.store.range(request) } } catch { throw EtcdError(.outOfRange, "\(error)") }
         }
         answers.hashKV = { request throws(EtcdError) in
-            do { return try self.store.hashKV(request) } catch { throw EtcdError(.outOfRange, "\(error)") }
+            do { return try self.locked { try self.store.hashKV(request) } } catch { throw EtcdError(.outOfRange, "\(error)") }
         }
-        answers.tell = { self.watchResponses(from: $0.startRevision) }
-        answers.makeImage = { try self.image() }
+        answers.tell = { request in self.locked { self.watchResponses(from: request.startRevision) } }
+        answers.makeImage = { try self.locked { try self.image() } }
         return FakeConnection(answers: answers)
     }
 
@@ -136,6 +142,10 @@ final class SourceCluster: EtcdConnector, @unchecked Sendable {
     }
 
     func close() async {}
+
+    private func locked<Value: Sendable>(_ body: () throws -> Value) rethrows -> Value {
+        try self.lock.withLock { _ in try body() }
+    }
 
     private var status: StatusResponse {
         var status = self.initialStatus

@@ -1,3 +1,4 @@
+import EtcdAPI
 import EtcdWire
 import Backups
 import FakeBackupStore
@@ -26,7 +27,8 @@ final class SteppedController {
     private(set) var lastInput: DecisionInput?
 
     private let clock: TestClock
-    private(set) var executor: LiveExecutor
+    let executor: LiveExecutor
+    private let planObserver: LiveObserver
     private let archive: SteppedArchive
     private var memory = ClusterMemory()
 
@@ -35,12 +37,17 @@ final class SteppedController {
         let buckets = BucketClient(bucket, copy)
         let disk = BackupDisk(self.disk, stores: buckets, scratch: "/fetched", keeps: .seconds(3600))
         self.clock = clock
-        self.executor = LiveExecutor(
+        var environment = LiveExecutor(
             runtime: LifecycleMembers(processes: [source.process]), connector: source,
             archives: LogArchives(disk: disk, clock: clock), clock: clock, disk: disk, buckets: buckets,
-            freeBytes: { _ in nil }, boundsStoreWaits: false)
+            freeBytes: { _ in nil }, boundsStoreWaits: false
+        ).supervisors.environment
         self.archive = SteppedArchive(disk: disk, buckets: buckets, cluster: source, clock: clock)
-        self.executor.observer.archives = self.archive
+        environment.archiver = self.archive
+        self.executor = LiveExecutor(environment)
+        self.planObserver = LiveObserver(
+            runtime: environment.runtime, connector: source, archives: environment.stores.archives, clock: clock, disk: disk,
+            buckets: buckets)
     }
 
     /// Lets the archiver, the sender and housekeeping each do what is due.
@@ -49,7 +56,7 @@ final class SteppedController {
 
     /// Lists the copies as `quorate backups` does.
     func listCopies(of cluster: EtcdCluster) async -> [CopyObservation] {
-        await self.executor.observer.observeCopies(of: cluster)
+        await self.planObserver.observeCopies(of: cluster)
     }
 
     /// Gives the replica the result of one comparison of the members, which otherwise runs in the background.
@@ -62,7 +69,9 @@ final class SteppedController {
         else { return nil }
         observed.comparison = await DataWatch.compare(voters, 1, source.revision, questions)
         observed.comparison?.observedAt = self.clock.now()
-        _ = await self.executor.replicas.observeReplica(of: cluster, ClusterPaths(cluster), observed)
+        let paths = ClusterPaths(cluster)
+        await self.executor.supervisor(of: cluster).replica.run(
+            BackgroundWork(cluster, paths, observed).replica, for: cluster, paths, observed)
         return observed.comparison?.agreedHash?.revision
     }
 
@@ -76,7 +85,7 @@ final class SteppedController {
     /// One turn of the reconciler, with its action.
     /// - Returns: Nil if the controller was killed before it could store its decision.
     func reconcile(_ stored: inout StoredState) async throws -> (decision: Decision, failure: ActionError?)? {
-        let observed = await self.executor.observe(stored.cluster)
+        let observed = await self.executor.beginTurn(stored.cluster)
         guard !self.disk.isKilled else { return nil }
         let now = self.clock.now()
         self.memory.follow(now: now, uptime: self.clock.uptime())
@@ -91,7 +100,8 @@ final class SteppedController {
         {
             stored.requests.snapshots[index].metadata.creationTimestamp = now
         }
-        guard let action = decision.action else { return (decision, nil) }
+        await self.executor.supervisor(of: stored.cluster).run(decision.work, for: stored.cluster, observed)
+        guard let action = decision.action, !self.disk.isKilled else { return (decision, nil) }
         do {
             self.memory.record(try await self.executor.perform(action, on: stored.cluster), of: action, at: now)
             return (decision, nil)
@@ -104,7 +114,7 @@ final class SteppedController {
 
 /// Takes the place of `LogArchives` and its tasks. Each worker gets a turn when the pause that it asked for has passed.
 // Unchecked: the test awaits each call before it makes the next.
-private final class SteppedArchive: ArchiveReader, @unchecked Sendable {
+private final class SteppedArchive: Archiver, @unchecked Sendable {
     private struct Workers {
         var route: LogArchives.Source.Route
         var follower: LogArchiveFollower
@@ -116,7 +126,6 @@ private final class SteppedArchive: ArchiveReader, @unchecked Sendable {
         var nextHousekeeping = Duration.zero
     }
 
-    /// A worker thread never exits, so all runs share one.
     private static let thread = WorkerThread(named: "archives")
 
     private let disk: any Disk
@@ -134,12 +143,12 @@ private final class SteppedArchive: ArchiveReader, @unchecked Sendable {
 
     func isFollowing(_ key: String) -> Bool { self.workers != nil }
 
-    func state(of key: String, following source: LogArchives.Source?) async -> ArchiveObservation? {
-        if let workers, workers.route != source?.route {
-            await workers.follower.close()
-            self.workers = nil
-        }
-        guard let source else { return nil }
+    func observation(of key: String, within limit: Duration) async -> ArchiveObservation? { await self.follower?.observation }
+
+    func end(_ key: String, sendingFor limit: Duration) async { await self.workers.take()?.follower.close() }
+
+    func follow(_ key: String, _ source: LogArchives.Source, _ connector: any EtcdConnector) async -> ArchiveObservation? {
+        if self.workers?.route != source.route { await self.end(key, sendingFor: .zero) }
         self.workers = self.workers ?? self.start(source)
         return await self.workers?.follower.redirect(to: source)
     }

@@ -123,11 +123,13 @@ struct InterruptedLifecycleTests {
         _ = try await controller.executor.perform(
             .takeSnapshot(name: "s", labels: labels, endpoint: ""), on: controller.cluster)
         let paths = ClusterPaths(controller.cluster)
-        let snapshots = try await controller.executor.stores.store(paths.backups).list().snapshots
+        let snapshots = try await controller.executor.supervisor(of: controller.cluster).stores.store(paths.backups).list()
+            .snapshots
         func resolve() async throws -> ResolvedTarget? {
             var question = TargetQuery(asker: "", target: .latest, snapshots: snapshots, clusterID: "")
             question.includesLaterWrites = true
-            let resolution = try await controller.executor.restorer.resolve(question, paths) { _ in }
+            let resolution = try await controller.executor.supervisor(of: controller.cluster).restorer.resolve(question, paths)
+            { _ in }
             guard case .restorable(let resolved) = resolution else { return nil }
             return resolved
         }
@@ -203,7 +205,7 @@ private struct RestartedController {
     func finishDeletion() async throws {
         var cluster = self.cluster
         cluster.metadata.deletionTimestamp = self.clock.now()
-        _ = await self.executor.observe(cluster)
+        _ = await self.executor.turn(cluster)
         // The flush pauses between its requests, and its deadline never comes.
         _ = try await self.clock.endingSleeps(upTo: .milliseconds(250)) {
             try await self.executor.perform(.forget, on: cluster)
@@ -212,6 +214,8 @@ private struct RestartedController {
 
     func lastArchivedEntry() throws -> UInt64? {
         let path = "\(ClusterPaths(self.cluster).archives)/abc-0000000000000000"
-        return try LogReader.read(path, after: WALSnapshot(), disk: ArchiveDisk(self.executor.stores.disk)).entries.last?.index
+        return try LogReader.read(
+            path, after: WALSnapshot(), disk: ArchiveDisk(self.executor.supervisor(of: self.cluster).stores.disk)
+        ).entries.last?.index
     }
 }

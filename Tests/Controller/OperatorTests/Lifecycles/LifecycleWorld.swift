@@ -128,7 +128,7 @@ struct LifecycleWorld {
         var cluster = stored
         let now = self.clock.now()
         self.model.converge()
-        let live = await self.executor.observe(cluster)
+        let live = await self.executor.beginTurn(cluster)
         var observed = self.model.observe(cluster)
         observed.snapshots = live.snapshots
         observed.storeTrouble = live.storeTrouble
@@ -146,6 +146,8 @@ struct LifecycleWorld {
         if cluster.status.clusterID != nil, !self.model.nodes.isEmpty {
             self.recordedRestores = cluster.status.completedRestores
         }
+        await self.executor.supervisor(of: cluster).run(
+            BackgroundWork(cluster, ClusterPaths(cluster), live), for: cluster, live)
         guard let action = decision.action else { return decision }
         do {
             let outcome = try await self.perform(action, on: cluster)

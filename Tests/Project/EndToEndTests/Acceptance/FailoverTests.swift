@@ -123,7 +123,7 @@ private final class FailoverSite {
         #expect(compaction.inForce == .revision(retention: 5000) && compaction.pending == .revision(retention: 1))
 
         try self.start("a")
-        try await self.wait(on: "a", until: "a stands by") { $0.status.isStandby }
+        try await self.wait(on: "a", until: "a stands by") { $0.status.isPassive }
         let restore = ["quorate", "restore-files", "--spec", "c.yaml", "--identity", self.workspace.identityFile, "--json"]
         let text = try await self.workspace.run(restore + ["--snapshot-file", "latest.db", "--host-files", "files"])
         try await self.workspace.run(restore + ["--snapshot-file", "between.db", "--to-revision", "\(revision - 1)"])

@@ -26,7 +26,7 @@ extension Story {
             let cluster = try EtcdCluster(json: Array(try await run("get", "ec", Workspace.cluster, "-o", "json").utf8))
             return cluster.condition("PolicyDiffers")?.reason == "SpecOverridden" ? cluster : nil
         }
-        try #require(joined.status.isStandby && joined.effective.spec.backup?.retention.keepLast == self.keepLast)
+        try #require(joined.status.isPassive && joined.effective.spec.backup?.retention.keepLast == self.keepLast)
 
         try await applyOnStandby(keepLast: 2000)
         let writer = try await self.wait(until: "the writer has the edit") { $0.condition("PolicyDiffers") != nil }

@@ -17,7 +17,7 @@ extension MembershipRules {
 
     /// Pins the cluster ID, and begins a timeline whenever the cluster may not continue the current one.
     mutating func followTimeline() -> RuleResult? {
-        let result = self.status.isStandby ? nil : self.beginNextTimeline()
+        let result = self.status.isPassive ? nil : self.beginNextTimeline()
         self.followRollback()
         return result
     }

@@ -70,8 +70,8 @@ extension MembershipRules {
         let isFresh = observed.site.map { $0.source != nil && self.now - $0.startedAt <= outage + .seconds(2) } ?? false
         let isListed = observed.snapshots != nil || observed.storeTrouble != nil
         if !isFresh || !isListed, isRestore || outage < Self.sourceTimeout {
-            self.block(
-                StandbyStatus.sourceCheck, "the other site may have been promoted", until: "both sites' stores have been read",
+            self.awaitSource(
+                "the other site may have been promoted", until: "both sites' stores have been read",
                 isTransient: outage < Self.sourceTimeout)
             return self.wait(why)
         }

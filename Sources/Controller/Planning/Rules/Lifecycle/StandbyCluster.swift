@@ -45,10 +45,9 @@ extension MembershipRules {
         guard self.status.standby != nil else { return nil }
         // A host that was down when this site was superseded may return with its member.
         if self.status.clusterID != nil, let result = self.keepStopped(why: "A standby runs no members.") { return result }
-        let isChecking = self.blocked.contains { $0.action == StandbyStatus.sourceCheck }
         return self.wait(
             "\(self.name) is a standby, and runs no members. To plan its promotion: \(self.cluster.howTo(.planRestore))",
-            for: isChecking ? .milliseconds(25) : Self.steadyInterval)
+            for: self.awaitsSource ? .milliseconds(25) : Self.steadyInterval)
     }
 }
 
@@ -108,8 +107,8 @@ extension RestoreRules {
             return self.wait(why, for: .milliseconds(25))
         }
         if let failure = source.failure {
-            self.block(
-                StandbyStatus.sourceCheck, "the source may have woken, and its store cannot be read: \(failure)",
+            self.awaitSource(
+                "the source may have woken, and its store cannot be read: \(failure)",
                 until: "it can be read; or, if no client can reach the source, spec.standby is removed")
             return self.wait(why, for: .seconds(1))
         }
@@ -143,8 +142,8 @@ extension RestoreRules {
     }
 
     private mutating func awaitSource() -> Bool {
-        self.block(
-            StandbyStatus.sourceCheck, "a promotion needs the source's current state", until: "its store has been read",
+        self.awaitSource(
+            "a promotion needs the source's current state", until: "its store has been read",
             isTransient: true)
         return false
     }

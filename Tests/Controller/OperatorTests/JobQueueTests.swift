@@ -8,8 +8,8 @@ import Testing
 @testable import ClusterState
 @testable import Operator
 
-@Suite("The job runner")
-struct JobRunnerTests {
+@Suite("The job queue")
+struct JobQueueTests {
     /// Launches nothing by itself: the test runs each job's work.
     private final class ManualExecutor: JobExecutor, JobHandle {
         let launched = Mutex<[@Sendable () async -> Void]>([])
@@ -34,8 +34,8 @@ struct JobRunnerTests {
         return EtcdCluster(metadata: metadata, spec: EtcdClusterSpec())
     }
 
-    private func runner(starting count: Int, _ kind: JobKind) -> JobRunner {
-        let runner = JobRunner(executor: self.executor, clock: self.clock) { _ in }
+    private func runner(starting count: Int, _ kind: JobKind) -> JobQueue {
+        let runner = JobQueue(executor: self.executor, clock: self.clock) { _ in }
         for number in 0..<count {
             runner.start(.discardStagedData, as: kind, on: Self.cluster(number)) { _ in .success(.done) }
         }

@@ -13,7 +13,7 @@ internal import WALArchive
 /// Between its turns, only the status of each member is polled, as often as turns would. A timeout, a broken connection, or
 /// any difference other than a steady trickle of writes starts a turn at once.
 /// Changes that no member shows, as in the backup store, wait for the next turn.
-final class IdleClusters: Sendable {
+final class IdlePoller: Sendable {
     /// How long nothing but keys must have changed before a cluster counts as idle.
     static let settlingTime = Duration.seconds(60)
     /// The time between the turns of an idle cluster.
@@ -71,11 +71,11 @@ final class IdleClusters: Sendable {
 
     private let monitor: any Monitor
     private let clock: any WallClock
-    private let wake: @Sendable (String) -> Void
-    private let entries = Mutex<[String: Entry]>([:])
+    private let wake: @Sendable () -> Void
+    private let current = Mutex<Entry?>(nil)
 
-    /// - Parameter wake: Receives the store key of a cluster that needs a turn.
-    init(monitor: any Monitor, clock: any WallClock, wake: @escaping @Sendable (String) -> Void) {
+    /// - Parameter wake: Starts a turn of the cluster.
+    init(monitor: any Monitor, clock: any WallClock, wake: @escaping @Sendable () -> Void) {
         self.monitor = monitor
         self.clock = clock
         self.wake = wake
@@ -84,7 +84,7 @@ final class IdleClusters: Sendable {
     /// Records a turn. The turns of one cluster do not overlap.
     /// - Returns: How long the next one can wait; nil if no longer than usual.
     func record(_ input: DecisionInput, _ decision: Decision) -> Duration? {
-        let last = self.entries.withLock { $0[input.cluster.storeKey] }
+        let last = self.current.withLock { $0 }
         guard self.record(Baseline(input, decision), of: input.cluster) else { return nil }
         // A busy cluster is woken by every poll, so looking ahead would be wasted.
         let afterNextPoll = DecisionBuilder.steadyInterval * 1.25
@@ -104,83 +104,81 @@ final class IdleClusters: Sendable {
     /// - Returns: Whether its members are being polled.
     func record(_ baseline: Baseline?, of cluster: EtcdCluster) -> Bool {
         let (key, uptime) = (cluster.storeKey, self.clock.uptime())
-        guard let entry = self.entries.withLock({ $0[key] }), let baseline, entry.baseline.matches(baseline) else {
-            self.forget(key)
-            self.entries.withLock { $0[key] = baseline.map { Entry(baseline: $0, since: uptime) } }
+        guard let entry = self.current.withLock({ $0 }), let baseline, entry.baseline.matches(baseline) else {
+            self.stop()
+            self.current.withLock { $0 = baseline.map { Entry(baseline: $0, since: uptime) } }
             return false
         }
-        let isCurrent = self.entries.withLock { entries in
-            entries[key]?.baseline = baseline
-            entries[key]?.isWoken = false
-            entries[key]?.turnAt = uptime
-            return entries[key] != nil
+        let isCurrent = self.current.withLock { current in
+            current?.baseline = baseline
+            current?.isWoken = false
+            current?.turnAt = uptime
+            return current != nil
         }
         guard isCurrent else { return false }
         guard entry.stops.isEmpty, uptime - entry.since >= Self.settlingTime else { return !entry.stops.isEmpty }
         let (since, hasArchive) = (entry.since, cluster.spec.backup?.archive != nil)
         let stops = baseline.statuses.keys.compactMap { endpoint in
             self.monitor.pollStatus(at: endpoint, of: cluster) { event in
-                guard case .status(let status, let requestedAt) = event, self.receive(status, from: endpoint, key, since) else {
-                    return self.interrupt(key, since)
+                guard case .status(let status, let requestedAt) = event, self.receive(status, from: endpoint, since) else {
+                    return self.interrupt(since)
                 }
                 if hasArchive { self.confirm(endpoint, requestedAt, key, since) }
             }
         }
         // An event may have removed the entry already.
-        guard self.entries.withLock({ $0[key]?.stops = stops }) != nil else {
+        guard self.current.withLock({ $0?.stops = stops }) != nil else {
             for stop in stops { stop() }
             return false
         }
         return !stops.isEmpty
     }
 
-    func forget(_ key: String) {
-        for stop in self.entries.withLock({ $0.removeValue(forKey: key) })?.stops ?? [] { stop() }
+    func stop() {
+        for stop in self.current.withLock({ $0.take() })?.stops ?? [] { stop() }
     }
 
-    func forgetAll() { self.entries.withLock { Array($0.keys) }.forEach(self.forget) }
-
-    private func interrupt(_ key: String, _ since: Duration) {
-        guard let entry = self.entries.withLock({ $0[key]?.since == since ? $0.removeValue(forKey: key) : nil }) else { return }
+    private func interrupt(_ since: Duration) {
+        guard let entry = self.current.withLock({ $0?.since == since ? $0.take() : nil }) else { return }
         for stop in entry.stops { stop() }
-        self.wake(key)
+        self.wake()
     }
 
     /// Starts a turn if a member's progress needs one. So do writes that begin, and writes that stop, as when a disk hangs.
     /// - Returns: Whether the polling continues.
-    private func receive(_ status: StatusResponse, from endpoint: String, _ key: String, _ since: Duration) -> Bool {
-        let wakes = self.entries.withLock { entries -> Bool? in
-            guard let entry = entries[key], entry.since == since, let seen = entry.baseline.statuses[endpoint],
+    private func receive(_ status: StatusResponse, from endpoint: String, _ since: Duration) -> Bool {
+        let wakes = self.current.withLock { current -> Bool? in
+            guard let entry = current, entry.since == since, let seen = entry.baseline.statuses[endpoint],
                 entry.baseline.matches(status, at: endpoint)
             else { return nil }
             let last = entry.polled[endpoint] ?? (index: seen.raftIndex, isAdvancing: false)
             let isAdvancing = status.raftIndex > last.index
-            entries[key]?.polled[endpoint] = (status.raftIndex, isAdvancing)
+            current?.polled[endpoint] = (status.raftIndex, isAdvancing)
             guard !entry.isWoken, isAdvancing != last.isAdvancing || status.needsTurn(after: seen) else { return false }
-            entries[key]?.isWoken = true
+            current?.isWoken = true
             return true
         }
-        if wakes == true { self.wake(key) }
+        if wakes == true { self.wake() }
         return wakes != nil
     }
 
     /// Waits for all members: a leader that is cut off does not know yet what its successor has committed.
     private func confirm(_ endpoint: String, _ requestedAt: ContinuousClock.Instant, _ key: String, _ since: Duration) {
         let time = self.clock.now() - requestedAt.duration(to: .now)
-        let complete = self.entries.withLock { entries -> Entry? in
-            guard entries[key]?.since == since else { return nil }
-            entries[key]?.round[endpoint] = time
-            guard let entry = entries[key], entry.round.count == entry.baseline.statuses.count else { return nil }
-            entries[key]?.round = [:]
+        let complete = self.current.withLock { current -> Entry? in
+            guard current?.since == since else { return nil }
+            current?.round[endpoint] = time
+            guard let entry = current, entry.round.count == entry.baseline.statuses.count else { return nil }
+            current?.round = [:]
             return entry
         }
         guard let earliest = complete?.round.values.min(), let index = complete?.polled.values.map(\.index).max()
         else { return }
-        if !self.monitor.confirmCommit(index, at: earliest, of: key) { self.interrupt(key, since) }
+        if !self.monitor.confirmCommit(index, at: earliest, of: key) { self.interrupt(since) }
     }
 }
 
-extension IdleClusters.Baseline {
+extension IdlePoller.Baseline {
     /// Nil unless the cluster is managed and healthy, and has no work to do.
     fileprivate init?(_ input: DecisionInput, _ decision: Decision) {
         let (cluster, status) = (input.cluster, decision.status)
@@ -238,7 +236,7 @@ extension EtcdClusterStatus {
     }
 }
 
-struct LiveIdleMonitor: IdleClusters.Monitor {
+struct LiveIdleMonitor: IdlePoller.Monitor {
     let members: MemberClient
     let archives: LogArchives
 
@@ -247,7 +245,7 @@ struct LiveIdleMonitor: IdleClusters.Monitor {
     ) -> (@Sendable () -> Void)? {
         // A timeout only starts a turn, whose own probe decides. So a short one is safe, and adds little to the detection time.
         (self.members.connector as? any StatusPoller)?.pollStatus(
-            of: endpoint, as: self.members.credentials.scoped(to: cluster)[endpoint], every: DecisionBuilder.steadyInterval,
+            of: endpoint, as: self.members.credentials[endpoint], every: DecisionBuilder.steadyInterval,
             timeout: MemberClient.probeTimeout / 4, onEvent: onEvent)
     }
 

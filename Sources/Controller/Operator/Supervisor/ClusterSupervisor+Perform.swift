@@ -1,26 +1,32 @@
+internal import BackupAccess
+internal import BackupJobs
 internal import Backups
-public import ClusterState
+internal import ClusterState
+internal import ControllerRuntime
 internal import EtcdAPI
-internal import ExternalClusters
+internal import MemberAccess
 internal import Platform
 internal import Recovery
-public import Resources
+internal import Resources
 internal import Restores
 internal import Runtimes
 
-extension LiveExecutor {
-    public func perform(_ action: Action, on cluster: EtcdCluster) async throws -> Outcome {
-        try await self.perform(action, on: cluster) { _ in }
-    }
+extension ClusterSupervisor {
+    /// How long an action waits for a cancelled build, which may be blocked on a store that the action does not need.
+    private static let buildTimeout = Duration.seconds(5)
 
-    public func perform(
-        _ action: Action, on cluster: EtcdCluster, progress: @escaping @Sendable (ActionProgress) -> Void
-    ) async throws -> Outcome {
+    func perform(_ action: Action, on cluster: EtcdCluster, progress: @escaping ActionProgress.Report) async throws -> Outcome {
         try cluster.mode.check(action)
         do {
             var places = ClusterPaths(cluster)
             if case .provision = action { places.cluster.restoreLabel = cluster.restoreLabel }
-            return try await self.attempt(action, on: cluster, places, progress)
+            let files = Self.files(of: action, places)
+            guard action.jobKind != nil || files != nil else {
+                return try await self.attempt(action, on: cluster, places, progress)
+            }
+            return try await self.workers.run(using: files) { [places] in
+                try await self.attempt(action, on: cluster, places, progress)
+            }
         } catch let error as RuntimeError {
             throw ActionError(action: action.description, reason: error.reason, message: error.message)
         } catch let error as EtcdError {
@@ -32,6 +38,15 @@ extension LiveExecutor {
             throw ActionError(action: action.description, reason: reason, message: error.description)
         } catch let error as DiskError {
             throw ActionError(action: action.description, reason: BackupError(error).reason, message: error.description)
+        }
+    }
+
+    /// The staged data of restores, for the actions that build or remove it.
+    private static func files(of action: Action, _ paths: ClusterPaths) -> WorkerFiles? {
+        switch action {
+        case .resolveTarget, .restore, .discardStagedData, .deleteData, .forget:
+            WorkerFiles(paths.cluster.dataDirectory, timeout: Self.buildTimeout)
+        default: nil
         }
     }
 
@@ -63,7 +78,7 @@ extension LiveExecutor {
         case .retire(let member, let label):
             return .movedAside(path: try await self.runtime.retire(member, of: places.cluster, label: label))
         case .takeSnapshot(let name, let labels, let endpoint):
-            return .snapshot(try await self.snapshots(of: cluster).take(name, labels, endpoint, of: cluster, report))
+            return .snapshot(try await self.snapshots.take(name, labels, endpoint, of: cluster, report))
         case .removeSnapshots(let manifests):
             try await self.stores.removeSnapshots(manifests, of: cluster, places)
         case .clearRemoved(let data):
@@ -72,7 +87,7 @@ extension LiveExecutor {
             try await self.restorer.discardStagedData(places)
         case .proveSnapshot(let manifest, let level, let order):
             return .verified(
-                try await self.snapshots(of: cluster).verify(manifest, level, inCopy: order.copy, of: cluster, report))
+                try await self.snapshots.verify(manifest, level, inCopy: order.copy, of: cluster, report))
         case .resolveTarget(let question):
             return try await self.stores.holdingBackups(of: places, and: question.from) {
                 .resolved(try await self.restorer.resolve(question, places, report))
@@ -102,26 +117,14 @@ extension LiveExecutor {
         case .forget:
             try await self.stores.flushArchive(of: cluster, before: action)
             try await self.stores.releaseStore(of: cluster, places, self.runtime)
-            defer { self.members.credentials.forget(cluster) }
-            await self.replicas.removeReplica(of: cluster, places)
-            self.monitor.metrics.forget(places.cluster)
-            self.stores.identityChecks.forget(places.cluster.uid)
-            self.stores.archiveListings.forget(places.cluster.uid)
-            self.copies.forget(places.cluster.uid)
-            self.sites.siteTasks.forget(places.cluster.uid)
-            self.heartbeats?.forget(places.cluster.uid)
+            await self.replica.remove(of: cluster, places)
             if cluster.mode.runsMembers {
                 try await self.runtime.release(places.cluster)
                 try? await self.restorer.discardStagedData(places)
             }
-            self.stores.listings.forget(places.snapshotOwner.uid)
-            self.observer.externalTasks?.forget(places.cluster.uid)
-            self.monitor.sizeRefresher?.forget(cluster.metadata.uid)
-            self.monitor.dataWatch?.forget(places.cluster)
-            self.monitor.migrationWatch?.forget(places.cluster.uid)
         case .addLearner, .promote, .removeMember, .updatePeerURL, .moveLeader, .compact, .defragment, .disarmNoSpace,
             .enableDowngrade, .cancelDowngrade:
-            try await self.members.scoped(to: cluster).call(action)
+            try await self.members.call(action)
         }
         return .done
     }

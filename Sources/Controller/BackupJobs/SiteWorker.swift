@@ -1,6 +1,7 @@
 package import BackupAccess
 internal import Backups
 package import ClusterState
+internal import ControllerRuntime
 internal import Platform
 internal import Recovery
 package import Resources
@@ -8,34 +9,40 @@ internal import Runtimes
 internal import WALArchive
 
 /// Reads and writes the backup stores through which a standby and its source coordinate.
-package struct SiteObserver: Sendable {
-    let stores: StoreAccess
-    package let siteTasks: PeriodicTasks<SiteObservation>
+package struct SiteWorker: Sendable {
+    private struct Input: Equatable {
+        var work: BackgroundWork.Sites
+        var source: BackupLocation?
+    }
+
+    private let stores: StoreAccess
+    private let task: PeriodicTask<Input, SiteObservation>
 
     package init(stores: StoreAccess) {
         self.stores = stores
-        self.siteTasks = PeriodicTasks(stores.clock)
+        self.task = PeriodicTask(in: stores.workers)
     }
 
-    /// Makes the hibernation records match the stored status, and reads the store of `spec.standby`. A cluster's rounds never
-    /// overlap, so a slow write of a record cannot overtake its withdrawal.
-    package func observeSites(
-        of cluster: EtcdCluster, _ paths: ClusterPaths, _ observed: ObservedCluster
-    ) async -> SiteObservation? {
-        let status = cluster.status
-        guard status.hibernation != nil || paths.standbySource != nil else { return nil }
-        let isAwaited = status.blocked.contains { $0.action == StandbyStatus.sourceCheck }
-        let isChanging = status.hibernation.map { $0.step != .hibernated } ?? false
-        // An automatic restore must not miss a recent promotion.
-        let activeSeconds = status.phase == .quorumLost ? 2 : 60
-        let steadySeconds = !status.isDormant ? activeSeconds : paths.standbySource == nil ? 30 : 5
-        let interval: Duration = isAwaited ? .milliseconds(200) : .seconds(isChanging ? 1 : steadySeconds)
-        // A paused cluster's round withdraws no record, so its result must not count for the hibernation after a resume.
-        let hibernation = cluster.spec.paused ? nil : status.hibernation
-        let input = [hibernation.hashValue, paths.standbySource.hashValue, interval.hashValue].map { String($0) }
-        var site = await self.siteTasks.result(for: cluster.metadata.uid, input: input) { _ in
+    /// The result of the last round.
+    package func observation(of cluster: EtcdCluster, _ paths: ClusterPaths) -> SiteObservation? {
+        guard cluster.status.hibernation != nil || paths.standbySource != nil, var site = self.task.output else { return nil }
+        if site.source?.path != paths.standbySource?.path { site.source = nil }
+        return site
+    }
+
+    /// Starts a round if one is due. A cluster's rounds never overlap, even across leadership terms, so a slow write of a record
+    /// cannot overtake its withdrawal.
+    /// - Parameter cluster: With its stored status.
+    package func run(
+        _ work: BackgroundWork.Sites, for cluster: EtcdCluster, _ paths: ClusterPaths, _ observed: ObservedCluster
+    ) async {
+        let (status, hibernation) = (cluster.status, work.hibernation)
+        await self.task.startIfDue(
+            for: Input(work: work, source: paths.standbySource), using: WorkerFiles("hibernation/\(cluster.metadata.uid)"),
+            waitingAtMost: self.task.turnTimeout
+        ) { _ in
             var site = SiteObservation(for: hibernation, startedAt: self.stores.clock.now())
-            if isChanging { await self.advanceHibernation(of: cluster, paths, observed, &site) }
+            if hibernation?.step != .hibernated { await self.advanceHibernation(of: cluster, paths, observed, &site) }
             if let hibernation, hibernation.isArchived, status.standby == nil, cluster.spec.backup?.archive != nil,
                 let index = hibernation.raftIndex, let clusterID = status.clusterID
             {
@@ -50,10 +57,8 @@ package struct SiteObserver: Sendable {
             if let source = paths.standbySource {
                 site.source = await self.readHead(of: source, paths, identityIDs: observed.identityIDs ?? []).head
             }
-            return (site, interval)
+            return (site, .every(work.interval))
         }
-        if site?.source?.path != paths.standbySource?.path { site?.source = nil }
-        return site
     }
 
     private func advanceHibernation(
@@ -75,18 +80,20 @@ package struct SiteObserver: Sendable {
                     }
                     site.completeStores.append(store.path)
                     guard isListed else { continue }
+                    try Task.checkCancellation()
                     try await blocking {
                         let files = try self.stores.files(of: store)
                         try record.write(of: name, to: FencedFiles(files: files, writer: owner.boundWriter))
                     }
                 } else if isListed {
+                    try Task.checkCancellation()
                     try await blocking {
                         let files = try self.stores.files(of: store)
                         guard try !HibernationRecord.remove(of: name, from: files), clusterID != nil else { return }
                         // An unmounted store has no record either.
                         try owner.boundWriter.requireOwnership(of: files, isClaimRequired: true)
                     }
-                    self.stores.listings.change(store)
+                    self.stores.noteChange(store)
                 }
             } catch {
                 site.obstacles.append("\(error)")

@@ -4,11 +4,11 @@ internal import Platform
 internal import Resources
 internal import Synchronization
 
-/// Keeps the background jobs of all clusters: launches them, tracks their progress, and holds their results until the
-/// cluster's next turn. It decides nothing: `decide` starts and cancels jobs.
+/// Queues the jobs of all clusters for the slots that they share, tracks their progress, and holds their results until the
+/// cluster's next turn. `decide` starts and cancels jobs, and their work runs in the cluster's ``ClusterSupervisor``.
 ///
-/// A cancelled job is forgotten at once, because one that is blocked on a hung file server may never end.
-final class JobRunner: Sendable {
+/// A cancelled job gives up its slot at once, because one that is blocked on a hung file server may never end.
+final class JobQueue: Sendable {
     typealias Work = @Sendable (_ progress: @escaping @Sendable (ActionProgress) -> Void) async -> Result<Outcome, ActionError>
 
     /// A job that has ended.
@@ -98,13 +98,10 @@ final class JobRunner: Sendable {
         self.state.withLock { state in state.entries.indices.contains { state.entries[$0].key == key } }
     }
 
-    /// Cancels every job, and gives each `grace` to clean up. A job that cannot be abandoned is waited for.
-    func shutDown(grace: Duration) async {
-        let cancelled = self.cancel { _ in true }
-        let handles = cancelled.compactMap(\.handle)
-        guard !handles.isEmpty else { return }
-        await within(grace, self.clock) { for handle in handles { await handle.wait() } }
-        for entry in cancelled where !entry.job.action.canBeAbandoned { await entry.handle?.wait() }
+    /// Cancels every job.
+    /// - Returns: Those that cannot be abandoned, and must be waited for.
+    func cancelAll() -> [any JobHandle] {
+        self.cancel { _ in true }.filter { !$0.job.action.canBeAbandoned }.compactMap(\.handle)
     }
 
     /// Returns when the jobs that are running now have ended.

@@ -14,8 +14,8 @@ import Testing
 @testable import PlanningTestSupport
 
 @Suite("Idle clusters")
-struct IdleClustersTests {
-    private final class FakeMonitor: IdleClusters.Monitor {
+struct IdlePollerTests {
+    private final class FakeMonitor: IdlePoller.Monitor {
         let polls = Mutex<[String: @Sendable (StatusPollEvent) -> Void]>([:])
         let confirmations = Mutex<[Timestamp]>([])
         let isArchiveHealthy = Mutex(true)
@@ -39,19 +39,19 @@ struct IdleClustersTests {
 
     private let monitor = FakeMonitor()
     private let clock = TestClock()
-    private let idle: IdleClusters
+    private let idle: IdlePoller
     private var wakes: Int { self.monitor.wakes.withLock { $0 } }
     private var polls: Int { self.monitor.polls.withLock { $0.count } }
 
     init() {
-        self.idle = IdleClusters(monitor: self.monitor, clock: self.clock) { [monitor] _ in monitor.wakes.withLock { $0 += 1 } }
+        self.idle = IdlePoller(monitor: self.monitor, clock: self.clock) { [monitor] in monitor.wakes.withLock { $0 += 1 } }
     }
 
     /// Runs a turn, and lets as much time pass as the reconciler would. Returns whether that was the long interval.
     private func turn(_ play: inout Play) -> Bool {
         let input = play.input
-        let isIdle = self.idle.record(input, play.step()) == IdleClusters.interval
-        if isIdle { play.now = input.now + IdleClusters.interval }
+        let isIdle = self.idle.record(input, play.step()) == IdlePoller.interval
+        if isIdle { play.now = input.now + IdlePoller.interval }
         self.clock.advance(by: play.now - input.now)
         return isIdle
     }
@@ -62,7 +62,7 @@ struct IdleClustersTests {
     func interruption(isBroken: Bool) throws {
         var play = Play()
         #expect(self.settle(&play))
-        #expect(self.polls == 3 && self.clock.uptime() >= IdleClusters.settlingTime + IdleClusters.interval)
+        #expect(self.polls == 3 && self.clock.uptime() >= IdlePoller.settlingTime + IdlePoller.interval)
         let member = play.status.members[0]
         var status = try #require(play.input.observed.probes.first { $0.name == member.name }?.status)
         self.monitor.send(.status(status, requestedAt: .now), from: member.endpoint)
@@ -86,7 +86,7 @@ struct IdleClustersTests {
             self.monitor.send(.status(status, requestedAt: .now), from: "a")
         }
         #expect(!turn())
-        self.clock.advance(by: IdleClusters.settlingTime)
+        self.clock.advance(by: IdlePoller.settlingTime)
         #expect(turn())
         poll(entries: 2, revisions: 2)
         #expect(self.wakes == 1 && turn())
@@ -152,9 +152,9 @@ struct IdleClustersTests {
     func archive() async throws {
         var cluster = Play { $0.backup = BackupSpec() }.cluster
         cluster.spec.backup?.archive = ArchiveSpec()
-        let baseline = IdleClusters.Baseline(uid: "", generation: 1, statuses: ["a": StatusResponse(), "b": StatusResponse()])
+        let baseline = IdlePoller.Baseline(uid: "", generation: 1, statuses: ["a": StatusResponse(), "b": StatusResponse()])
         #expect(!self.idle.record(baseline, of: cluster))
-        self.clock.advance(by: IdleClusters.settlingTime)
+        self.clock.advance(by: IdlePoller.settlingTime)
         #expect(self.idle.record(baseline, of: cluster))
         func respond(_ endpoint: String) { self.monitor.send(.status(StatusResponse(), requestedAt: .now), from: endpoint) }
 

@@ -1,0 +1,126 @@
+internal import Backups
+internal import Codecs
+internal import Domain
+internal import EtcdWire
+package import Resources
+internal import Runtimes
+
+/// The work that is to run between a cluster's turns. `decide` returns it, and the cluster's supervisor starts and cancels
+/// workers to match once the status is stored.
+package struct BackgroundWork: Sendable, Hashable {
+    package enum Replica: Sendable, Hashable {
+        /// Removes the replica. The status says why one that the spec asks for cannot be kept.
+        case remove(ReplicaStatus?)
+        case followOwnStore(ReplicaSpec, maxLag: Duration)
+        /// Follows the store of `spec.standby`.
+        case followSource(ReplicaSpec)
+    }
+
+    /// Makes the hibernation records match the status, and reads the store of `spec.standby`.
+    package struct Sites: Sendable, Hashable {
+        /// Nil while the cluster is paused: no record is withdrawn then, so the result must not count after a resume.
+        package var hibernation: HibernationStatus?
+        package var interval: Duration
+    }
+
+    /// Where the record that `quorate run --recover` reads is written.
+    package enum RecordTarget: Sendable, Hashable {
+        case members, membersAndStore
+    }
+
+    package var archive = ArchiveWork.stop
+    package var copies: [CopyLocation] = []
+    package var replica = Replica.remove(nil)
+    package var sites: Sites?
+    package var record: RecordTarget?
+    /// Whether to take part in the election of an external cluster's writer.
+    package var holdsElection = false
+    package var storesHostFiles = false
+    /// Each comparison makes the members read their whole database, so passive hosts leave it to the writer.
+    package var comparesData = false
+    /// The names of the members whose `dbSizeInUse` is kept up to date.
+    package var refreshedSizes: [String] = []
+    /// Whether to store root's password. A user may have created root, whose password is needed to set the next one.
+    package var keepsRootPassword = false
+    /// Set while the backups are good.
+    package var heartbeat: HeartbeatSpec?
+
+    /// No work.
+    package init() {}
+
+    /// - Parameters:
+    ///   - cluster: With the status that the work is for.
+    ///   - paths: Only what follows from the spec is used.
+    ///   - awaitsSource: Whether a rule is waiting for a fresh read of the other site's store.
+    package init(_ cluster: EtcdCluster, _ paths: ClusterPaths, _ observed: ObservedCluster, awaitsSource: Bool = false) {
+        let (spec, status) = (cluster.spec, cluster.status)
+        let ownsStore = spec.backup != nil && observed.ownsUsedStore
+        self.archive = ArchiveWork(spec, status, observed)
+        self.copies = status.isPassive ? [] : paths.copies
+        self.replica = Self.replica(of: cluster, paths)
+        self.sites = Self.sites(of: cluster, paths, awaitsSource: awaitsSource)
+        // On Kubernetes, everything of a cluster is in Kubernetes. A deleted one is not to be taken over.
+        if cluster.metadata.deletionTimestamp == nil, paths.cluster.pods == nil,
+            !observed.processes.isEmpty || observed.runtimeFailure != nil
+        {
+            self.record = ownsStore && observed.runtimeFailure == nil ? .membersAndStore : .members
+        }
+        self.holdsElection = spec.external != nil && spec.backup != nil
+        self.storesHostFiles = self.holdsElection && ownsStore && !status.isPassive
+        self.comparesData = !status.isPassive
+        self.refreshedSizes = Self.defragmentationCandidates(of: cluster, observed)
+        self.keepsRootPassword =
+            observed.root?.login == .asSpecified && observed.root?.isKept == false && observed.isAuthEnabled == true
+        self.heartbeat = Self.heartbeat(of: cluster)
+    }
+
+    private static func replica(of cluster: EtcdCluster, _ paths: ClusterPaths) -> Replica {
+        if cluster.status.standby != nil, paths.standbySource != nil {
+            return .followSource(cluster.spec.backup?.replica ?? ReplicaSpec())
+        }
+        guard let spec = cluster.replicaSpec, let archive = cluster.spec.backup?.archive else { return .remove(nil) }
+        if !paths.encoding.recipients.isEmpty, paths.identity == nil {
+            return .remove(ReplicaStatus(.failed, "it cannot decrypt the backups: name an identity in spec.backup.encryption"))
+        }
+        // It may have been built from that member's data.
+        if let member = cluster.status.members.first(where: \.isReportedDifferent) {
+            return .remove(ReplicaStatus(.building, "it is rebuilt once the data of \(member.name) no longer differs"))
+        }
+        return .followOwnStore(spec, maxLag: archive.maxLag)
+    }
+
+    private static func sites(of cluster: EtcdCluster, _ paths: ClusterPaths, awaitsSource: Bool) -> Sites? {
+        let status = cluster.status
+        guard status.hibernation != nil || paths.standbySource != nil else { return nil }
+        let isChanging = status.hibernation.map { $0.step != .hibernated } ?? false
+        // An automatic restore must not miss a recent promotion.
+        let activeSeconds = status.phase == .quorumLost ? 2 : 60
+        let steadySeconds = !status.isDormant ? activeSeconds : paths.standbySource == nil ? 30 : 5
+        return Sites(
+            hibernation: cluster.spec.paused ? nil : status.hibernation,
+            interval: awaitsSource ? .milliseconds(200) : .seconds(isChanging ? 1 : steadySeconds))
+    }
+
+    /// The etcd voters that the controller would defragment if they had enough free pages.
+    private static func defragmentationCandidates(of cluster: EtcdCluster, _ observed: ObservedCluster) -> [String] {
+        let needsSpace =
+            cluster.status.maintenance.isQuotaRaised
+            || cluster.status.hasAlarm(.noSpace) && cluster.spec.external?.clearNoSpace != false
+        guard !cluster.spec.paused, !cluster.status.isPassive, let clusterID = observed.membership?.clusterID,
+            String(clusterID, radix: 16) == cluster.status.clusterID,
+            let minSize = needsSpace ? 0 : cluster.spec.maintenance.defragmentation?.minReclaim
+        else { return [] }
+        return observed.members.filter { member in
+            guard let status = member.status, member.process?.engine != .native else { return false }
+            return status.header.clusterID == clusterID && status.leader != 0 && !status.isLearner && status.dbSize >= minSize
+        }.map(\.name)
+    }
+
+    /// Nil unless this controller is making backups, and no finding is a failure. The heartbeat's own failure is retried.
+    private static func heartbeat(of cluster: EtcdCluster) -> HeartbeatSpec? {
+        guard let backup = cluster.spec.backup, !cluster.status.isPassive, cluster.status.standby == nil else { return nil }
+        let isStopped = backup.archive == nil && (cluster.spec.paused || backup.suspend)
+        let isFailing = cluster.status.backup.findings.contains { $0.severity.isFailure && $0.conditionKind != .heartbeatSent }
+        return isStopped || isFailing && !planted(.heartbeatIgnoresFindings) ? nil : backup.heartbeat
+    }
+}
