@@ -48,12 +48,10 @@ let sources: KeyValuePairs<String, [Module]> = [
             "NIOSSL"),
         Module(
             "Recovery",
-            "Backups Bolt Digests Domain EtcdFiles EtcdWire KineTable KubernetesStorage Platform Store WALArchive",
-            "WriteAheadLog YAML"),
+            "Backups Bolt Digests Domain EtcdWire KineTable KubernetesStorage Platform Store WALArchive WriteAheadLog YAML"),
         Module(
             "ExternalBackups", "Backups Codecs Digests EtcdWire KubernetesStorage Platform YAML",
             isCore ? "" : "Crypto CryptoExtras"),
-        Module("EtcdFiles", "Backups Bolt Digests Domain EtcdWire KineTable Platform Store WALArchive WriteAheadLog YAML"),
     ],
     "Runtimes": [
         Module("Runtimes", "Backups CPlatform Domain MemberConfig Platform")
@@ -67,7 +65,7 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("BackupHealth", "Backups ClusterState Domain Platform Resources"),
         Module(
             "Planning",
-            "BackupPlanning Backups ClusterModel ClusterState Detectors Domain EtcdWire PlanningCore Platform Resources",
+            "BackupHealth Backups ClusterModel ClusterState Detectors Domain EtcdWire PlanningCore Platform Resources",
             "Runtimes"),
         Module(
             "ObjectRecovery",
@@ -75,16 +73,14 @@ let sources: KeyValuePairs<String, [Module]> = [
             "WALArchive YAML"),
         Module("WarmReplica", "Backups ControllerRuntime EtcdWire Platform Recovery Resources WALArchive"),
         Module("PlanningCore", "Backups ClusterState Detectors Domain EtcdWire Platform Resources Runtimes"),
-        Module(
-            "BackupPlanning",
-            "BackupHealth Backups ClusterState Detectors Domain EtcdWire PlanningCore Platform Resources Runtimes"),
         Module("Monitoring", "Detectors Resources YAML"),
         Module("ControllerRuntime", "EtcdAPI EtcdWire Platform Logging"),
         Module("EmbeddedStore", "Bolt EtcdAPI EtcdWire Platform Store WriteAheadLog DequeModule"),
         Module(
-            "Operator", "AdmissionRules BackupAccess BackupJobs BackupPlanning Backups ClusterObservation ClusterState Codecs",
-            "ControllerRuntime EtcdAPI EtcdWire ExternalBackups ExternalClusters MemberAccess ObjectRecovery Planning",
-            "Platform Recovery RequestHistory Resources Restores Runtimes StateStore WALArchive WarmReplica Logging"),
+            "ClusterOperator",
+            "AdmissionRules BackupAccess BackupJobs Backups ClusterObservation ClusterState Codecs ControllerRuntime EtcdAPI",
+            "EtcdWire ExternalBackups ExternalClusters MemberAccess ObjectRecovery Planning PlanningCore Platform Recovery",
+            "RequestHistory Resources Restores Runtimes StateStore WALArchive WarmReplica Logging"),
         Module(
             "PKI",
             "Certificates ClusterState ControllerRuntime EtcdAPI MemberAccess Platform Resources Runtimes StateStore"),
@@ -93,9 +89,9 @@ let sources: KeyValuePairs<String, [Module]> = [
             "AdmissionRules Agents BackupJobs Backups Certificates ClusterState ControllerRuntime Domain EtcdAPI PKI Platform",
             "Resources Runtimes StateStore"),
         Module(
-            "APIServer",
-            "Certificates ClusterState ControllerRuntime Domain EtcdAPI EtcdWire ExternalBackups HTTPServer ObjectRecovery",
-            "Operator Planning Platform Resources Runtimes YAML Logging NIOCore NIOHTTP1 NIOPosix ServiceLifecycle"),
+            "APIServer", "AdmissionRules Certificates ClusterOperator ClusterState ControllerRuntime Domain EtcdAPI EtcdWire",
+            "ExternalBackups HTTPServer MemberAccess ObjectRecovery Planning Platform Resources Runtimes StateStore YAML",
+            "Logging NIOCore NIOHTTP1 NIOPosix ServiceLifecycle"),
         Module("MemberAccess", "Backups ClusterState EtcdAPI EtcdWire Platform Resources Runtimes StateStore"),
         Module("StateStore", "ControllerRuntime EtcdAPI EtcdWire Platform Resources Runtimes Logging"),
         Module(
@@ -132,67 +128,74 @@ let sources: KeyValuePairs<String, [Module]> = [
         ),
         Module(
             "KubernetesOperator",
-            "APIServer Agents Backups Certificates ClusterState ControllerRuntime Digests Domain EtcdAPI EtcdWire",
-            "KubernetesClient Operator PKI Planning Platform Resources Runtimes S3 YAML Logging NIOCore NIOPosix"),
+            "APIServer AdmissionRules Agents Backups Certificates ClusterOperator ClusterState ControllerRuntime Digests",
+            "Domain EtcdAPI EtcdWire KubernetesClient MemberAccess PKI Planning Platform Resources Runtimes S3 StateStore",
+            "YAML Logging NIOCore NIOPosix"),
     ],
     "Testing": [
         Module("Linearizability", "EtcdWire"),
         Module(
             "Simulation",
-            "Bolt ClusterState ControllerRuntime Digests Domain EtcdAPI EtcdWire Linearizability MemberCore Operator Planning",
-            "Platform Raft Resources Runtimes Store WALArchive Logging"),
+            "Bolt ClusterOperator ClusterState ControllerRuntime Digests Domain EtcdAPI EtcdWire Linearizability MemberCore",
+            "Planning Platform Raft Resources Runtimes Store WALArchive Logging"),
     ],
     "CLI": [
         Module("Pages", "CPages"),
+        Module("ServiceSupport", "Platform YAML Logging ServiceLifecycle"),
         Module("Drills", "Domain EtcdAPI EtcdWire Linearizability Platform Resources YAML"),
         Module("Rendering", "Backups Domain Drills EtcdWire ObjectRecovery Platform Recovery Resources YAML ArgumentParser"),
-        Module("Adoption", "ClusterState Domain EtcdAPI EtcdWire Operator Planning Platform Rendering Resources Runtimes YAML"),
+        Module(
+            "Adoption",
+            "ClusterObservation ClusterState Domain EtcdAPI EtcdWire Planning Platform Rendering Resources Runtimes YAML"),
         Module(
             "ControlPlane",
             "Backups ClusterState Codecs Domain ExternalBackups HelperPrograms KubernetesStorage Platform Resources YAML"),
         Module(
             "ControllerService",
-            "APIClient APIServer Agents BackupClients Backups CMalloc Certificates ControllerRuntime DisasterRecovery Domain",
-            "EmbeddedStore EtcdAPI EtcdClient HTTPClients KubernetesClient KubernetesOperator Operator PKI Platform Recovery",
-            "Rendering Resources Runtimes WALArchive YAML AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOSSL ServiceLifecycle",
-            "UnixSignals"),
+            "APIClient APIServer Agents BackupClients Backups CMalloc Certificates ClusterObservation ClusterOperator",
+            "ControllerRuntime DisasterRecovery Domain EmbeddedStore EtcdAPI EtcdClient HTTPClients KubernetesClient",
+            "KubernetesOperator MemberAccess PKI Platform Recovery Rendering Resources Runtimes ServiceSupport StateStore",
+            "WALArchive YAML AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOSSL ServiceLifecycle UnixSignals"),
         Module(
             "APIClient", "Backups Certificates Domain EtcdAPI HTTPClients KubernetesClient Platform Rendering Resources YAML",
             "ArgumentParser AsyncHTTPClient NIOCore NIOHTTP1 NIOPosix NIOSSL UnixSignals"),
         Module(
-            "DrillRuns", "APIClient APIServer BackupClients Backups Certificates ClusterState ControlPlane ControllerRuntime",
-            "ControllerService Domain Drills EtcdAPI EtcdClient EtcdWire ExternalBackups HTTPClients KubernetesStorage",
-            "OfflineBackups Operator Pages Platform Recovery Rendering Resources Runtimes YAML AsyncHTTPClient Logging",
-            "NIOCore NIOHTTP1 NIOPosix NIOSSL"),
+            "DrillRuns",
+            "APIClient APIServer BackupAccess BackupClients Backups Certificates ClusterOperator ClusterState ControlPlane",
+            "ControllerRuntime ControllerService Domain Drills EtcdAPI EtcdClient EtcdWire ExternalBackups HTTPClients",
+            "KubernetesStorage MemberAccess OfflineBackups Pages Platform Recovery Rendering Resources Runtimes",
+            "ServiceSupport StateStore YAML AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix NIOSSL"),
         Module(
             "OfflineBackups",
-            "BackupHealth Backups ClusterState Codecs ControlPlane Domain ExternalBackups Operator Platform Recovery",
-            "Rendering Resources WALArchive YAML"),
+            "BackupHealth Backups ClusterState Codecs ControlPlane Domain ExternalBackups Platform Recovery Rendering",
+            "Resources WALArchive YAML"),
         Module(
             "SupportBundle",
-            "APIClient CZlib Domain Operator Platform Rendering Resources Runtimes YAML AsyncHTTPClient NIOCore NIOHTTP1"),
+            "APIClient CZlib Domain Platform Rendering Resources Runtimes StateStore YAML AsyncHTTPClient NIOCore NIOHTTP1"),
         Module(
             "DashboardServer",
             "APIClient Domain DrillRuns HTTPServer Pages Platform Resources YAML NIOCore NIOHTTP1 NIOPosix ServiceLifecycle"),
         Module(
             "DirectAccess",
-            "APIClient Adoption Certificates ClusterState ControlPlane ControllerService Domain EtcdAPI EtcdClient EtcdWire",
-            "ExternalBackups ExternalClusters KubernetesStorage ObjectRecovery OfflineBackups Operator PKI Planning Platform",
-            "Rendering Resources Runtimes WALArchive YAML ArgumentParser NIOCore NIOPosix"),
+            "APIClient Adoption Certificates ClusterObservation ClusterState ControlPlane ControllerService Domain EtcdAPI",
+            "EtcdClient EtcdWire ExternalBackups ExternalClusters KubernetesStorage ObjectRecovery OfflineBackups PKI",
+            "Planning Platform Rendering Resources Runtimes WALArchive YAML ArgumentParser NIOCore NIOPosix"),
         Module(
-            "MemberService",
-            "ControllerService Domain HTTPServer Member MemberCore Platform Rendering Logging UnixSignals"),
+            "MemberService", "Domain HTTPServer Member MemberCore Platform Rendering ServiceSupport Logging UnixSignals"),
         Module(
-            "Commands",
-            "APIClient APIServer Adoption Agents BackupClients Backups Certificates ClusterState Codecs ControlPlane",
-            "ControllerService DashboardServer DirectAccess Domain DrillRuns Drills EtcdAPI ExternalBackups ExternalClusters",
-            "HTTPServer KubernetesClient KubernetesOperator KubernetesStorage MemberCore MemberService ObjectRecovery",
-            "OfflineBackups Operator Planning Platform Recovery Rendering Resources Runtimes Simulation SupportBundle YAML",
-            "ArgumentParser"),
+            "Commands", "APIClient APIServer AdmissionRules Adoption Agents BackupClients Backups Certificates ClusterOperator",
+            "ClusterState Codecs ControlPlane ControllerService DashboardServer DirectAccess Domain DrillRuns Drills EtcdAPI",
+            "ExternalBackups ExternalClusters HTTPServer KubernetesClient KubernetesOperator KubernetesStorage MemberCore",
+            "MemberService ObjectRecovery OfflineBackups Planning Platform Recovery Rendering Resources Runtimes",
+            "ServiceSupport Simulation SupportBundle YAML ArgumentParser"),
         Module("quorate", "Commands EtcdWire Platform"),
     ],
     "Deprecated": [
         Module("ClusterAPI", "Resources"),
+        Module(
+            "Operator",
+            "AdmissionRules BackupAccess BackupJobs Backups ClusterObservation ClusterOperator ClusterState ControllerRuntime",
+            "EtcdAPI MemberAccess Planning Platform Resources Runtimes StateStore WALArchive Logging"),
         Module("Reconcile", "ControllerRuntime"),
     ],
 ]
@@ -238,20 +241,19 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("KineTableTests", "Bolt CSQLite Domain EtcdWire KineTable Platform Recovery TestSupport"),
         Module(
             "RecoveryTests",
-            "BackupHealth BackupPlanning Backups Bolt ClusterState Codecs Digests Domain EtcdFiles EtcdWire ExternalBackups",
-            "FakeBackupStore Mutations Planning Platform Recovery Resources Store TestSupport WALArchive WriteAheadLog YAML"),
+            "BackupHealth Backups Bolt ClusterState Codecs Digests Domain EtcdWire ExternalBackups FakeBackupStore Mutations",
+            "Planning Platform Recovery Resources Store TestSupport WALArchive WriteAheadLog YAML"),
         Module(
             "ExternalArchiveTests",
-            "Backups Bolt Domain EtcdAPI EtcdClient EtcdFiles EtcdWire Platform Recovery Store TestSupport WALArchive"),
+            "Backups Bolt Domain EtcdAPI EtcdClient EtcdWire Platform Recovery Store TestSupport WALArchive"),
         Module("ExternalBackupsTests", "Backups Codecs ExternalBackups FakeBackupStore Platform TestSupport"),
         Module("S3Tests", "Backups Platform S3 TestSupport"),
-        Module("EtcdFilesTests", "Backups Bolt EtcdFiles EtcdWire Mutations Platform Recovery"),
         Module("BackupClientsTests", "BackupClients Backups HTTPClients Platform S3 TestSupport"),
         Module(
             "WALArchiveTests",
-            "BackupPlanning Backups ClusterModel ClusterState Codecs Domain EtcdAPI EtcdFiles EtcdWire ExecutorFixtures",
-            "FakeBackupStore Operator Planning PlanningCore PlanningTestSupport Platform Recovery Resources Runtimes",
-            "TestSupport WALArchive WriteAheadLog"),
+            "BackupAccess Backups ClusterModel ClusterOperator ClusterState Codecs Domain EtcdAPI EtcdWire ExecutorFixtures",
+            "FakeBackupStore Planning PlanningCore PlanningTestSupport Platform Recovery Resources Runtimes TestSupport",
+            "WALArchive WriteAheadLog"),
     ],
     "Runtimes": [
         Module("RuntimesTests", "Domain Platform Runtimes TestSupport")
@@ -260,18 +262,19 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("ControllerTestSupport", "EtcdAPI EtcdWire Logging"),
         Module(
             "APIServerTests",
-            "APIServer ClusterState ControllerRuntime ControllerTestSupport Domain EmbeddedStore EtcdAPI EtcdWire Operator",
-            "Platform Resources TestSupport YAML AsyncHTTPClient Logging NIOCore NIOHTTP1 ServiceLifecycle"),
-        Module("BackupHealthTests", "BackupHealth BackupPlanning Backups ClusterState Domain Planning Platform Resources"),
+            "APIServer ClusterOperator ClusterState ControllerRuntime ControllerTestSupport Domain EmbeddedStore EtcdAPI",
+            "EtcdWire Platform Resources StateStore TestSupport YAML AsyncHTTPClient Logging NIOCore NIOHTTP1",
+            "ServiceLifecycle"),
+        Module("BackupHealthTests", "BackupHealth Backups ClusterState Domain Planning Platform Resources"),
         Module("ControllerRuntimeTests", "ControllerRuntime EmbeddedStore EtcdAPI EtcdWire Platform TestSupport Logging"),
         Module("EmbeddedStoreTests", "Bolt EmbeddedStore EtcdAPI EtcdWire Platform Store TestSupport"),
-        Module("MonitoringTests", "Monitoring Operator Planning Platform Resources TestSupport YAML", exclude: ["Rules"]),
+        Module("MonitoringTests", "Monitoring Planning Platform Resources TestSupport YAML", exclude: ["Rules"]),
         Module(
-            "OperatorTests",
-            "BackupAccess BackupPlanning Backups CSQLite ClusterModel ClusterState Codecs ControllerRuntime Detectors Digests",
-            "Domain EmbeddedStore EtcdAPI EtcdWire ExecutorFixtures FakeBackupStore KubernetesStorage ObjectRecovery Operator",
-            "Planning PlanningTestSupport Platform Recovery Resources Restores Runtimes TestSupport WALArchive WriteAheadLog",
-            "Logging"),
+            "ClusterOperatorTests",
+            "BackupAccess BackupJobs Backups CSQLite ClusterModel ClusterObservation ClusterOperator ClusterState Codecs",
+            "ControllerRuntime Detectors Digests Domain EmbeddedStore EtcdAPI EtcdWire ExecutorFixtures FakeBackupStore",
+            "KubernetesStorage ObjectRecovery Planning PlanningTestSupport Platform Recovery Resources Restores Runtimes",
+            "StateStore TestSupport WALArchive WriteAheadLog Logging"),
         Module(
             "ObjectRecoveryTests",
             "Domain EmbeddedStore EtcdAPI EtcdWire KubernetesStorage ObjectRecovery Platform Recovery Resources TestSupport",
@@ -282,35 +285,34 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("PlanningTestSupport", "Backups ClusterState EtcdWire Planning Platform Resources Runtimes"),
         Module(
             "PlanningCoreTests",
-            "BackupPlanning Backups ClusterModel ClusterState Domain EtcdAPI Planning PlanningCore PlanningTestSupport",
-            "Platform Resources Runtimes"),
+            "Backups ClusterModel ClusterState Domain EtcdAPI Planning PlanningCore PlanningTestSupport Platform Resources",
+            "Runtimes"),
         Module(
             "BackupPlanningTests",
-            "BackupHealth BackupPlanning Backups ClusterModel ClusterState Domain EtcdWire FakeBackupStore Planning",
-            "PlanningCore PlanningTestSupport Platform Recovery Resources Runtimes"),
+            "BackupHealth Backups ClusterModel ClusterState Domain EtcdWire FakeBackupStore Planning PlanningCore",
+            "PlanningTestSupport Platform Recovery Resources Runtimes"),
         Module(
             "PlanningTests",
-            "BackupJobs BackupPlanning Backups ClusterModel ClusterState Detectors Domain EtcdWire Planning PlanningCore",
-            "PlanningTestSupport Platform Resources Runtimes TestSupport WALArchive WriteAheadLog"),
+            "BackupJobs Backups ClusterModel ClusterState Detectors Domain EtcdWire Planning PlanningCore PlanningTestSupport",
+            "Platform Resources Runtimes TestSupport WALArchive WriteAheadLog"),
         Module("ResourcesTests", "Domain ManifestGenerator Platform Resources YAML"),
         Module(
             "AgentsTests",
-            "Agents Certificates ControllerRuntime Domain EmbeddedStore Operator Platform Resources Runtimes TestSupport",
-            "Logging"),
+            "Agents Certificates ControllerRuntime Domain EmbeddedStore Platform Resources Runtimes TestSupport Logging"),
         Module(
             "ExecutorFixtures",
-            "BackupPlanning Backups Bolt ClusterObservation ClusterState Codecs Digests Domain EmbeddedStore EtcdAPI EtcdWire",
-            "FakeBackupStore Operator Planning PlanningTestSupport Platform Recovery Resources Runtimes Store TestSupport",
-            "WALArchive WriteAheadLog"),
+            "BackupAccess BackupJobs Backups Bolt ClusterObservation ClusterOperator ClusterState Codecs Digests Domain",
+            "EmbeddedStore EtcdAPI EtcdWire FakeBackupStore Planning PlanningTestSupport Platform Recovery Resources Runtimes",
+            "Store TestSupport WALArchive WriteAheadLog"),
         Module("AdmissionRulesTests", "AdmissionRules ClusterState Domain Platform Resources Runtimes TestSupport"),
         Module(
             "BackupJobsTests",
-            "BackupJobs BackupPlanning Backups ClusterState Codecs ControllerRuntime Domain EtcdWire ExecutorFixtures",
-            "FakeBackupStore Operator Planning Platform Resources Runtimes TestSupport WALArchive WriteAheadLog"),
+            "BackupJobs Backups ClusterOperator ClusterState Codecs ControllerRuntime Domain EtcdWire ExecutorFixtures",
+            "FakeBackupStore Planning Platform Resources Runtimes TestSupport WALArchive WriteAheadLog"),
         Module(
             "WarmReplicaTests",
-            "Backups ClusterState ControllerRuntime Domain EtcdWire ExecutorFixtures FakeBackupStore Operator Platform",
-            "Recovery Resources Runtimes Store TestSupport WarmReplica"),
+            "BackupJobs Backups ClusterOperator ClusterState ControllerRuntime Domain EtcdWire ExecutorFixtures",
+            "FakeBackupStore Platform Recovery Resources Runtimes Store TestSupport WarmReplica"),
         Module(
             "RequestHistoryTests",
             "ControllerRuntime EmbeddedStore Platform RequestHistory Resources StateStore TestSupport Logging"),
@@ -326,12 +328,12 @@ let tests: KeyValuePairs<String, [Module]> = [
             "EmbeddedStore EtcdAPI FakeBackupStore PKI Platform Resources Runtimes S3 StateStore TestSupport Logging"),
         Module(
             "MemberAccessTests",
-            "Backups ClusterModel ClusterObservation ClusterState Domain EtcdAPI EtcdWire ExecutorFixtures Operator Planning",
-            "PlanningTestSupport Platform Resources Runtimes WALArchive"),
+            "Backups ClusterModel ClusterObservation ClusterOperator ClusterState Domain EtcdAPI EtcdWire ExecutorFixtures",
+            "MemberAccess Planning PlanningTestSupport Platform Resources Runtimes WALArchive"),
         Module(
             "RestoresTests",
-            "Backups Bolt ClusterState Domain EtcdFiles EtcdWire ExecutorFixtures Operator Platform Recovery Resources",
-            "Restores Runtimes TestSupport WALArchive WriteAheadLog"),
+            "Backups Bolt ClusterOperator ClusterState Domain EtcdWire ExecutorFixtures Platform Recovery Resources Restores",
+            "Runtimes TestSupport WALArchive WriteAheadLog"),
         Module("StateStoreTests", "ControllerRuntime EmbeddedStore Platform Resources StateStore"),
         Module(
             "BackupAccessTests",
@@ -339,9 +341,9 @@ let tests: KeyValuePairs<String, [Module]> = [
             "PlanningTestSupport Platform Recovery Resources Runtimes TestSupport WALArchive"),
         Module(
             "ClusterObservationTests",
-            "BackupJobs ClusterModel ClusterObservation ClusterState ControllerRuntime Detectors Domain EtcdAPI EtcdWire",
-            "ExecutorFixtures Operator Planning PlanningCore PlanningTestSupport Platform Resources Runtimes TestSupport",
-            "WALArchive"),
+            "BackupJobs ClusterModel ClusterObservation ClusterOperator ClusterState ControllerRuntime Detectors Domain",
+            "EtcdAPI EtcdWire ExecutorFixtures MemberAccess Planning PlanningCore PlanningTestSupport Platform Resources",
+            "Runtimes TestSupport WALArchive"),
     ],
     "Kubernetes": [
         Module("FakeKubernetes", "KubernetesClient Platform YAML"),
@@ -350,9 +352,10 @@ let tests: KeyValuePairs<String, [Module]> = [
             "Certificates FakeKubernetes KubernetesClient Platform TestSupport YAML NIOCore NIOHTTP1 NIOPosix"),
         Module(
             "KubernetesOperatorTests",
-            "APIServer Agents Backups Certificates ClusterState ControllerRuntime ControllerTestSupport Domain EmbeddedStore",
-            "EtcdAPI EtcdWire FakeKubernetes KubernetesClient KubernetesOperator ManifestGenerator Operator PKI Planning",
-            "Platform Resources Runtimes TestSupport YAML Logging", exclude: ["Stored"]),
+            "APIServer AdmissionRules Agents Backups Certificates ClusterOperator ClusterState ControllerRuntime",
+            "ControllerTestSupport Domain EmbeddedStore EtcdAPI EtcdWire FakeKubernetes KubernetesClient KubernetesOperator",
+            "ManifestGenerator MemberAccess PKI Planning Platform Resources Runtimes StateStore TestSupport YAML Logging",
+            exclude: ["Stored"]),
     ],
     "Testing": [
         Module(
@@ -360,28 +363,28 @@ let tests: KeyValuePairs<String, [Module]> = [
             "WriteAheadLog YAML"),
         Module("TestSupport", "Platform"),
         Module("LinearizabilityTests", "EtcdWire Linearizability Platform Store", exclude: ["Histories"]),
-        Module("SimulationTests", "ClusterState ControllerRuntime Domain Operator Platform Resources Simulation TestSupport"),
+        Module("SimulationTests", "ClusterState ControllerRuntime Domain Platform Resources Simulation TestSupport"),
     ],
     "CLI": [
         Module("AdoptionTests", "Adoption CLITestSupport Domain EtcdAPI EtcdWire Resources Runtimes"),
         Module("CLITestSupport", "Domain EtcdAPI EtcdWire Platform Rendering Resources"),
-        Module("OfflineBackupsTests", "Domain OfflineBackups Platform Recovery Rendering TestSupport"),
+        Module("OfflineBackupsTests", "Backups Domain OfflineBackups Platform Recovery Rendering TestSupport"),
         Module("RenderingTests", "CLITestSupport Domain Platform Rendering Resources"),
         Module("SupportBundleTests", "CLITestSupport Domain Platform Resources SupportBundle TestSupport YAML"),
         Module("APIClientTests", "APIClient CLITestSupport Domain Platform Resources"),
         Module(
             "ControllerServiceTests",
-            "CLITestSupport ControllerRuntime ControllerService Domain Operator Platform Resources TestSupport YAML Logging"),
+            "CLITestSupport ClusterOperator ControllerRuntime ControllerService Domain Platform Resources ServiceSupport",
+            "TestSupport YAML Logging"),
         Module("DashboardServerTests", "APIClient CLITestSupport DashboardServer Domain Resources YAML"),
         Module("DrillRunsTests", "CLITestSupport Domain DrillRuns Drills Platform Resources"),
         Module("DirectAccessTests", "DirectAccess Domain Platform Resources ArgumentParser"),
         Module(
             "CommandsTests",
-            "APIClient APIServer Adoption Backups CLITestSupport Certificates ClusterState Commands",
+            "APIClient APIServer Adoption Backups CLITestSupport Certificates ClusterObservation ClusterState Commands",
             "ControllerRuntime ControllerService DashboardServer DisasterRecovery Domain EmbeddedStore EtcdAPI EtcdClient",
-            "EtcdWire FakeKubernetes HTTPServer KubernetesClient KubernetesOperator",
-            "OfflineBackups Operator PKI Platform Recovery Rendering Resources Runtimes SupportBundle",
-            "TestSupport YAML ArgumentParser Logging NIOCore NIOHTTP1 NIOPosix"),
+            "EtcdWire FakeKubernetes HTTPServer KubernetesClient KubernetesOperator OfflineBackups PKI Platform Recovery",
+            "Rendering Resources Runtimes SupportBundle TestSupport YAML ArgumentParser Logging NIOCore NIOHTTP1 NIOPosix"),
         Module(
             "ControlPlaneTests", "Backups Codecs ControlPlane Domain ExternalBackups FakeBackupStore Platform Resources YAML"),
         Module("DrillsTests", "Domain Drills EtcdAPI EtcdWire Linearizability Platform Resources TestSupport YAML"),
@@ -391,7 +394,8 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module(
             "EndToEndTests",
             "BackupClients Backups ControllerRuntime Domain EtcdAPI EtcdClient EtcdWire FakeKubernetes HTTPServer",
-            "KubernetesClient Operator Platform Resources TestSupport YAML AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix",
+            "KubernetesClient Platform Resources StateStore TestSupport YAML AsyncHTTPClient Logging NIOCore NIOHTTP1",
+            "NIOPosix",
             exclude: ["Stored", "ControlPlane/host.sh"]),
         Module("TidyTests"),
     ],
@@ -435,7 +439,7 @@ let plantingModules = names("EtcdWire quorate")
 /// as long to compile.
 let hotModules = names(
     "Platform YAML EtcdWire Digests Bolt WriteAheadLog Raft Linearizability Store HTTPServer EmbeddedStore WALArchive Recovery",
-    "Backups Codecs EtcdFiles MemberConfig MemberCore Member Simulation KubernetesStorage ObjectRecovery FakeBackupStore",
+    "Backups Codecs MemberConfig MemberCore Member Simulation KubernetesStorage ObjectRecovery FakeBackupStore",
     "S3 FieldSchema TidyTests EtcdWireTests BoltTests WriteAheadLogTests StoreTests EmbeddedStoreTests S3Tests")
 
 let products: [Product] = [
@@ -517,7 +521,8 @@ var targets = cTargets + modules.map { target($0.module, in: $0.directory) }
 // The benchmarks need LMDB, so only `scripts/benchmark` and CI build them.
 if Context.environment["QUORATE_BENCHMARKS"] != nil, !isCore, chosen == nil {
     let benchmarks = Module(
-        "Benchmarks", "Bolt CLMDB ClusterState EmbeddedStore EtcdAPI EtcdClient EtcdWire Operator Planning Platform Resources",
+        "Benchmarks",
+        "Bolt CLMDB ClusterOperator ClusterState EmbeddedStore EtcdAPI EtcdClient EtcdWire Planning Platform Resources",
         "Simulation Store")
     targets.append(.systemLibrary(name: "CLMDB", path: "Benchmarks/Sources/CLMDB", providers: [.apt(["liblmdb-dev"])]))
     targets.append(target(benchmarks, in: "Benchmarks/Sources"))

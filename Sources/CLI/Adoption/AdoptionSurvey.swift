@@ -1,8 +1,8 @@
+package import ClusterObservation
 internal import ClusterState
 package import Domain
 package import EtcdAPI
 internal import EtcdWire
-package import Operator
 internal import Platform
 package import Runtimes
 

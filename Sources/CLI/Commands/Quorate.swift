@@ -5,6 +5,7 @@ internal import Domain
 internal import Glibc
 internal import Platform
 internal import Rendering
+internal import ServiceSupport
 
 /// The root command. Every subcommand sets `commandName`: deriving the names by reflection would slow down every start.
 struct Quorate: AsyncParsableCommand {

@@ -6,6 +6,7 @@ internal import NIOCore
 internal import Platform
 internal import Runtimes
 internal import ServiceLifecycle
+internal import ServiceSupport
 internal import UnixSignals
 
 /// Assembles the agent of a host or a pod, and runs it until SIGTERM or SIGINT.

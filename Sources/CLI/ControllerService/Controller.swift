@@ -4,6 +4,7 @@ internal import Agents
 internal import BackupClients
 internal import CMalloc
 internal import Certificates
+internal import ClusterObservation
 internal import ControllerRuntime
 package import Domain
 internal import EmbeddedStore
@@ -13,7 +14,7 @@ internal import Glibc
 internal import KubernetesClient
 internal import KubernetesOperator
 package import Logging
-internal import Operator
+internal import ClusterOperator
 internal import PKI
 internal import Platform
 internal import Recovery
@@ -21,6 +22,8 @@ internal import Rendering
 internal import Resources
 internal import Runtimes
 internal import ServiceLifecycle
+internal import ServiceSupport
+internal import StateStore
 internal import Synchronization
 internal import UnixSignals
 internal import WALArchive

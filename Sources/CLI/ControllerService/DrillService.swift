@@ -1,5 +1,6 @@
 package import ControllerRuntime
-package import Operator
+package import ClusterOperator
+package import MemberAccess
 package import Resources
 package import Runtimes
 package import YAML

@@ -1,11 +1,11 @@
 internal import AsyncHTTPClient
 internal import Certificates
+package import ClusterObservation
 package import EtcdAPI
 internal import HTTPClients
 internal import NIOCore
 internal import NIOHTTP1
 internal import NIOSSL
-package import Operator
 internal import Platform
 
 /// Reads `/metrics` and other paths of members over HTTP, as the credentials say where they speak TLS.

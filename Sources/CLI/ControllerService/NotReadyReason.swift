@@ -1,5 +1,5 @@
 internal import ControllerRuntime
-internal import Operator
+internal import ClusterOperator
 
 /// Why the controller is not ready.
 struct NotReadyReason: Hashable {

@@ -7,10 +7,10 @@ internal import DisasterRecovery
 internal import Domain
 internal import EtcdAPI
 internal import Logging
-internal import Operator
 internal import Platform
 internal import Resources
 internal import Runtimes
+internal import StateStore
 
 /// A start of the controller that begins with clusters that were found.
 package struct RecoveryRun: Sendable, Hashable {

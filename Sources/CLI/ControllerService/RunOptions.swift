@@ -2,7 +2,7 @@ package import APIServer
 package import Agents
 package import Certificates
 package import KubernetesOperator
-internal import Operator
+internal import ClusterOperator
 internal import Platform
 
 /// The options of `quorate run`.

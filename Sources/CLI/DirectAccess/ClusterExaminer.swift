@@ -1,4 +1,5 @@
 package import Adoption
+internal import ClusterObservation
 package import ControlPlane
 package import EtcdAPI
 internal import ExternalBackups
@@ -9,7 +10,6 @@ internal import EtcdClient
 internal import ExternalClusters
 internal import KubernetesStorage
 package import ObjectRecovery
-internal import Operator
 package import Planning
 internal import Platform
 package import Rendering

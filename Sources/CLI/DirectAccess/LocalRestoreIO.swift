@@ -1,4 +1,5 @@
 internal import ArgumentParser
+internal import ClusterObservation
 internal import ClusterState
 package import ControlPlane
 internal import ControllerService
@@ -11,7 +12,6 @@ internal import Glibc
 internal import NIOCore
 internal import NIOPosix
 internal import OfflineBackups
-internal import Operator
 package import Platform
 internal import Rendering
 internal import Resources

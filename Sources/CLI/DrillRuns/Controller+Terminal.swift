@@ -2,6 +2,7 @@ package import ControllerService
 package import Domain
 internal import Platform
 internal import Rendering
+package import ServiceSupport
 
 extension Controller {
     /// Runs a controller with the log output, live table and drills of the command line.

@@ -4,9 +4,10 @@ internal import ClusterState
 internal import Domain
 package import EtcdAPI
 internal import EtcdClient
-package import Operator
+package import MemberAccess
 package import Platform
 package import Resources
+internal import StateStore
 internal import Synchronization
 
 /// Connects a drill's clients, with a certificate where the cluster speaks TLS.

@@ -1,12 +1,12 @@
 internal import APIClient
 internal import APIServer
+internal import BackupAccess
 internal import BackupClients
 internal import Backups
 internal import ClusterState
 package import ControllerService
 package import Domain
 package import Drills
-internal import Operator
 package import Platform
 internal import Rendering
 package import Resources

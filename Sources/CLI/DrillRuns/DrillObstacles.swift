@@ -1,9 +1,9 @@
 internal import ControllerRuntime
 internal import ControllerService
 internal import Drills
-internal import Operator
 internal import Platform
 internal import Resources
+internal import StateStore
 
 /// Reports why drills do not run: with an event, and in the status unless that has the result of a run.
 struct DrillObstacles {

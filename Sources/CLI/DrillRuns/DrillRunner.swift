@@ -5,7 +5,7 @@ internal import ControllerRuntime
 internal import Domain
 internal import Drills
 internal import EtcdClient
-internal import Operator
+internal import MemberAccess
 internal import Platform
 internal import Rendering
 internal import Resources

@@ -3,10 +3,11 @@ internal import ControllerRuntime
 internal import ControllerService
 internal import Drills
 internal import Logging
-internal import Operator
+internal import ClusterOperator
 internal import Platform
 internal import Resources
 internal import Runtimes
+internal import StateStore
 internal import YAML
 
 /// Starts the drills that are due or were requested, one at a time. A drill on a local copy runs in a process of its own, and

@@ -1,4 +1,3 @@
-internal import ControllerService
 internal import Domain
 internal import Glibc
 internal import HTTPServer
@@ -7,6 +6,7 @@ internal import Member
 package import MemberCore
 internal import Platform
 internal import Rendering
+internal import ServiceSupport
 internal import UnixSignals
 
 /// Runs a native member until SIGTERM or SIGINT, or until it cannot go on.

@@ -4,7 +4,7 @@ package import Codecs
 package import Domain
 package import Platform
 package import Recovery
-internal import Rendering
+package import Rendering
 internal import Resources
 internal import Synchronization
 internal import WALArchive
@@ -159,6 +159,21 @@ private final class DecodingMeter: Sendable {
     func show(_ path: String, done: Int64, total: Int64) {
         self.meter.withLock { meter in
             if done < total { meter.show(RecoveryProgress(.decoding, path, done: done, total: total)) } else { meter.clear() }
+        }
+    }
+}
+
+extension Output {
+    /// Runs a recovery with its progress on standard error, and its errors as the command's.
+    package func run<Value>(_ work: (ProgressReport?) throws(RecoveryError) -> Value) throws(CommandError) -> Value {
+        let meter = ProgressPrinter(self)
+        do throws(RecoveryError) {
+            let value = try work(meter.show)
+            meter.clear()
+            return value
+        } catch {
+            meter.clear()
+            throw CommandError(error.code == .refused ? .unsafe : .failed, error.description)
         }
     }
 }

@@ -1,9 +1,7 @@
+internal import Backups
 internal import ClusterState
-package import Domain
-internal import Operator
 internal import Platform
-package import Recovery
-package import Rendering
+internal import Rendering
 
 /// Shows the progress of long work: on a terminal in one line that is redrawn, and otherwise in a line every ten seconds.
 final class ProgressPrinter {
@@ -39,20 +37,5 @@ final class ProgressPrinter {
     func clear() {
         if self.isDrawn { self.output.draw?("\r\u{1B}[K") }
         self.isDrawn = false
-    }
-}
-
-extension Output {
-    /// Runs a recovery with its progress on standard error, and its errors as the command's.
-    package func run<Value>(_ work: (ProgressReport?) throws(RecoveryError) -> Value) throws(CommandError) -> Value {
-        let meter = ProgressPrinter(self)
-        do throws(RecoveryError) {
-            let value = try work(meter.show)
-            meter.clear()
-            return value
-        } catch {
-            meter.clear()
-            throw CommandError(error.code == .refused ? .unsafe : .failed, error.description)
-        }
     }
 }

@@ -1,9 +1,9 @@
 internal import Domain
-internal import Operator
 package import Platform
 internal import Rendering
 internal import Resources
 internal import Runtimes
+internal import StateStore
 internal import YAML
 
 /// A report on a cluster whose controller does not answer: what the files beside its members tell.

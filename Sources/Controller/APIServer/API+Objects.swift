@@ -1,5 +1,5 @@
+internal import ClusterOperator
 internal import ObjectRecovery
-internal import Operator
 internal import Resources
 
 extension API {

@@ -1,9 +1,11 @@
 internal import ControllerRuntime
 internal import EtcdAPI
 internal import Logging
-internal import Operator
+internal import ClusterOperator
+internal import MemberAccess
 internal import Platform
 internal import Resources
+internal import StateStore
 internal import YAML
 
 /// Routes each request to its resource. Independent of sockets.

@@ -4,9 +4,10 @@ package import EtcdAPI
 internal import Glibc
 internal import HTTPServer
 package import Logging
+package import MemberAccess
 internal import NIOCore
 internal import NIOPosix
-package import Operator
+package import ClusterOperator
 package import Platform
 package import Resources
 public import ServiceLifecycle

@@ -1,8 +1,8 @@
 internal import Logging
 internal import ObjectRecovery
-internal import Operator
 internal import Platform
 internal import Resources
+internal import StateStore
 
 /// Records approved undeletes, reverts and undos, which Kubernetes' audit log misses. It records only names and counts.
 struct RecoveryAudit: Sendable {

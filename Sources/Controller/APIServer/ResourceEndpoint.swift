@@ -1,6 +1,7 @@
 internal import ClusterState
 internal import ControllerRuntime
-internal import Operator
+internal import MemberAccess
+internal import Planning
 internal import Platform
 internal import Resources
 internal import YAML

@@ -1,4 +1,4 @@
-package import BackupAccess
+internal import BackupAccess
 internal import MemberAccess
 internal import ObjectRecovery
 package import Backups

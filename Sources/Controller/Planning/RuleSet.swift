@@ -1,4 +1,3 @@
-internal import BackupPlanning
 internal import ClusterState
 
 /// One step of `decide`, which runs with the write access of one area. It returns nil if it does not apply.

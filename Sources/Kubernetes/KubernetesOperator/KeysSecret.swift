@@ -1,8 +1,8 @@
 package import ClusterState
 package import KubernetesClient
-package import Operator
 internal import PKI
 package import Resources
+package import StateStore
 internal import YAML
 
 /// A cluster's CAs and former root passwords, in a Secret of its own namespace. With it, a backup of that namespace is whole,

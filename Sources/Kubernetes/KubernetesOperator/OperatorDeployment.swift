@@ -1,3 +1,4 @@
+internal import AdmissionRules
 package import Agents
 package import ControllerRuntime
 internal import Domain
@@ -5,7 +6,7 @@ package import EtcdAPI
 internal import Glibc
 package import KubernetesClient
 package import Logging
-package import Operator
+package import MemberAccess
 package import Platform
 internal import Runtimes
 internal import Synchronization

@@ -1,5 +1,5 @@
+package import AdmissionRules
 package import KubernetesClient
-package import Operator
 
 /// The settings of `quorate run --kubernetes`.
 package struct OperatorSettings: Sendable, Hashable {

@@ -1,4 +1,4 @@
-public import Operator
+public import ClusterOperator
 
 // Former names, for packages that use the library products.
 

@@ -1,7 +1,7 @@
 internal import ClusterState
 public import ControllerRuntime
 internal import Logging
-public import Operator
+public import ClusterOperator
 public import Resources
 
 /// One run of the real controller in a simulated world: turns are taken in virtual time, and a controller that died is

@@ -1,5 +1,5 @@
 public import ClusterState
-public import Operator
+public import ClusterOperator
 public import Resources
 internal import WALArchive
 

@@ -1,5 +1,5 @@
 internal import ClusterState
-internal import Operator
+internal import ClusterOperator
 internal import Synchronization
 
 /// Runs the controller's background jobs between its turns, so that every run of a seed is the same.

@@ -8,7 +8,6 @@ import Store
 import TestSupport
 import Testing
 
-@testable internal import EtcdFiles
 @testable import Recovery
 @testable import WALArchive
 

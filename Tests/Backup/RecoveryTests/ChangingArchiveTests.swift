@@ -6,7 +6,6 @@ import Synchronization
 import Testing
 import WriteAheadLog
 
-@testable internal import EtcdFiles
 @testable import Recovery
 
 @Suite("A reader reaches its target or fails, whenever the WAL archive changes under it")

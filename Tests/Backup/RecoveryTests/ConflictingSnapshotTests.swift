@@ -4,7 +4,6 @@ import Platform
 import Testing
 import WriteAheadLog
 
-@testable internal import EtcdFiles
 @testable import Recovery
 @testable import WALArchive
 

@@ -3,7 +3,6 @@ import Domain
 import Platform
 import Testing
 
-@testable internal import EtcdFiles
 @testable import Recovery
 
 /// What a restore decides, by table.

@@ -9,7 +9,6 @@ import TestSupport
 import Testing
 
 @testable import Codecs
-@testable internal import EtcdFiles
 @testable import Recovery
 
 @Suite("Compressed and encrypted backups", .enabled(if: AgePrimitives.isAvailable))

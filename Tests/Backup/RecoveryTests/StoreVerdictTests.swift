@@ -9,7 +9,6 @@ import Resources
 import TestSupport
 import Testing
 
-@testable import BackupPlanning
 @testable import Backups
 @testable import Codecs
 @testable import Planning

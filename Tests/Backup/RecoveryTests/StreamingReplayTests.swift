@@ -9,7 +9,6 @@ import Synchronization
 import TestSupport
 import Testing
 
-@testable internal import EtcdFiles
 @testable import Recovery
 
 @Suite("A replay is a stream")

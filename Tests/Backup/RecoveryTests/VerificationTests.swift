@@ -5,7 +5,6 @@ import Platform
 import TestSupport
 import Testing
 
-@testable internal import EtcdFiles
 @testable import Recovery
 
 /// Snapshots that are put to the proof, and HashKV of a file at any revision.

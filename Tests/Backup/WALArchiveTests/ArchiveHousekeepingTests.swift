@@ -11,7 +11,6 @@ import TestSupport
 import Testing
 import WriteAheadLog
 
-@testable import BackupPlanning
 @testable import ClusterState
 @testable internal import ExecutorFixtures
 @testable import Planning

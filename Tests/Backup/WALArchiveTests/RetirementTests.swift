@@ -5,7 +5,6 @@ import Platform
 import Testing
 import WriteAheadLog
 
-@testable internal import EtcdFiles
 @testable import Recovery
 @testable import WALArchive
 

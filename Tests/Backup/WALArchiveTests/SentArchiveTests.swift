@@ -1,4 +1,4 @@
-@testable import BackupPlanning
+import BackupAccess
 import Backups
 import Domain
 import EtcdWire
@@ -14,7 +14,7 @@ import WriteAheadLog
 
 @testable import ClusterState
 @testable internal import ExecutorFixtures
-@testable import Operator
+@testable import ClusterOperator
 @testable import Planning
 @testable import PlanningTestSupport
 @testable import WALArchive

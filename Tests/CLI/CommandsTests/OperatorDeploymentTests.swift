@@ -8,7 +8,6 @@ internal import FakeKubernetes
 internal import KubernetesClient
 internal import Logging
 internal import NIOHTTP1
-internal import Operator
 internal import Platform
 internal import Resources
 internal import Runtimes

@@ -2,6 +2,7 @@
 internal import APIServer
 internal import ArgumentParser
 internal import Certificates
+import ClusterObservation
 import ClusterState
 internal import ControllerRuntime
 internal import EmbeddedStore
@@ -9,7 +10,6 @@ internal import EtcdAPI
 internal import EtcdClient
 internal import EtcdWire
 internal import Logging
-internal import Operator
 internal import Platform
 internal import Resources
 internal import TestSupport

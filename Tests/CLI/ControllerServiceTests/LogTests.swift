@@ -1,6 +1,7 @@
 internal import CLITestSupport
 internal import Logging
 internal import Platform
+import ServiceSupport
 internal import Synchronization
 internal import TestSupport
 internal import Testing

@@ -1,5 +1,5 @@
 internal import ControllerRuntime
-internal import Operator
+internal import ClusterOperator
 internal import Platform
 internal import Testing
 

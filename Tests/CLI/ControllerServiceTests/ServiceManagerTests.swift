@@ -2,7 +2,7 @@ internal import Glibc
 internal import TestSupport
 internal import Testing
 
-@testable internal import ControllerService
+@testable internal import ServiceSupport
 @testable import Domain
 
 /// Hears what a service manager hears.

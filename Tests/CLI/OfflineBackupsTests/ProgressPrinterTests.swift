@@ -1,3 +1,4 @@
+import Backups
 internal import Domain
 internal import Platform
 internal import Recovery

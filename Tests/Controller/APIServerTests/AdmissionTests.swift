@@ -1,7 +1,6 @@
 import APIServer
 import ClusterState
 internal import Domain
-internal import Operator
 import Platform
 import Resources
 import Testing

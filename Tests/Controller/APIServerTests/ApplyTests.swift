@@ -1,6 +1,6 @@
 import ControllerRuntime
-import Operator
 import Resources
+import StateStore
 import Testing
 import YAML
 

@@ -1,8 +1,8 @@
 import ClusterState
 import ControllerRuntime
-import Operator
 import Platform
 import Resources
+import StateStore
 import Testing
 import YAML
 

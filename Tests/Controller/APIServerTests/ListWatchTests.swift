@@ -5,9 +5,9 @@ import EtcdAPI
 import EtcdWire
 import Logging
 import NIOHTTP1
-import Operator
 import Platform
 import Resources
+import StateStore
 import TestSupport
 import Testing
 import YAML

@@ -1,7 +1,6 @@
 import ControllerRuntime
 import EmbeddedStore
 import Logging
-import Operator
 import Platform
 import Resources
 import TestSupport

@@ -1,6 +1,5 @@
 import ControllerRuntime
 import NIOHTTP1
-import Operator
 import Platform
 import Resources
 import Testing

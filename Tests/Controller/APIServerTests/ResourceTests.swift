@@ -2,7 +2,6 @@ import APIServer
 import ClusterState
 import ControllerRuntime
 import NIOHTTP1
-import Operator
 import Platform
 import Resources
 import Testing

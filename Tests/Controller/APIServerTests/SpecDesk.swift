@@ -4,9 +4,9 @@ import EmbeddedStore
 import EtcdAPI
 import EtcdWire
 import Logging
-import Operator
 import Platform
 import Resources
+import StateStore
 import Synchronization
 import TestSupport
 import Testing

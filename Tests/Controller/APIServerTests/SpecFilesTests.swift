@@ -2,7 +2,6 @@ import ClusterState
 import ControllerRuntime
 import ControllerTestSupport
 import EmbeddedStore
-import Operator
 import Platform
 import Resources
 import TestSupport

@@ -2,7 +2,6 @@ import ControllerRuntime
 import ControllerTestSupport
 import Domain
 import Glibc
-import Operator
 import Platform
 import Resources
 import TestSupport

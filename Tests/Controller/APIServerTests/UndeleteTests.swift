@@ -1,5 +1,5 @@
 import NIOHTTP1
-import Operator
+import ClusterOperator
 import Resources
 import Testing
 import YAML

@@ -1,6 +1,5 @@
 internal import ControllerRuntime
 internal import EmbeddedStore
-internal import Operator
 internal import Platform
 internal import Resources
 internal import Runtimes

@@ -1,3 +1,4 @@
+import Backups
 import Platform
 import Recovery
 import Resources

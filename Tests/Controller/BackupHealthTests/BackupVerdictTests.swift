@@ -1,4 +1,3 @@
-import BackupPlanning
 import Backups
 import Platform
 import Resources

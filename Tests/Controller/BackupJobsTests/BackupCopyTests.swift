@@ -8,7 +8,6 @@ import Synchronization
 import TestSupport
 import Testing
 
-@testable import BackupPlanning
 @testable import ClusterState
 @testable internal import ExecutorFixtures
 @testable import Planning

@@ -1,4 +1,3 @@
-@testable import BackupPlanning
 @testable internal import ExecutorFixtures
 @testable import Planning
 @testable import ClusterState

@@ -5,7 +5,7 @@ import Testing
 @testable internal import BackupJobs
 @testable import ClusterState
 @testable internal import ExecutorFixtures
-@testable import Operator
+@testable import ClusterOperator
 @testable import Planning
 
 @Suite("The order of timelines in a copy")

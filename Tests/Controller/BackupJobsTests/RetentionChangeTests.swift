@@ -5,7 +5,6 @@ import Resources
 import TestSupport
 import Testing
 
-@testable import BackupPlanning
 @testable import ClusterState
 @testable internal import ExecutorFixtures
 @testable import Planning

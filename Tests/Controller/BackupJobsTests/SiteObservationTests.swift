@@ -10,7 +10,7 @@ import WriteAheadLog
 
 @testable import ClusterState
 @testable internal import ExecutorFixtures
-@testable import Operator
+@testable import ClusterOperator
 
 @Suite struct SiteObservationTests {
     private func cluster(in path: String) -> EtcdCluster {

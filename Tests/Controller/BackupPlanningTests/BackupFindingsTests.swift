@@ -4,7 +4,6 @@ import Platform
 import Resources
 import Testing
 
-@testable import BackupPlanning
 @testable import ClusterModel
 @testable import ClusterState
 @testable import Planning

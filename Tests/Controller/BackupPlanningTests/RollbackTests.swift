@@ -8,7 +8,6 @@ import Recovery
 import Resources
 import Testing
 
-@testable import BackupPlanning
 @testable import Planning
 
 /// Plays `decide` against an external cluster of one member, whose owner can put it at any position.

@@ -1,5 +1,6 @@
 import EtcdAPI
 import EtcdWire
+import MemberAccess
 import Platform
 import Resources
 import Runtimes
@@ -9,7 +10,7 @@ import Testing
 @testable internal import ClusterObservation
 @testable import ClusterState
 @testable internal import ExecutorFixtures
-@testable import Operator
+@testable import ClusterOperator
 @testable import WALArchive
 
 @Suite("What is seen of a cluster to adopt")

@@ -1,7 +1,7 @@
 import ClusterState
 import Resources
 
-@testable import Operator
+@testable import ClusterOperator
 
 extension LiveExecutor {
     func supervisor(of cluster: EtcdCluster) -> ClusterSupervisor { self.supervisors.supervisor(of: cluster) }

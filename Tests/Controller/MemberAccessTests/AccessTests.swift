@@ -11,7 +11,7 @@ import Testing
 @testable internal import ClusterObservation
 @testable import ClusterState
 @testable internal import ExecutorFixtures
-@testable import Operator
+@testable import ClusterOperator
 @testable import Planning
 @testable import PlanningTestSupport
 @testable import WALArchive

@@ -1,6 +1,7 @@
 import Backups
 import EtcdAPI
 import EtcdWire
+import MemberAccess
 import Platform
 import Resources
 import Runtimes
@@ -9,7 +10,7 @@ import Testing
 
 @testable import ClusterState
 @testable internal import ExecutorFixtures
-@testable import Operator
+@testable import ClusterOperator
 @testable import WALArchive
 
 @Suite("The controller as root")

@@ -1,6 +1,5 @@
 internal import Glibc
 import Monitoring
-import Operator
 import Planning
 import Platform
 import Resources

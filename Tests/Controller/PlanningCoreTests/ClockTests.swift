@@ -1,4 +1,3 @@
-@testable import BackupPlanning
 @testable import ClusterModel
 import Backups
 import Domain

@@ -6,7 +6,6 @@ import Runtimes
 import Testing
 import WALArchive
 
-@testable import BackupPlanning
 @testable import ClusterModel
 @testable import ClusterState
 @testable import Planning

@@ -13,7 +13,7 @@ import WriteAheadLog
 
 @testable import ClusterState
 @testable internal import ExecutorFixtures
-@testable import Operator
+@testable import ClusterOperator
 
 @Suite("A restore renames the database of its preview")
 struct StagedRestoreTests {

@@ -8,9 +8,8 @@ import TestSupport
 import Testing
 
 @testable import ClusterState
-@testable internal import EtcdFiles
 @testable internal import ExecutorFixtures
-@testable import Operator
+@testable import ClusterOperator
 @testable import Recovery
 @testable internal import Restores
 

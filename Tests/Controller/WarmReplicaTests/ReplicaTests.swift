@@ -1,3 +1,4 @@
+import BackupJobs
 import Backups
 import ControllerRuntime
 import Domain
@@ -15,7 +16,7 @@ import WarmReplica
 
 @testable import ClusterState
 @testable internal import ExecutorFixtures
-@testable import Operator
+@testable import ClusterOperator
 
 @Suite("The warm replica")
 struct ReplicaTests {

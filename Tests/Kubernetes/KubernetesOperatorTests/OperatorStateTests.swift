@@ -4,7 +4,6 @@ import EmbeddedStore
 import FakeKubernetes
 import KubernetesClient
 import ManifestGenerator
-import Operator
 import Platform
 import Resources
 import Runtimes

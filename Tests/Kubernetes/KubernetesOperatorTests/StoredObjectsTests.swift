@@ -7,7 +7,6 @@ internal import EtcdWire
 internal import FakeKubernetes
 internal import KubernetesClient
 internal import Logging
-internal import Operator
 internal import Platform
 internal import Resources
 internal import Runtimes

@@ -4,9 +4,9 @@ internal import EtcdClient
 internal import EtcdWire
 internal import Glibc
 internal import Logging
-internal import Operator
 internal import Platform
 internal import Resources
+import StateStore
 internal import TestSupport
 internal import Testing
 

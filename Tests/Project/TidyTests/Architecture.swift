@@ -13,8 +13,8 @@ enum Architecture {
 
     /// Imports that the ranks would allow, and the design does not.
     static let never: [String: Set<String>] = [
-        "Planning": effects, "PlanningCore": effects, "BackupPlanning": effects,
-        "Operator": memberInternals, "ClusterState": memberInternals, "ClusterObservation": memberInternals,
+        "Planning": effects, "PlanningCore": effects,
+        "ClusterOperator": memberInternals, "ClusterState": memberInternals, "ClusterObservation": memberInternals,
         "MemberAccess": memberInternals, "BackupAccess": memberInternals, "BackupJobs": memberInternals,
         "Restores": memberInternals, "ExternalClusters": memberInternals,
         // They use the protocols of EtcdAPI, and ControllerService supplies the connection.
@@ -24,9 +24,10 @@ enum Architecture {
 
     /// What a module must not depend on, even through other modules.
     static let independent: [String: Set<String>] = [
-        "APIClient": ["ControllerService", "KubernetesOperator", "APIServer", "Operator"],
-        "Planning": ["MemberCore", "Raft", "Store", "Bolt"], "Operator": ["MemberCore", "NIOCore"],
-        "PKI": ["Operator"], "Agents": ["Operator"], "DisasterRecovery": ["Operator"],
+        "APIClient": ["ControllerService", "KubernetesOperator", "APIServer", "ClusterOperator"],
+        "Planning": ["MemberCore", "Raft", "Store", "Bolt"], "ClusterOperator": ["MemberCore", "NIOCore"],
+        "MemberService": ["ControllerRuntime"], "OfflineBackups": ["ControllerRuntime"],
+        "PKI": ["ClusterOperator"], "Agents": ["ClusterOperator"], "DisasterRecovery": ["ClusterOperator"],
     ]
 
     /// The modules that may import FoundationEssentials.
@@ -49,6 +50,6 @@ enum Architecture {
     /// The modules that have only pure functions and state machines.
     static let pure: Set<String> = [
         "Store", "EtcdWire", "Raft", "Gateway", "Planning", "ClusterState", "ClusterModel", "Detectors", "BackupHealth",
-        "KubernetesStorage", "PlanningCore", "BackupPlanning",
+        "KubernetesStorage", "PlanningCore",
     ]
 }

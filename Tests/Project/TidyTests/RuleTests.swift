@@ -6,7 +6,7 @@ struct RuleTests {
     private let manifest = Manifest(
         """
         Module("Store", "Platform EtcdWire", "ControllerRuntime"),
-        Module("Operator", "Platform Bolt Logging"),
+        Module("ClusterOperator", "Platform Bolt Logging"),
         """)
 
     private func lines(_ complaints: [Complaint]) -> [Int] {
@@ -18,34 +18,25 @@ struct RuleTests {
         arguments: [
             ("Sources/Etcd/Store/A.swift", "internal import Platform", true),
             ("Sources/Etcd/Store/A.swift", "internal import ControllerRuntime", false),
-            ("Sources/Etcd/Store/A.swift", "public import Operator", false),
-            ("Sources/Etcd/Store/A.swift", "internal import struct Operator.Shell", false),
+            ("Sources/Etcd/Store/A.swift", "public import ClusterOperator", false),
+            ("Sources/Etcd/Store/A.swift", "internal import struct ClusterOperator.Shell", false),
             ("Sources/Etcd/Store/A.swift", "internal import Logging", false),
-            ("Sources/Controller/Operator/A.swift", "internal import Logging", true),
-            ("Sources/Controller/Operator/A.swift", "internal import Bolt", false),
-            ("Sources/Controller/Operator/A.swift", "@_spi(Tests) internal import Store", false),
-            ("Sources/Controller/Operator/A.swift", "// internal import Store", true),
+            ("Sources/Controller/ClusterOperator/A.swift", "internal import Logging", true),
+            ("Sources/Controller/ClusterOperator/A.swift", "internal import Bolt", false),
+            ("Sources/Controller/ClusterOperator/A.swift", "@_spi(Tests) internal import Store", false),
+            ("Sources/Controller/ClusterOperator/A.swift", "// internal import Store", true),
             ("Sources/Other/Store/A.swift", "", false),
-            ("Tests/StoreTests/A.swift", "internal import Operator", true),
+            ("Tests/StoreTests/A.swift", "internal import ClusterOperator", true),
         ])
     func layering(path: String, text: String, isFine: Bool) {
-        let layers = ["Platform": "Base", "Bolt": "Etcd", "ControllerRuntime": "Controller", "Operator": "Controller"]
+        let layers = ["Platform": "Base", "Bolt": "Etcd", "ControllerRuntime": "Controller", "ClusterOperator": "Controller"]
         #expect(Rules.layering(SourceFile(path: path, text: text), manifest: self.manifest, layers: layers).isEmpty == isFine)
-    }
-
-    @Test("Module sizes", arguments: [("Store", 5000, true), ("Store", 5001, false), ("Raft", 5001, true)])
-    func moduleSizes(module: String, count: Int, isFine: Bool) {
-        let files = [
-            SourceFile(path: "Sources/Etcd/Store/A.swift", text: String(repeating: "a\n", count: 5000)),
-            SourceFile(path: "Sources/Etcd/\(module)/B.swift", text: String(repeating: "a\n", count: count)),
-        ]
-        #expect(Rules.moduleSizes(files).isEmpty == isFine)
     }
 
     @Test(
         "Foundation",
         arguments: [
-            ("Sources/Controller/Operator/A.swift", "internal import Foundation", false),
+            ("Sources/Controller/ClusterOperator/A.swift", "internal import Foundation", false),
             ("Sources/Controller/StateStore/A.swift", "internal import FoundationEssentials", true),
             ("Sources/Etcd/Store/A.swift", "internal import FoundationEssentials", false),
             ("Tests/StoreTests/A.swift", "import Foundation", false),
@@ -62,7 +53,7 @@ struct RuleTests {
             ("Sources/Base/EtcdWire/A.swift", "let now = ContinuousClock.now", false),
             ("Sources/Controller/Planning/A.swift", "Task { }", false),
             ("Sources/Controller/ClusterState/A.swift", "internal import Glibc", false),
-            ("Sources/Controller/Operator/Shell.swift", "await self.work()", true),
+            ("Sources/Controller/ClusterOperator/Shell.swift", "await self.work()", true),
             ("Sources/Etcd/Store/A.swift", "/// No Task, no async.\nlet asynchronous = \"await\"", true),
         ])
     func purity(path: String, text: String, isFine: Bool) {

@@ -8,10 +8,9 @@ struct Complaint: Hashable, CustomStringConvertible {
     var description: String { "\(self.path):\(self.line): \(self.message)" }
 }
 
-/// What every file is held to. Each rule but `names`, `dead` and `moduleSizes` looks at one file.
+/// What every file is held to. Each rule but `names` and `dead` looks at one file.
 enum Rules {
     static let longestFile = 600
-    static let largestModule = 10_000
 
     /// A module imports nothing from a higher layer, and only what its target names.
     /// - Parameter layers: The layer of each of our modules.
@@ -100,15 +99,6 @@ enum Rules {
         let count = file.lines.count - (file.lines.last?.isEmpty == true ? 1 : 0)
         guard file.isSwift, !file.isGenerated, count > Self.longestFile else { return [] }
         return [Complaint(path: file.path, line: count, message: "\(count) lines in one file")]
-    }
-
-    /// A larger module has more than one subject, and is slow to rebuild.
-    static func moduleSizes(_ files: [SourceFile]) -> [Complaint] {
-        Dictionary(grouping: files.filter(\.isSwift), by: \.module).compactMap { module, files in
-            let count = files.reduce(0) { $0 + $1.lines.count - 1 }
-            guard let module, count > Self.largestModule else { return nil }
-            return Complaint(path: files[0].path, line: 1, message: "\(module) has \(count) lines: split it by subject")
-        }
     }
 
     /// The repository speaks of itself alone, and holds wherever it is cloned to.

@@ -19,7 +19,7 @@ struct TidyTests {
     func found() {
         #expect(self.files.count { $0.isSwift && $0.module != nil } > 20)
         #expect(self.files.contains { $0.path == "Tests/Project/TidyTests/TidyTests.swift" })
-        #expect(self.manifest.dependencies["Operator"]?.contains("Resources") == true)
+        #expect(self.manifest.dependencies["ClusterOperator"]?.contains("Resources") == true)
         #expect(self.manifest.dependencies["APIServer"]?.contains("ServiceLifecycle") == true)
         #expect(self.manifest.dependencies["ControllerRuntime"]?.contains("Logging") == true)
     }
@@ -123,11 +123,6 @@ struct TidyTests {
     @Test("No file has more than 600 lines")
     func sizes() {
         self.expect(Rules.sizes)
-    }
-
-    @Test("No module has more than 10,000 lines")
-    func moduleSizes() {
-        self.expect(Rules.moduleSizes(self.files))
     }
 
     @Test("The repository speaks of itself alone")

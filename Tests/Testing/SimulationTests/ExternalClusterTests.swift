@@ -1,7 +1,6 @@
 import ClusterState
 import ControllerRuntime
 import Domain
-import Operator
 import Platform
 import Resources
 import Testing

@@ -1,6 +1,5 @@
 import ControllerRuntime
 import Domain
-import Operator
 import Platform
 import Resources
 import Testing

@@ -1,3 +1,4 @@
+public import Backups
 internal import Digests
 public import Domain
 internal import KubernetesStorage

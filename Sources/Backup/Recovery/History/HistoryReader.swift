@@ -1,4 +1,4 @@
-internal import Backups
+package import Backups
 package import Domain
 package import EtcdWire
 package import KubernetesStorage

@@ -1,3 +1,4 @@
+public import Backups
 internal import Domain
 internal import EtcdWire
 public import Platform

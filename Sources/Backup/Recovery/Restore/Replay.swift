@@ -1,3 +1,4 @@
+internal import Backups
 internal import Bolt
 internal import EtcdWire
 internal import Platform

@@ -1,4 +1,4 @@
-internal import Backups
+package import Backups
 internal import Domain
 internal import EtcdWire
 package import Platform

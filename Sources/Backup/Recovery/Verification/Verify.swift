@@ -1,3 +1,4 @@
+public import Backups
 public import Platform
 internal import Domain
 internal import EtcdWire

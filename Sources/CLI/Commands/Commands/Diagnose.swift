@@ -1,7 +1,6 @@
 internal import ArgumentParser
 internal import DirectAccess
 internal import Domain
-internal import Operator
 internal import Planning
 internal import Platform
 internal import Rendering

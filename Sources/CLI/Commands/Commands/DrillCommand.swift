@@ -8,6 +8,7 @@ internal import Glibc
 internal import Platform
 internal import Rendering
 internal import Resources
+internal import ServiceSupport
 
 /// `quorate drill`.
 struct DrillCommand: AsyncParsableCommand {

@@ -3,14 +3,15 @@ internal import APIServer
 internal import Agents
 internal import ArgumentParser
 internal import Certificates
-package import ControllerService
+internal import ControllerService
 internal import Domain
 internal import DrillRuns
 internal import HTTPServer
-internal import Operator
+internal import ClusterOperator
 internal import Platform
 internal import Rendering
 internal import Resources
+internal import ServiceSupport
 
 /// `quorate run`: the controller itself.
 struct Run: AsyncParsableCommand {

@@ -10,7 +10,6 @@ internal import Domain
 internal import ExternalBackups
 internal import ExternalClusters
 internal import OfflineBackups
-internal import Operator
 internal import Platform
 internal import Recovery
 internal import Rendering

@@ -1,9 +1,9 @@
 internal import APIServer
+internal import AdmissionRules
 internal import ArgumentParser
 internal import Certificates
 internal import KubernetesClient
 internal import KubernetesOperator
-internal import Operator
 internal import Platform
 
 /// `quorate run --kubernetes`.

@@ -1,5 +1,6 @@
 internal import Logging
 internal import Platform
+internal import ServiceSupport
 
 /// Writes one line per record. A line is handed over whole, so that lines of several threads never mix.
 struct LineLogHandler: LogHandler {

@@ -2,6 +2,7 @@ internal import Glibc
 package import Logging
 internal import Platform
 internal import Rendering
+package import ServiceSupport
 
 /// Where and how a controller writes its log output.
 package struct LogOptions {

@@ -2,10 +2,10 @@ internal import Runtimes
 internal import ClusterState
 public import ControllerRuntime
 internal import Domain
-public import Operator
 internal import Planning
 public import Platform
 public import Resources
+public import StateStore
 
 /// A resource that its owner may create, change and delete.
 public protocol AdmittedResource: Resource, Documented, StoredObject, Hashable {

@@ -1,8 +1,9 @@
+internal import AdmissionRules
 internal import ClusterState
 internal import ControllerRuntime
 internal import ExternalBackups
-internal import Operator
 package import Resources
+internal import StateStore
 
 extension ObjectStore {
     func checkPlaces<Object: AdmittedResource>(of new: Object, was old: Object?) async throws {

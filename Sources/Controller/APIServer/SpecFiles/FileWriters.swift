@@ -1,7 +1,7 @@
+internal import AdmissionRules
 internal import ClusterState
 internal import Domain
 internal import Glibc
-internal import Operator
 internal import Synchronization
 
 /// Whether some process has a file open for writing.

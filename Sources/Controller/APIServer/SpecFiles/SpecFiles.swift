@@ -2,9 +2,9 @@ public import ControllerRuntime
 internal import EtcdAPI
 internal import EtcdWire
 public import Logging
-internal import Operator
 public import Platform
 public import Resources
+internal import StateStore
 
 /// Carries out what spec files say, whenever they say something new: see ``SpecRecord``. Other changes of an object stay, and
 /// deleting a spec file does not delete its resources.

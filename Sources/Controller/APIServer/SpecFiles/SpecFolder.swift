@@ -1,6 +1,6 @@
+internal import AdmissionRules
 internal import ClusterState
 internal import Logging
-internal import Operator
 internal import Platform
 internal import Resources
 

@@ -1,4 +1,3 @@
-internal import BackupPlanning
 internal import Platform
 internal import Resources
 internal import Runtimes

@@ -1,4 +1,3 @@
-internal import BackupPlanning
 internal import ClusterState
 internal import Resources
 

@@ -4,9 +4,9 @@ internal import EtcdAPI
 internal import EtcdWire
 internal import KubernetesClient
 internal import Logging
-internal import Operator
 internal import Platform
 internal import Resources
+internal import StateStore
 internal import Synchronization
 internal import YAML
 

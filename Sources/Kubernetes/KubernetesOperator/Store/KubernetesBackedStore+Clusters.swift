@@ -1,7 +1,7 @@
+internal import AdmissionRules
 internal import ClusterState
 internal import EtcdAPI
 internal import EtcdWire
-internal import Operator
 internal import Resources
 internal import Synchronization
 

@@ -1,8 +1,8 @@
 internal import APIServer
+internal import AdmissionRules
 internal import Digests
 internal import EtcdAPI
 internal import EtcdWire
-internal import Operator
 internal import Resources
 internal import YAML
 

@@ -1,9 +1,10 @@
 internal import APIServer
+package import AdmissionRules
+internal import ControllerRuntime
 package import EtcdAPI
 internal import EtcdWire
 package import KubernetesClient
 package import Logging
-package import Operator
 package import Platform
 internal import Resources
 package import Runtimes

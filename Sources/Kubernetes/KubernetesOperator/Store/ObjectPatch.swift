@@ -1,7 +1,7 @@
 internal import APIServer
+internal import ClusterOperator
 internal import ClusterState
 internal import KubernetesClient
-internal import Operator
 internal import Resources
 internal import YAML
 

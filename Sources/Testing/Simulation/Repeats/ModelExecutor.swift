@@ -1,6 +1,6 @@
 internal import ClusterState
 internal import EtcdWire
-internal import Operator
+internal import ClusterOperator
 internal import Planning
 internal import Resources
 internal import Synchronization

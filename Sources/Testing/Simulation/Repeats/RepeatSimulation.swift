@@ -1,7 +1,7 @@
 internal import ClusterState
 internal import ControllerRuntime
 internal import Logging
-internal import Operator
+internal import ClusterOperator
 internal import Planning
 internal import Platform
 internal import Resources

@@ -1,3 +1,4 @@
+import BackupAccess
 import Backups
 import Bolt
 import Domain
@@ -9,9 +10,8 @@ import Store
 import TestSupport
 import WALArchive
 
-@testable import BackupPlanning
 @testable import ClusterState
-@testable import Operator
+@testable import ClusterOperator
 @testable import Planning
 
 /// A promise that the controller has broken.

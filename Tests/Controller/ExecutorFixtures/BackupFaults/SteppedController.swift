@@ -1,3 +1,5 @@
+import BackupAccess
+import BackupJobs
 import EtcdAPI
 import EtcdWire
 import Backups
@@ -9,7 +11,7 @@ import TestSupport
 
 @testable internal import ClusterObservation
 @testable import ClusterState
-@testable import Operator
+@testable import ClusterOperator
 @testable import Planning
 @testable import WALArchive
 

@@ -3,8 +3,8 @@ import ControllerRuntime
 import ControllerTestSupport
 import FakeKubernetes
 import KubernetesClient
-import Operator
 import Resources
+import StateStore
 import TestSupport
 import Testing
 import YAML

@@ -2,10 +2,10 @@ import ControllerRuntime
 import EtcdWire
 import FakeKubernetes
 import KubernetesClient
-import Operator
 import Planning
 import Platform
 import Resources
+import StateStore
 import TestSupport
 import Testing
 import YAML

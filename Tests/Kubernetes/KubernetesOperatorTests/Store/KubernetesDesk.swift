@@ -1,10 +1,10 @@
+import AdmissionRules
 import ControllerRuntime
 import ControllerTestSupport
 import EmbeddedStore
 import EtcdWire
 import FakeKubernetes
 import KubernetesClient
-import Operator
 import Platform
 import Resources
 import Runtimes

@@ -3,9 +3,9 @@ import ControllerTestSupport
 import EtcdAPI
 import FakeKubernetes
 import KubernetesClient
-import Operator
 import Platform
 import Resources
+import StateStore
 import TestSupport
 import Testing
 import YAML

@@ -2,7 +2,6 @@ import ControllerRuntime
 import Domain
 import FakeKubernetes
 import KubernetesClient
-import Operator
 import Resources
 import Runtimes
 import TestSupport

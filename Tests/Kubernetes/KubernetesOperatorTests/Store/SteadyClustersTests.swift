@@ -2,7 +2,7 @@ import ClusterState
 import ControllerRuntime
 import ControllerTestSupport
 import FakeKubernetes
-import Operator
+import ClusterOperator
 import Planning
 import Platform
 import Resources

@@ -1,8 +1,8 @@
+import AdmissionRules
 import ClusterState
 import ControllerRuntime
 import FakeKubernetes
 import KubernetesClient
-import Operator
 import Resources
 import Testing
 import YAML

@@ -1,4 +1,3 @@
-internal import BackupPlanning
 internal import Backups
 internal import ClusterState
 internal import EtcdWire

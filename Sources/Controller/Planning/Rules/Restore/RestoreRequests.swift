@@ -1,4 +1,3 @@
-internal import BackupPlanning
 internal import ClusterState
 internal import Platform
 internal import Resources
