@@ -64,19 +64,26 @@ public final class LogArchiver {
         var closed: ArchivedSegment?
         /// Whether the round read to the end of the member's WAL. A round reads only a few megabytes of it.
         var isAtEndOfLog = false
+        /// Whether the round left its entries to a later one; see ``CommitReportWait``.
+        var isDelayed = false
     }
 
     private let root: String
     private let cluster: String
     private let settings: Settings
     private let disk: any Disk
-    /// Dates entries after they were read. Without it, they get the time at which their round began.
+    /// Dates entries after they were read. Without it, they get the time at which their round began, and are never delayed.
     var clock: (any WallClock)?
+    /// Whether these may be the last rounds, so that no entry is delayed.
+    var isFlushing = false
     /// Whether every round closes its segment. A spool keeps its newest closed segment, so this makes it as small as it can be.
     var closesEverySegment = false
     private var follower: LogFollower?
     private var source = ""
     private var entries = CommittedEntries(after: LogPosition(index: 0, term: 0))
+    private var reportWait = CommitReportWait()
+    /// Committed entries that were read from the member's WAL, and that `reportWait` has delayed.
+    private var delayed: [RaftEntry] = []
     private var archive: OpenArchive?
     /// The end of `archive`, if that holds an external cluster's revisions.
     private var tail: RevisionTail?
@@ -188,6 +195,11 @@ public final class LogArchiver {
         guard var follower = self.follower, let archive = self.archive else {
             preconditionFailure("attached above")
         }
+        if !self.delayed.isEmpty {
+            let progress = try self.append(self.delayed, to: archive, self.isLog(of: commit?.member) ? commit : nil, now)
+            if !progress.isDelayed { self.delayed = [] }
+            return progress
+        }
         let records: [LogFollower.Record]
         do throws(WALError) { records = try follower.poll() } catch {
             // The member has purged what was not read yet. The next round finds where the archive can continue.
@@ -209,19 +221,26 @@ public final class LogArchiver {
             throw ArchiveError("\(log): \(error.reason); a new WAL archive is started")
         }
         var progress = try self.append(committed, to: archive, commit, now)
-        progress.isAtEndOfLog = records.isEmpty || follower.isAtEnd
+        if progress.isDelayed { self.delayed = committed }
+        progress.isAtEndOfLog = !progress.isDelayed && (records.isEmpty || follower.isAtEnd)
         return progress
     }
 
+    /// - Parameter laterCommit: See ``RevisionBatch/laterCommit``.
     private func append(
-        _ committed: [RaftEntry], to archive: OpenArchive, _ commit: Commit?, _ now: Timestamp
+        _ entries: [RaftEntry], to archive: OpenArchive, _ commit: Commit?, laterCommit: Commit? = nil, _ now: Timestamp
     ) throws -> Progress {
         // A slow read returns entries that were written after the round began.
         let readAt = max(now, self.clock?.now() ?? now)
         let highestCommit = max(self.entries.commit, commit?.index ?? 0)
+        let beginsWindow = entries.last.map { archive.beginsWindow(through: $0.index, at: readAt) } ?? false
+        let isDelayed =
+            self.clock != nil && !self.isFlushing
+            && self.reportWait.delaysEntries(beginsWindow: beginsWindow, report: laterCommit ?? commit, now: readAt)
+        let committed = isDelayed ? [] : entries
         let closed: ArchivedSegment?
         do {
-            try archive.append(committed, commit: highestCommit, readAt)
+            try archive.append(committed, commit: max(highestCommit, laterCommit?.index ?? 0), readAt)
             if let commit, commit.index <= archive.position.index { try archive.complete(commit, readAt) }
             closed = try archive.closeIfDue(readAt, isForced: self.closesEverySegment)
         } catch {
@@ -234,7 +253,7 @@ public final class LogArchiver {
         return Progress(
             directory: archive.directory.path, clusterID: archive.clusterID, openedAt: archive.beganAt, base: archive.base,
             position: archive.position, commit: highestCommit, completeUntil: archive.completeUntil, entries: committed,
-            began: self.began, caughtUpAt: caughtUpAt, runStart: archive.run?.first, closed: closed)
+            began: self.began, caughtUpAt: caughtUpAt, runStart: archive.run?.first, closed: closed, isDelayed: isDelayed)
     }
 
     /// Whether the open log is still the one at the path. When a member's directory is moved aside, its files stay open while
@@ -273,6 +292,7 @@ public final class LogArchiver {
         self.source = log
         self.mustBegin = false
         self.entries = CommittedEntries(after: open.position)
+        self.delayed = []
     }
 
     /// Reads only the header of the newest segment. This runs at each leader change, and a WAL has hundreds of megabytes.
@@ -422,15 +442,16 @@ extension LogArchiver {
     }
 
     /// Archives revisions, or begins the timeline's archive at the cluster's current revision.
-    /// - Returns: Nil if the archive has changed since the batch was requested.
+    /// - Returns: Nil if the archive has changed since the batch was requested. Delayed revisions must be read again.
     func append(_ batch: RevisionBatch, now: Timestamp) throws -> Progress? {
         guard try self.resume(timeline: batch.timelineID, now: now) == batch.tail else { return nil }
         let archive = try self.archive ?? self.beginRevisions(of: batch.timelineID, after: batch.commit.index, now)
         self.archive = archive
-        var progress = try self.append(batch.records.map(\.entry), to: archive, batch.commit, now)
+        var progress = try self.append(
+            batch.records.map(\.entry), to: archive, batch.commit, laterCommit: batch.laterCommit, now)
         progress.isAtEndOfLog = progress.position.index >= progress.commit
-        self.tail = RevisionTail(
-            revision: Int64(clamping: progress.position.index), event: batch.records.last?.events.last ?? batch.tail?.event)
+        let event = progress.isDelayed ? nil : batch.records.last?.events.last
+        self.tail = RevisionTail(revision: Int64(clamping: progress.position.index), event: event ?? batch.tail?.event)
         self.spooled = archive.spooled(now)
         return progress
     }

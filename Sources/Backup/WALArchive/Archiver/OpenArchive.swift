@@ -113,6 +113,14 @@ final class OpenArchive {
         if let start = try self.directory.start() { self.base = start }
     }
 
+    /// Whether appending entries up to this index would write the first time mark after a period that was not archived.
+    func beginsWindow(through index: UInt64, at now: Timestamp) -> Bool {
+        if let backlog, index <= backlog.index { return false }
+        let latest = [self.markedAt, self.completeUntil].compactMap(\.self).max()
+        if latest == nil, self.position.index > 0 { return true }
+        return now - (latest ?? self.beganAt) > TimeRun.maxInterval
+    }
+
     /// Makes committed entries durable and marks when they were seen.
     /// - Parameter commit: The highest index that is known to be committed.
     func append(_ entries: [RaftEntry], commit: UInt64 = 0, _ now: Timestamp) throws {
@@ -125,6 +133,7 @@ final class OpenArchive {
             self.openedAt = min(self.openedAt, now)
         }
         guard let last = entries.last else { return }
+        let isLate = self.beginsWindow(through: last.index, at: now) || now - self.caughtUpAt > TimeRun.maxInterval
         // The end of a long idle period must not look like an outage.
         if let markedAt, let completeUntil, completeUntil > markedAt, now - markedAt > TimeRun.maxInterval {
             try self.mark(self.position.index, completeUntil)
@@ -140,9 +149,7 @@ final class OpenArchive {
             if last.index >= backlog.index { self.backlog = nil }
             if last.index <= backlog.index { return }
         }
-        if commit > last.index, now - self.caughtUpAt > TimeRun.maxInterval {
-            self.backlog = TimeMark(index: commit, time: now)
-        }
+        if commit > last.index, isLate { self.backlog = TimeMark(index: commit, time: now) }
         try self.mark(last.index, now)
     }
 

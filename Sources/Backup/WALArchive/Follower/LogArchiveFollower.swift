@@ -214,7 +214,7 @@ actor LogArchiveFollower {
             }
             if let usage { batch.records = usage.fitting(batch.records, limit: self.source.spoolLimit, self.reserve) }
             guard let progress = try self.archiver.append(batch, now: self.now) else { return self.pause }
-            return self.finishRound(progress, records: batch.records)
+            return self.finishRound(progress, records: progress.isDelayed ? [] : batch.records)
         } catch let end as TimelineEnd {
             self.external.endTimeline(end)
             return self.failRound(nil)
@@ -286,7 +286,7 @@ actor LogArchiveFollower {
         // After downtime or a stall, entries are as old as that. The pause between two rounds is not counted.
         let isLate = self.now - progress.caughtUpAt > max(self.source.maxLag, self.pause * 2)
         if let local = self.spool.observation { self.upload.status.add(local, at: isLate ? progress.caughtUpAt : self.now) }
-        return progress.position.index < progress.commit ? .zero : self.pause
+        return progress.position.index < progress.commit && !progress.isDelayed ? .zero : self.pause
     }
 
     private func failRound(_ error: ArchiveError?) -> Duration {
@@ -299,9 +299,15 @@ actor LogArchiveFollower {
     /// Copies the rest of the member's WAL. The rounds are counted, because a member that runs may never stop writing.
     nonisolated func catchUp(_ clock: any WallClock) async {
         for _ in 0..<64 {
-            _ = await self.round(clock)
+            await self.flushRound(clock)
             guard await self.spool.mayHaveMoreRecords else { return }
         }
+    }
+
+    private func flushRound(_ clock: any WallClock) async {
+        self.archiver.isFlushing = true
+        _ = await self.round(clock)
+        self.archiver.isFlushing = false
     }
 
     /// Why the backup store may lack the last writes after a flush, as a sentence without its full stop; nil if it has them.

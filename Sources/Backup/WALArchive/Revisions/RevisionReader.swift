@@ -34,6 +34,8 @@ struct RevisionBatch: Sendable {
     var records: [RevisionRecord] = []
     /// The revision of a linearizable read, and when that was sent.
     var commit: LogArchiver.Commit
+    /// The same for a second read after the records, if they took so long that `commit` is out of date.
+    var laterCommit: LogArchiver.Commit?
 }
 
 /// Reads new revisions through etcd's client API, and changes nothing there.
@@ -133,6 +135,12 @@ struct RevisionReader: Sendable {
             self.compaction = (found, try await member.currentHeader().revision)
         }
         if !self.isConfirmed { try await member.requireSnapshotHash(compactedTo: self.compaction.revision) }
+        let readAt = member.clock.now()
+        if !batch.records.isEmpty, readAt - sentAt > CommitReportWait.maxReportAge / 2,
+            let later = try? await member.currentHeader()
+        {
+            batch.laterCommit = .init(index: UInt64(clamping: later.revision), at: readAt)
+        }
         return batch
     }
 

@@ -1,0 +1,119 @@
+import Backups
+import EtcdWire
+import Platform
+import TestSupport
+import Testing
+import WriteAheadLog
+
+@testable import WALArchive
+
+@Suite("The first time mark after an outage")
+struct CommitReportWaitTests {
+    private static let start = Timestamp(seconds: 1_800_000_000)
+
+    private let disk = SimulatedDisk(seed: 1)
+    private let clock = TestClock(now: Self.start)
+    private let log: WriteAheadLog
+    private let archiver: LogArchiver
+
+    init() throws {
+        try self.disk.makeDirectory("/m")
+        self.log = try WriteAheadLog.create(
+            "/m/wal", metadata: WALMetadata(nodeID: 7, clusterID: 0xabc).encoded(), disk: self.disk,
+            configuration: WALConfiguration(preallocates: false))
+        self.archiver = LogArchiver(root: "/spool", cluster: "orders", disk: self.disk)
+        self.archiver.clock = self.clock
+    }
+
+    private func report(_ index: UInt64, at second: Int) -> LogArchiver.Commit {
+        LogArchiver.Commit(index: index, at: Self.start + .seconds(second))
+    }
+
+    private func advance(to second: Int) -> Timestamp {
+        self.clock.advance(by: Self.start + .seconds(second) - self.clock.now())
+        return self.clock.now()
+    }
+
+    private func write(_ indexes: ClosedRange<UInt64>, commit: UInt64) throws {
+        try self.log.append(
+            indexes.map { RaftEntry(term: 1, index: $0, data: [7]) }, HardState(term: 1, vote: 7, commit: commit))
+    }
+
+    private func round(at second: Int, _ commit: LogArchiver.Commit?) throws {
+        _ = try self.archiver.round(following: "/m/wal", commit: commit, now: self.advance(to: second))
+    }
+
+    /// Archives an external cluster's revisions up to the reported one.
+    private func watch(at second: Int, _ commit: LogArchiver.Commit, later: LogArchiver.Commit? = nil) throws {
+        let now = self.advance(to: second)
+        let tail = try self.archiver.resume(timeline: 0xabc, now: now)
+        var batch = RevisionBatch(timelineID: 0xabc, tail: tail, commit: commit, laterCommit: later)
+        for previous in (tail?.revision ?? Int64(commit.index))..<Int64(commit.index) {
+            var record = RevisionRecord()
+            record.events = [WatchEvent()]
+            record.events[0].kv.modRevision = previous + 1
+            batch.records.append(record)
+        }
+        _ = try self.archiver.append(batch, now: now)
+    }
+
+    /// The entry that a restore to each marked second ends with.
+    private func points() throws -> [Int64: UInt64] {
+        let end = try #require(self.archiver.spooled)
+        let marks = try ArchiveRoot("/spool", disk: self.disk).directory(end.location).times(of: end.segment)
+        return Dictionary(marks.map { ($0.time.seconds - Self.start.seconds, $0.index) }, uniquingKeysWith: max)
+    }
+
+    /// Entry 1 is archived. Entry 3 is acknowledged, but the WAL does not have that commit index.
+    private func cutPower() throws {
+        try self.write(1...1, commit: 1)
+        try self.round(at: 0, self.report(1, at: 0))
+        try self.write(2...3, commit: 2)
+        self.archiver.close()
+    }
+
+    @Test("It has the last write before a power cut", arguments: [false, true])
+    func powerCut(hasOldReport: Bool) throws {
+        try self.cutPower()
+        try self.round(at: 60, hasOldReport ? self.report(1, at: 0) : nil)
+        try self.write(4...4, commit: 3)
+        try self.round(at: 62, self.report(4, at: 62))
+        try self.round(at: 63, self.report(4, at: 62))
+        #expect(try self.points() == [0: 1, 62: 4])
+    }
+
+    @Test("Without a leader, entries are delayed only once, and not beyond the timeout")
+    func noLeader() throws {
+        try self.cutPower()
+        for second in [60, 89, 90] { try self.round(at: second, nil) }
+        try self.write(4...4, commit: 4)
+        try self.round(at: 200, nil)
+        #expect(try self.points() == [0: 1, 90: 2, 200: 4])
+    }
+
+    @Test("A flush archives the delayed entries")
+    func flush() throws {
+        try self.cutPower()
+        try self.round(at: 60, nil)
+        self.archiver.isFlushing = true
+        try self.round(at: 61, nil)
+        #expect(try self.points() == [0: 1, 61: 2])
+    }
+
+    @Test("It has what an external cluster wrote while the controller was suspended")
+    func suspendedController() throws {
+        try self.watch(at: 0, self.report(1, at: 0))
+        try self.watch(at: 46, self.report(2, at: 1))
+        try self.watch(at: 47, self.report(50, at: 47))
+        #expect(try self.points() == [0: 1, 47: 50])
+    }
+
+    @Test("It has what an external cluster wrote during a slow read, which is not repeated")
+    func slowRead() throws {
+        try self.watch(at: 0, self.report(1, at: 0))
+        try self.watch(at: 46, self.report(2, at: 1), later: self.report(49, at: 46))
+        #expect(self.archiver.spooled?.position.index == 2)
+        try self.watch(at: 47, self.report(50, at: 47))
+        #expect(try self.points() == [0: 1, 46: 49, 47: 50])
+    }
+}
