@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import re
 import shutil
 import time
 from collections.abc import Callable
@@ -229,6 +230,9 @@ class World:
             words += ["--cluster", cluster.name]
             words += ["--host-files", str(directory / "files")] * (isinstance(cluster, ControlPlane) and not flags)
         result = self.bare_host.run(*words)
+        # Asked which namespace is meant, a user who wants the latest point names the cluster's newest timeline.
+        if not flags and (own := re.search(rf"{cluster.prefix} has (?:\w+, then )*(\w+)", " ".join(result.errors.split()))):
+            result = self.bare_host.run(*words, "--timeline", own[1])
         return result if result.code else Restored(Database(directory / "db"), directory / "files")
 
     def latest_write(self, cluster: Cluster, store: Store | None) -> Write:

@@ -205,7 +205,7 @@ extension StoreOwners.Entry {
 
 extension StoreOwners {
     /// The largest size of the file, in bytes.
-    private static let limit = 1 << 20
+    static let limit = 1 << 20
 
     /// Reads the owners of a store. Blocks.
     ///
@@ -218,7 +218,7 @@ extension StoreOwners {
             ?? StoreOwners()
     }
 
-    private init(decoding bytes: [UInt8]) {
+    init(decoding bytes: [UInt8]) {
         let node = try? Node.read(json: bytes)
         self.init()
         self.entries = node?["owners"]?.sequence?.compactMap { Entry($0) } ?? []

@@ -325,6 +325,38 @@ struct CatalogTests {
         #expect(try Restore.resolve(request, disk: copy.disk).revision == history.points.last?.revision)
     }
 
+    @Test("A cluster of the same name in another namespace is not taken for a later timeline", arguments: [false, true])
+    func sharedName(isDeleted: Bool) async throws {
+        let disk = SimulatedDisk(seed: 1)
+        let backups = try await ScriptedBackups(in: "/b", disk: disk, segmentBytes: 1 << 20)
+        try backups.put("a", bytes: 1)
+        var store = try #require(try BackupSource(store: backups.path, disk: disk))
+        store.snapshots[0].labels.uid = "A"
+        var other = store.snapshots[0]
+        (other.name, other.labels.uid, other.labels.clusterID) = ("other", "B", "1")
+        store.snapshots.append(other)
+        func setOwner(_ key: String) throws {
+            let second = isDeleted ? "" : #",{"cluster":"\#(key)","uid":"B","term":0}"#
+            let owners = #"{"owners":[{"cluster":"shop/c","uid":"A","term":0}\#(second)]}"#
+            try disk.writeAndSync(Array(owners.utf8), to: "\(backups.path)/.owners.json")
+            if isDeleted { try disk.writeAndSync(Array(key.utf8), to: "\(backups.path)/.other.owner") }
+        }
+        try setOwner("shop/c")
+        try store.requireOneNamespace(disk: disk)
+
+        try setOwner("test/c")
+        var request = RestoreRequest(from: [], to: "/out")
+        request.backups = store
+        let error = #expect(throws: RecoveryError.self) { try Restore.resolve(request, disk: disk) }
+        #expect(error?.code == .refused && error?.what.hasSuffix("shop/c has abc; test/c has 1") == true)
+        request.timeline = "abc"
+        #expect(try Restore.resolve(request, disk: disk).index == backups.index)
+
+        // A cluster that was moved to another namespace leaves nothing to choose, but one that was cloned does.
+        store.snapshots[0].labels.ancestorClusterIDs = ["1"]
+        #expect(StoreOwners.timelinesByNamespace(of: store.snapshots.reversed(), disk: disk).isEmpty == isDeleted)
+    }
+
     @Test("Retention counts no damaged snapshot, and keeps the one that the archive after a gap needs")
     func retention() {
         let day = Timestamp(seconds: 1_800_000_000)

@@ -114,6 +114,17 @@ public struct BackupSource: Sendable, Hashable {
         self.clusterIDs = Set(self.snapshots.map(\.labels.clusterID))
     }
 
+    /// Refuses backups of clusters that have the same name in different namespaces: the newest may be of any of them. Blocks.
+    func requireOneNamespace(disk: any Disk) throws(RecoveryError) {
+        let clusters = StoreOwners.timelinesByNamespace(of: self.snapshots, disk: disk)
+            .map { "\($0.key) has \($0.value.joined(separator: ", then "))" }.sorted()
+        guard !clusters.isEmpty else { return }
+        throw RecoveryError(
+            .refused, "",
+            "the store has backups of clusters in several namespaces. Choose a timeline with --timeline ID (in a spec: "
+                + "timeline): \(clusters.joined(separator: "; "))")
+    }
+
     /// Adds the backups of another store.
     mutating func merge(_ other: BackupSource) {
         let all = self.snapshots + other.snapshots

@@ -67,6 +67,7 @@ final class CatalogSearch {
                 "the store has backups of several clusters: \(source.clusterNames.joined(separator: ", ")). Name "
                     + "one of their snapshots, or add --cluster NAME to restore-files or rehearse")
         }
+        if source.currentClusterID == nil, input.options.timeline == nil { try source.requireOneNamespace(disk: disk) }
         source.skipsUnreadableFiles = input.options.allowsDamagedLog
         self.divergences = source.snapshots.divergences
         if !input.options.allowsDamagedLog {
