@@ -139,7 +139,7 @@ def _printed_remedies(world: World, cluster: Cluster) -> list[str]:
     remedies += [
         f"external.clusterID={value}" for value in re.findall(r"external\.clusterID(?: to|:) \"?([0-9a-f]{12,})", text)
     ]
-    if re.search(r"change (?:its|the copy's) name|rename", text, re.IGNORECASE):
+    if "give the copy another name" in text:
         remedies.append(f"backup.copies.[].name=offsite-{world.step}")
     unusable = re.findall(r"The pinned snapshot (\S+) cannot be restored", text)
     remedies += [f"quorate backups {cluster.name} --unpin {name}" for name in unusable]
