@@ -32,6 +32,8 @@ package struct Restorer: Sendable {
             "\(self.stores.clock.now().nanoseconds).db"
         )
         let staged = StagedData(places.cluster, disk: disk)
+        staged.beginWork()
+        defer { staged.endWork() }
         // The replica's timeline ends with this restore, so its file need not be copied. It is, if the follower is busy.
         let replica = self.replica.progress?.status
         let takesReplica = question.stagesData && question.reusablePreview == nil && replica != nil

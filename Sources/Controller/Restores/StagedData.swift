@@ -6,6 +6,7 @@ internal import Glibc
 package import Platform
 internal import Recovery
 package import Runtimes
+internal import Synchronization
 
 /// The database of a preview or restore, in `.restore` of the cluster's data directory. Every call blocks.
 ///
@@ -26,6 +27,8 @@ package struct StagedData {
     }
 
     private static let previewPrefix = "preview-"
+    /// The work directories of the builds that are running in this process, cancelled or not.
+    private static let activeWork = Mutex<Set<String>>([])
 
     private let parent: String
     private let directory: String
@@ -41,6 +44,14 @@ package struct StagedData {
 
     /// Where a database is built.
     var workDirectory: String { "\(self.directory)/\(self.workName)" }
+
+    /// Until ``endWork()``, no other instance lists or removes the work directory.
+    func beginWork() { Self.activeWork.withLock { _ = $0.insert(self.workName) } }
+    func endWork() { Self.activeWork.withLock { _ = $0.remove(self.workName) } }
+
+    private func isOthersWork(_ name: String) -> Bool {
+        Self.activeWork.withLock { $0.contains { $0 != self.workName && name.hasPrefix($0) } }
+    }
 
     /// Refuses if a database of this size would fill the disk, which members may use too.
     func requireSpace(for sizeBytes: Int64) throws(RecoveryError) {
@@ -111,7 +122,7 @@ package struct StagedData {
     }
 
     package func names() throws(DiskError) -> [String] {
-        try self.disk.stat(self.directory) == nil ? [] : self.disk.list(self.directory)
+        try self.disk.stat(self.directory) == nil ? [] : self.disk.list(self.directory).filter { !self.isOthersWork($0) }
     }
 
     /// Nil if it is gone, as after the operator's pod was replaced.
@@ -143,7 +154,8 @@ package struct StagedData {
     private func remove(where isRemoved: (String) -> Bool) throws(DiskError) {
         guard try self.disk.stat(self.directory) != nil else { return }
         let names = try self.disk.list(self.directory)
-        for name in names where isRemoved(name) { try self.disk.removeTree("\(self.directory)/\(name)") }
-        if names.allSatisfy(isRemoved) { try self.disk.remove(self.directory) }
+        let removed = names.filter { isRemoved($0) && !self.isOthersWork($0) }
+        for name in removed { try self.disk.removeTree("\(self.directory)/\(name)") }
+        if removed.count == names.count { try self.disk.remove(self.directory) }
     }
 }
