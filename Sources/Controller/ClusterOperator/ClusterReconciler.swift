@@ -124,7 +124,10 @@ public final class ClusterReconciler: Sendable {
             }
             throw error
         }
-        if self.mayAct() { await state.supervisor?.run(decision.work, for: stored, observed) }
+        if self.mayAct(), await state.supervisor?.run(decision.work, for: stored, observed) == false {
+            self.remember(decision.memory, of: stored)
+            return .milliseconds(1)
+        }
         return try await self.act(decision, on: stored, state.supervisor)
     }
 

@@ -16,12 +16,17 @@ internal import WALArchive
 // The supervisor's part in a turn of the reconciler. The turns of one cluster do not overlap.
 
 extension ClusterSupervisor {
+    /// After a longer pause between two turns, another host or site may have taken over unseen.
+    private static let maxTurnPause = Duration.seconds(5)
+
     struct State {
         /// Set while a turn observes.
         var claims: Claims?
         /// What work was last started for.
         var basis: Basis?
         var archive = ArchiveWork.stop
+        /// The uptime from which the results about other hosts and sites are too old to decide on; nil if there are none.
+        var outdatedAt: Duration?
         /// When this turn's observation began.
         var observedAt = Timestamp(seconds: 0)
         /// Whether the election has been given this turn's observation.
@@ -60,8 +65,8 @@ extension ClusterSupervisor {
         }
     }
 
-    /// Renews the cluster's claims, and returns the observation to decide on. In a first turn, and after the ``Basis`` has
-    /// changed, it first brings the workers up to date with the stored object.
+    /// Renews the cluster's claims, and returns the observation to decide on. In a first turn, after the ``Basis`` has
+    /// changed, and after a long pause, it first brings the workers up to date with the stored object.
     /// - Parameter observe: The executor's, which calls ``observe(_:)``.
     func beginTurn(_ cluster: EtcdCluster, observe: (EtcdCluster) async -> ObservedCluster) async -> ObservedCluster {
         let (paths, last) = (ClusterPaths(cluster), self.state.withLock { $0.basis })
@@ -73,7 +78,10 @@ extension ClusterSupervisor {
         }
         var observed = await observe(cluster)
         self.state.withLock { $0.claims = nil }
-        guard Basis(cluster, observed) != last else { return observed }
+        // A slow state store must not hold the recovery point back.
+        if let commit = observed.memberWAL?.commit { self.confirm(commit) }
+        let isOutdated = self.state.withLock { $0.outdatedAt }.map { self.stores.clock.uptime() >= $0 } ?? false
+        guard isOutdated || Basis(cluster, observed) != last else { return observed }
         if BackgroundWork(cluster, paths, observed).holdsElection, self.externalTasks != nil {
             await self.elect(cluster, observed)
             observed.setListing(await self.claimStore(of: cluster, paths, seeing: observed.fingerprint))
@@ -86,12 +94,17 @@ extension ClusterSupervisor {
 
     /// Starts and cancels workers to match a decision.
     /// - Parameter cluster: With the status that is stored.
-    func run(_ work: BackgroundWork, for cluster: EtcdCluster, _ observed: ObservedCluster) async {
-        await self.heartbeats?.run(work.heartbeat, for: cluster)
+    /// - Returns: False if the election has had another result since the observation. The decision must not be acted on then.
+    @discardableResult
+    func run(_ work: BackgroundWork, for cluster: EtcdCluster, _ observed: ObservedCluster) async -> Bool {
         await self.startWorkers(work, for: cluster, observed)
+        let writer = self.role(in: cluster, seeing: observed.fingerprint)?.election?.lease?.writer
+        guard writer == observed.external?.election?.lease?.writer else { return false }
+        await self.heartbeats?.run(work.heartbeat, for: cluster)
+        return true
     }
 
-    /// Tells the archiver of a later commit between turns, if the member that it reads has reported it.
+    /// Tells the archiver of a later commit, if the member that it reads has reported it.
     func confirm(_ commit: MemberWAL.Commit) {
         guard case .readWAL(let wal) = self.state.withLock({ $0.archive }), wal.commit?.member == commit.member else { return }
         _ = self.stores.archives.confirmCommit(commit.index, at: commit.time, of: self.key)
@@ -128,6 +141,7 @@ extension ClusterSupervisor {
         let observedAt = self.state.withLock { state in
             state.basis = Basis(cluster, observation)
             state.archive = work.archive
+            state.outdatedAt = work.holdsElection || work.sites != nil ? self.stores.clock.uptime() + Self.maxTurnPause : nil
             return state.observedAt
         }
         if work.keepsRootPassword { _ = try? await self.authorities.keepRootPassword(of: cluster) }

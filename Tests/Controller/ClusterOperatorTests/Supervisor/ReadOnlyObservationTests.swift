@@ -71,6 +71,36 @@ struct ReadOnlyObservationTests {
         #expect(await [requests(after: 1), requests(after: 600)] == [true, false])
     }
 
+    @Test("After a pause, the other site is read again before the decision")
+    func pause() async throws {
+        let site = try await SupervisedWorld(.standby, isInline: true)
+        _ = await site.executor.turn(site.cluster)
+        site.world.clock.advance(by: .seconds(60))
+        #expect(await site.executor.beginTurn(site.cluster).site?.startedAt == site.world.clock.now())
+    }
+
+    @Test("A writer that has lost its lease since the observation does not act on its decision")
+    func deposedWriter() async throws {
+        let site = try await SupervisedWorld(.external, isInline: true)
+        for _ in 0..<3 { _ = await site.executor.turn(site.cluster) }
+        let observed = await site.executor.beginTurn(site.cluster)
+        try #require(observed.external?.election?.lease?.writer.isStandby == false)
+
+        let otherHost = LiveExecutor(site.executor.supervisors.environment)
+        var other = site.cluster
+        other.metadata.uid = "other"
+        other.spec.backup?.replica = nil
+        for _ in 0..<24 {
+            other.status.backup.writer = await otherHost.turn(other).external?.election?.lease?.writer
+            site.world.clock.advance(by: .seconds(5))
+        }
+        try #require(other.status.backup.writer?.isStandby == false)
+        _ = site.changes.take()
+        let work = BackgroundWork(site.cluster, ClusterPaths(site.cluster), observed)
+        #expect(await !site.executor.supervisor(of: site.cluster).run(work, for: site.cluster, observed))
+        #expect(work.heartbeat != nil && site.changes.take() == [])
+    }
+
     @Test("An executor that wraps the live one without forwarding its hooks still gets background work")
     func wrapper() async throws {
         struct Wrapper: ActionExecutor {
