@@ -59,7 +59,8 @@ package struct ArchiveWorker: Sendable {
         source.spoolLimit = spec.spoolLimit
         source.newestSnapshotEntry = newest?.lastEntry
         source.damagedSegments = cluster.status.backup.verification?.damagedSegmentPaths ?? []
-        if case .readWAL(let wal) = work {
+        if case .readWAL(let wal, let isUrgent) = work {
+            source.isUrgent = isUrgent
             source.log = wal.directory
             source.endpoints = wal.endpoints
             source.credentials = self.members.credentials[wal.clientURL]

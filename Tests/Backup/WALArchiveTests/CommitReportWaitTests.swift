@@ -85,10 +85,18 @@ struct CommitReportWaitTests {
     @Test("Without a leader, entries are delayed only once, and not beyond the timeout")
     func noLeader() throws {
         try self.cutPower()
-        for second in [60, 89, 90] { try self.round(at: second, nil) }
+        for second in [60, 70, 80, 89, 90] { try self.round(at: second, nil) }
         try self.write(4...4, commit: 4)
         try self.round(at: 200, nil)
         #expect(try self.points() == [0: 1, 90: 2, 200: 4])
+    }
+
+    @Test("A second outage does not use up the wait")
+    func secondOutage() throws {
+        try self.cutPower()
+        for second in [60, 120] { try self.round(at: second, nil) }
+        for second in [121, 122] { try self.round(at: second, self.report(3, at: 121)) }
+        #expect(try self.points() == [0: 1, 121: 3])
     }
 
     @Test("A flush archives the delayed entries")

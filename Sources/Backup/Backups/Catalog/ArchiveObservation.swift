@@ -50,6 +50,8 @@ public struct ArchiveObservation: Sendable, Hashable {
     public var loss: LostLog?
     /// How many uncompressed bytes of WAL a restore would replay on the newest snapshot; nil if that is not known.
     package var bytesSinceSnapshot: Int64?
+    /// Whether the spool still lacks entries that were held back after an outage, for a leader to report its commit index.
+    package var hasDelayedEntries = false
     /// Rises whenever files in the store are found to have changed, or were repaired. An earlier listing is then out of date.
     package var storeChanges = 0
     /// The paths of the files in the store that no longer have the size that they were written with.

@@ -14,13 +14,22 @@ struct CommitReportWait {
 
     /// When entries were first delayed. Only a current report clears it, so the timeout is spent once while there is none.
     private var since: Timestamp?
+    private var lastRound: Timestamp?
+    /// Whether a second outage has restarted the timeout. That happens only once, so that slow rounds still archive.
+    private var isRestarted = false
 
     /// Whether a round must leave its entries to a later one. Called in every round.
     /// - Parameter beginsWindow: Whether the round has entries whose time mark would begin a recovery window.
     mutating func delaysEntries(beginsWindow: Bool, report: LogArchiver.Commit?, now: Timestamp) -> Bool {
-        if let report, now - report.time <= Self.maxReportAge {
-            self.since = nil
+        let pause = now - (exchange(&self.lastRound, with: now) ?? now)
+        // A report from the future was made before the clock was set back.
+        if let report, max(now, report.time) - min(now, report.time) <= Self.maxReportAge {
+            self = CommitReportWait()
             return false
+        }
+        if let since, pause > TimeRun.maxInterval, now - pause - since < Self.timeout, !self.isRestarted {
+            self.since = nil
+            self.isRestarted = true
         }
         guard beginsWindow else { return false }
         let since = self.since ?? now

@@ -19,6 +19,8 @@ actor LogArchiveFollower {
     private var source: LogArchives.Source
     private var now = Timestamp(seconds: 0)
     private var isClosed = false
+    private var isFlushing = false
+    private var hasDelayedEntries = false
 
     private var spool = SpoolState()
     private var upload: UploadState
@@ -91,6 +93,7 @@ actor LogArchiveFollower {
                 root: self.source.root, archive: end.location.name, segment: end.segment, logBytes: end.logBytes,
                 timesBytes: end.timesBytes)
         }
+        seen.hasDelayedEntries = self.hasDelayedEntries
         seen.timelineEnd = self.external.timelineEnd
         seen.sources = self.external.reader.sources
         self.spool.pause.add(to: &seen, uploadFailure: self.upload.status.lastFailure)
@@ -258,6 +261,7 @@ actor LogArchiveFollower {
     /// - Returns: Whether the archive may be written now.
     private func beginRound(at now: Timestamp) -> Bool {
         self.now = now
+        self.archiver.isFlushing = self.isFlushing || self.source.isUrgent
         self.spool.beginRound()
         if let spooled = self.archiver.spooled, !spooled.isOnDisk(in: self.source.root, self.disk) {
             self.upload.restart()
@@ -283,6 +287,7 @@ actor LogArchiveFollower {
         let location = self.spool.spooled?.location
         self.writing.withLock { $0 = location }
         self.growth.add(progress.entries, of: progress.clusterID, forgettingThrough: self.newestSnapshotEntry ?? 0)
+        self.hasDelayedEntries = progress.isDelayed || self.hasDelayedEntries && !progress.isAtEndOfLog
         // After downtime or a stall, entries are as old as that. The pause between two rounds is not counted.
         let isLate = self.now - progress.caughtUpAt > max(self.source.maxLag, self.pause * 2)
         if let local = self.spool.observation { self.upload.status.add(local, at: isLate ? progress.caughtUpAt : self.now) }
@@ -305,9 +310,9 @@ actor LogArchiveFollower {
     }
 
     private func flushRound(_ clock: any WallClock) async {
-        self.archiver.isFlushing = true
+        self.isFlushing = true
         _ = await self.round(clock)
-        self.archiver.isFlushing = false
+        self.isFlushing = false
     }
 
     /// Why the backup store may lack the last writes after a flush, as a sentence without its full stop; nil if it has them.

@@ -92,6 +92,8 @@ public final class LogArchives: Sendable {
         package var newestSnapshotEntry: UInt64?
         /// The paths of the segments in `store` that verification found damaged.
         package var damagedSegments: Set<String> = []
+        /// Whether a restore needs the entries, so that none waits for a leader. See ``CommitReportWait``.
+        package var isUrgent = false
 
         package init(
             cluster: String, root: String, store: BackupLocation, log: String, endpoints: [String],

@@ -106,7 +106,9 @@ extension ClusterSupervisor {
 
     /// Tells the archiver of a later commit, if the member that it reads has reported it.
     func confirm(_ commit: MemberWAL.Commit) {
-        guard case .readWAL(let wal) = self.state.withLock({ $0.archive }), wal.commit?.member == commit.member else { return }
+        guard case .readWAL(let wal, _) = self.state.withLock({ $0.archive }), wal.commit?.member == commit.member else {
+            return
+        }
         _ = self.stores.archives.confirmCommit(commit.index, at: commit.time, of: self.key)
     }
 

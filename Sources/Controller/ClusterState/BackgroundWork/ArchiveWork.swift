@@ -36,17 +36,21 @@ package enum ArchiveWork: Sendable, Hashable {
     case stop
     /// There is nothing to read now. An archiver that runs keeps its last source, and uploads what it has.
     case keep
-    case readWAL(MemberWAL)
+    /// - Parameter isUrgent: Whether a restore needs the entries that would otherwise wait for a leader after an outage.
+    case readWAL(MemberWAL, isUrgent: Bool)
     /// Reads the revisions of an external cluster.
     case watch(endpoints: [String], clusterID: UInt64, timelineID: UInt64)
 
-    package init(_ spec: EtcdClusterSpec, _ status: EtcdClusterStatus, _ observed: ObservedCluster) {
+    package init(
+        _ spec: EtcdClusterSpec, _ status: EtcdClusterStatus, _ observed: ObservedCluster, isRestoreRequested: Bool = false
+    ) {
         // While the store is missing, the spool keeps the writes for when it is back.
         guard Self.isWanted(spec, status), [nil, .missing].contains(observed.snapshots?.conflict) else {
             self = .stop
             return
         }
-        self = spec.external == nil ? observed.memberWAL.map(Self.readWAL) ?? .keep : Self.watching(status, observed)
+        let read = observed.memberWAL.map { Self.readWAL($0, isUrgent: isRestoreRequested && $0.commit == nil) }
+        self = spec.external == nil ? read ?? .keep : Self.watching(status, observed)
     }
 
     package static func isWanted(_ spec: EtcdClusterSpec, _ status: EtcdClusterStatus) -> Bool {

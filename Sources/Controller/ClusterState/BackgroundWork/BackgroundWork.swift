@@ -52,10 +52,13 @@ package struct BackgroundWork: Sendable, Hashable {
     ///   - cluster: With the status that the work is for.
     ///   - paths: Only what follows from the spec is used.
     ///   - awaitsSource: Whether a rule is waiting for a fresh read of the other site's store.
-    package init(_ cluster: EtcdCluster, _ paths: ClusterPaths, _ observed: ObservedCluster, awaitsSource: Bool = false) {
+    package init(
+        _ cluster: EtcdCluster, _ paths: ClusterPaths, _ observed: ObservedCluster, awaitsSource: Bool = false,
+        isRestoreRequested: Bool = false
+    ) {
         let (spec, status) = (cluster.spec, cluster.status)
         let ownsStore = spec.backup != nil && observed.ownsUsedStore
-        self.archive = ArchiveWork(spec, status, observed)
+        self.archive = ArchiveWork(spec, status, observed, isRestoreRequested: isRestoreRequested)
         self.copies = status.isPassive ? [] : paths.copies
         self.replica = Self.replica(of: cluster, paths)
         self.sites = Self.sites(of: cluster, paths, awaitsSource: awaitsSource)

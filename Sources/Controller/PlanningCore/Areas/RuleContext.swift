@@ -216,7 +216,9 @@ extension DecisionBuilder {
             status: status, action: turn.action, why: turn.why, requeueAfter: requeueAfter, events: self.events,
             memory: self.memory, snapshots: self.snapshotWrites, restores: self.restoreWrites,
             cancelledJobs: self.cancelledJobs,
-            work: BackgroundWork(cluster, self.input.paths, self.input.observed, awaitsSource: self.awaitsSource))
+            work: BackgroundWork(
+                cluster, self.input.paths, self.input.observed, awaitsSource: self.awaitsSource,
+                isRestoreRequested: !self.input.requests.restores.isEmpty))
     }
 
     package mutating func cancelJob(_ kind: JobKind) { self.cancel(kind) }

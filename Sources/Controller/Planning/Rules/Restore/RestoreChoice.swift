@@ -36,8 +36,8 @@ extension RuleContext {
 
     /// Whether the archive still lacks entries from before the request. It gets ten seconds to catch up.
     func awaitsArchive(_ restore: EtcdRestore) -> Bool {
-        guard restore.spec.source.target != .latest || restore.spec.source.isEndOfArchive, self.view.isQuorate,
-            let archive = self.input.observed.archive,
+        guard restore.spec.source.target != .latest || restore.spec.source.isEndOfArchive,
+            let archive = self.input.observed.archive, self.view.isQuorate || archive.hasDelayedEntries,
             archive.failure == nil || archive.spool != nil, var asked = restore.metadata.creationTimestamp
         else { return false }
         // An edit discards the plan and renews the request.
