@@ -166,9 +166,18 @@ class World:
         for fault in self.faults[::-1]:
             fault.steps_left -= 1
             if all_of_them or fault.steps_left < 0:
-                self.faults.remove(fault)
-                self.log(f"ends: {fault.description}")
-                fault.end()
+                self._end(fault)
+
+    def _end(self, fault: Fault) -> None:
+        self.faults.remove(fault)
+        self.log(f"ends: {fault.description}")
+        fault.end()
+
+    def mount_stores(self, cluster: Cluster) -> None:
+        """The guarantees assume that a cluster's stores are mounted before it is created. They may still be down or full."""
+        for store in self.stores_of(cluster.spec).values():
+            if isinstance(store, Directory) and store.is_away and not store.is_down:
+                self._end(next(fault for fault in self.faults if fault.description == f"the store {store.name} has failed"))
 
     def permit_loss(self, cluster: Cluster, cause: str) -> None:
         """Allows a cluster to come back with no more than its backup store has now."""

@@ -40,6 +40,8 @@ def _plan_and_apply(attempt: Attempt) -> Result:
     cluster = attempt.cluster
     directory = cluster.check_out()
     before, requests = cluster.stored_object(), cluster.requests()
+    if not before and cluster.host.service("run"):
+        attempt.world.mount_stores(cluster)
     plan = attempt.preview("plan", "-R", "-f", directory)
     if attempt.random.random() < 0.2:
         attempt.preview("apply", "-R", "-f", directory, "--dry-run")

@@ -159,6 +159,8 @@ def lose_host(attempt: Attempt) -> None:
     host.cut_power()
     affected = [other for other in world.clusters.values() if host in other.hosts]
     for other in affected:
+        if host is cluster.host:
+            world.mount_stores(other)
         if len(other.members()) < 2:
             world.permit_loss(other, f"the loss of {host.name}")
     host.format_disks()
