@@ -10,6 +10,7 @@ import time
 from .cluster import Cluster, condition
 from .kubeadm import ControlPlane
 from .ledger import Transition
+from .operations.fields import resolve
 from .oracles.progress import unhealthy
 from .provisioning import await_controller, join
 from .support import assign, lookup
@@ -132,6 +133,9 @@ def _printed_remedies(world: World, cluster: Cluster) -> list[str]:
         remedies = [remedy for remedy in remedies if not remedy.startswith("quorate restore")]
     if "bootstrap.mode" in text and lookup(cluster.spec, "bootstrap.mode") != "Auto":
         remedies.insert(0, "bootstrap.mode=Auto")
+    own, current = world.store_of(cluster.commits[0].spec), world.store_of(cluster.spec)
+    if "Give this cluster its own store" in text and own and own is not current:
+        remedies.insert(0, "backup.store=@first:backup.store")
     remedies += [
         f"backup.supersedes={value}"
         for value in re.findall(r"backup\.supersedes(?: to|:) \"?([0-9a-f][0-9a-f:/.-]{7,}[0-9a-f])", text)
@@ -156,7 +160,8 @@ def _printed_remedies(world: World, cluster: Cluster) -> list[str]:
 def _follow(world: World, cluster: Cluster, remedy: str) -> None:
     if not remedy.startswith("quorate "):
         path, _, value = remedy.partition("=")
-        assign(cluster.next_commit().spec, path, [value] if path == "external.hostFiles" else value or None)
+        contents = [value] if path == "external.hostFiles" else resolve(value, world, cluster) or None
+        assign(cluster.next_commit().spec, path, contents)
         world.log(f"  remedy at {cluster.label}: {remedy}")
         _apply(world, cluster)
         return

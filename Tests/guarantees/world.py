@@ -15,7 +15,7 @@ from .bbolt import Database
 from .cluster import Cluster
 from .hosts import SHARED, Host, Result, system
 from .kubeadm import ControlPlane
-from .ledger import Transition, Write
+from .ledger import Ledger, Transition, Write
 from .monitoring import HeartbeatReceiver, Prometheus
 from .plan import Json, Layout
 from .stores import Bucket, Directory, Mirror, Store, source_flags
@@ -80,6 +80,8 @@ class World:
         self.retention_approvals: dict[str, float] = {}
         #: The timelines of clusters that were created by mistake.
         self.stray_timelines: set[str] = set()
+        #: The application whose data each timeline has. Two control planes have the same name, and may be given one store.
+        self.timeline_ledgers: dict[str, Ledger] = {}
         #: The control-plane hosts on which `protect` has yet to succeed.
         self.unprotected_hosts: set[str] = set()
         self.heartbeats, self.prometheus = HeartbeatReceiver(), Prometheus()
@@ -213,7 +215,8 @@ class World:
         with contextlib.suppress(ValueError):
             timelines = json.loads(result.output)["timelines"]
             own = [timeline for timeline in timelines if any(row["cluster"] == cluster.name for row in timeline["snapshots"])]
-            return [timeline for timeline in own if timeline["clusterID"] not in self.stray_timelines]
+            foreign = {name for name, ledger in self.timeline_ledgers.items() if ledger is not cluster.ledger}
+            return [timeline for timeline in own if timeline["clusterID"] not in foreign | self.stray_timelines]
         return None
 
     def restore_elsewhere(

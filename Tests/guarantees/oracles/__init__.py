@@ -22,6 +22,9 @@ class Oracles:
         one_writer.check(world)
         commands_stay_done.check(world)
         progress.check_controllers(world)
+        for cluster in world.clusters.values():
+            if timeline := cluster.status().get("timelineID"):
+                world.timeline_ledgers.setdefault(timeline, cluster.ledger)
         for cluster in list(world.clusters.values()):
             stored = cluster.stored_object()
             progress.note_status(world, stored.get("status", {}))
