@@ -29,7 +29,10 @@ _DELIBERATE_FIELDS = (
     "storage",
     "external.hostFiles",
 )
-_COMMAND = re.compile(r"quorate (?:(?:snapshot|resume|restore) [a-z-]+|backups [a-z-]+ --accept-[a-z-]+(?: [0-9a-f]{16})?)")
+_COMMAND = re.compile(
+    r"quorate (?:(?:snapshot|resume|restore) [a-z-]+(?: --from (?:s3:)?[\w/-]+(?:\.snapshot)?)?"
+    r"|backups [a-z-]+ --accept-[a-z-]+(?: [0-9a-f]{16})?)"
+)
 
 
 def heal(world: World) -> None:
