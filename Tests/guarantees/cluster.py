@@ -46,6 +46,8 @@ class Cluster:
         self.pending_permits: list[Permit] = []
         #: The flags of the restores that were approved. Repeating one returns its first result.
         self.approved_restores: list[list[str]] = []
+        #: The names of the EtcdSnapshots in Git that were applied since the cluster was created or recovered.
+        self.applied_snapshots: set[str] = set()
         #: The stores in which the user has pinned each snapshot.
         self.pins: dict[str, Store] = {}
         #: Every identifier that a step has been offered, by kind, oldest first.

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import copy
 import functools
+import re
 
 from ..cluster import API_VERSION, Cluster
 from ..hosts import Result
@@ -42,6 +43,7 @@ def _plan_and_apply(attempt: Attempt) -> Result:
     before, requests = cluster.stored_object(), cluster.requests()
     if not before and cluster.host.service("run"):
         attempt.world.mount_stores(cluster)
+        cluster.applied_snapshots.clear()
     plan = attempt.preview("plan", "-R", "-f", directory)
     if attempt.random.random() < 0.2:
         attempt.preview("apply", "-R", "-f", directory, "--dry-run")
@@ -57,6 +59,10 @@ def _plan_and_apply(attempt: Attempt) -> Result:
         added = [request for request in cluster.commits[-1].requests if request["metadata"]["name"] not in known]
         hidden = [request for request in added if request["metadata"]["name"] not in plan.text]
         after = cluster.stored_object()
+        created = set(re.findall(r"etcdsnapshot/(\S+) created", result.text))
+        if repeated := sorted(created & cluster.applied_snapshots):
+            attempt.world.report(4, "request-runs-again:snapshot", f"applying the same files created {repeated} again")
+        cluster.applied_snapshots |= created
         if hidden:
             detail = f"applying created {hidden[0]['metadata']['name']}, and the plan was: {plan.output.strip()[:200]}"
             attempt.world.report(4, "plan-is-incomplete:request", detail)

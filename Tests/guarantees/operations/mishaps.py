@@ -129,6 +129,9 @@ def fill_disk(attempt: Attempt) -> None:
 
 
 def forget_effects(world: World, host: Host) -> None:
+    for cluster in world.clusters.values():
+        if host in cluster.controllers:
+            cluster.applied_snapshots.clear()
     labels = tuple(f"{cluster.label} " for cluster in world.clusters.values() if host in cluster.controllers)
     world.effects = {subject: check for subject, check in world.effects.items() if not subject.startswith(labels)}
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import datetime
 import json
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from ..cluster import Cluster, is_finished
 from ..ledger import Transition
@@ -132,6 +132,10 @@ class History:
         for timeline in timelines:
             for row in timeline["snapshots"]:
                 listed.add(name := row["uri"].rpartition("/")[2].removesuffix(".snapshot"))
+                if (earlier := history.snapshots.get(name)) and earlier.taken_at != parse_time(row["takenAt"]):
+                    # The name of a removed snapshot was used again. Both have counted for retention.
+                    former = f"{name} of {timestamp(earlier.taken_at)}"
+                    history.snapshots[former] = replace(history.snapshots.pop(name), name=former)
                 if name not in history.snapshots:
                     is_checkpoint = self._is_checkpoint(store, name)
                     history.snapshots[name] = Snapshot(name, timeline["clusterID"], parse_time(row["takenAt"]), is_checkpoint)
