@@ -62,7 +62,7 @@ struct UpgradeTests {
         cluster.status.clusterID = "abc"
         for id in ["abc", "fff"] {
             cluster.status.clusterID = id
-            let observed = await Self.executor(disk).observe(cluster)
+            let observed = await Self.executor(disk).beginTurn(cluster)
             #expect(observed.runtimeFailure == nil)
             #expect(observed.processes.map(\.place.name) == ["orders-1", "orders-2", "orders-3"])
             #expect(
@@ -71,6 +71,6 @@ struct UpgradeTests {
         }
         var other = cluster
         (other.metadata.uid, other.metadata.namespace, other.status.clusterID) = ("u2", "team", "abc")
-        #expect(await Self.executor(disk).observe(other).processes.isEmpty)
+        #expect(await Self.executor(disk).beginTurn(other).processes.isEmpty)
     }
 }

@@ -80,7 +80,7 @@ struct RootLoginTests {
         for isRight in [true, false] {
             let (etcd, passwords) = (FakeUsers(), Passwords(wanted: "mine", kept: []))
             etcd.state.withLock { ($0.passwords["root"], $0.isEnabled) = (isRight ? "mine" : "theirs", true) }
-            let observed = await Self.executor(etcd, passwords).observe(Self.cluster())
+            let observed = await Self.executor(etcd, passwords).turn(Self.cluster())
             #expect(observed.root?.login == (isRight ? .asSpecified : .refused))
             #expect((observed.userRefusal == nil) == isRight && passwords.all == (isRight ? ["mine"] : []))
         }

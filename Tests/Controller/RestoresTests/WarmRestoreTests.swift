@@ -25,7 +25,7 @@ struct WarmRestoreTests {
         world.startController()
         defer { world.killController() }
         try await world.run(for: .seconds(120))
-        let revision = try #require(world.status.backup.replica).revision - 1
+        let revision = try #require(world.replicaStatus).revision - 1
         let (host, paths, disk) = try world.openStore()
         try host.local.makeDirectory("/replica")
         for name in ["db", "history"] {
@@ -162,7 +162,7 @@ struct WarmRestoreTests {
         world.startController()
         defer { world.killController() }
         try await world.run(for: .seconds(120))
-        let revision = try #require(world.status.backup.replica).revision - 1
+        let revision = try #require(world.replicaStatus).revision - 1
         let (host, paths, disk) = try world.openStore()
         try host.local.makeDirectory(paths.replicaDirectory)
         for name in ["db", "history"] {

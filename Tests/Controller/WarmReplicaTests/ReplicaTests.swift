@@ -241,7 +241,7 @@ struct ReplicaTests {
         world.stored.cluster.spec.backup?.replica?.history = .seconds(30)
         let old = world.source.revision
         try await world.run(for: .seconds(120))
-        let oldest = try #require(world.status.backup.replica?.oldestRevision)
+        let oldest = try #require(world.replicaStatus?.oldestRevision)
         #expect(oldest > old)
         #expect(try world.content(at: .revision(oldest), replica: world.host.local).isWarm)
         #expect(try !world.content(at: .revision(old), replica: world.host.local).isWarm)

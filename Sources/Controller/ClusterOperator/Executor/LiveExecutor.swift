@@ -74,8 +74,7 @@ public struct LiveExecutor: ActionExecutor {
     package func withBackgroundWork(
         on host: String, allowedHeartbeats: [String]?, _ request: @escaping Heartbeats.Request
     ) -> LiveExecutor {
-        var environment = self.supervisors.environment
-        environment.comparesData = true
+        var environment = self.comparingData().supervisors.environment
         environment.service = .init(host: host, allowedHeartbeats: allowedHeartbeats, requestHeartbeat: request)
         return LiveExecutor(environment)
     }

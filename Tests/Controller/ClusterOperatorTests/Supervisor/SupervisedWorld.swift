@@ -62,7 +62,10 @@ struct SupervisedWorld {
         self.world = world
         self.buckets = [world.bucket, world.copy, second]
         self.disk = ProcessDisk(world.host)
-        self.members = LifecycleMembers(processes: kind == .managed ? [world.source.process] : [])
+        // Only etcd's sizes are refreshed, which writes to the member.
+        var process = world.source.process
+        if isInline { process.engine = .etcd }
+        self.members = LifecycleMembers(processes: kind == .managed ? [process] : [])
         let disk = BackupDisk(self.disk, stores: client, scratch: "/fetched", keeps: .zero)
         self.archives = LogArchives(disk: disk, clock: world.clock, buckets: client)
         if !isInline { self.archives.begin() }

@@ -114,7 +114,9 @@ struct SupervisorLifetimeTests {
         }
         let bucket = [.snapshot, .preview].contains(activity) ? site.world.bucket : site.world.copy
         bucket.fail { operation, name in
-            if operation == (activity == .preview ? .read : .upload), name.contains(".db") { gate.pass() }
+            if operation == (activity == .preview ? .read : .upload), name.hasSuffix(SnapshotDirectory.snapshotSuffix) {
+                gate.pass()
+            }
             return nil
         }
         return bucket

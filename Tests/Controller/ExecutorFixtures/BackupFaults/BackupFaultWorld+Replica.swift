@@ -1,3 +1,4 @@
+import BackupJobs
 import Backups
 import Bolt
 import Domain
@@ -9,6 +10,7 @@ import Runtimes
 import Store
 import TestSupport
 
+@testable import ClusterOperator
 @testable import ClusterState
 
 extension BackupFaultWorld {
@@ -20,6 +22,9 @@ extension BackupFaultWorld {
     }
 
     var replicaDirectory: String { ClusterPaths(self.stored.cluster).replicaDirectory }
+
+    /// What the follower has reached. The cluster's status has that only after the next turn.
+    var replicaStatus: ReplicaStatus? { self.controller?.executor.supervisor(of: self.stored.cluster).replica.status }
 
     func addReplica() {
         self.stored.cluster.spec.backup?.replica = ReplicaSpec()
