@@ -94,6 +94,18 @@ struct CopyJob: Sendable {
         return listing.conflict == nil && job.missing(from: listing).first?.name == snapshot.name
     }
 
+    /// The uid of an earlier cluster that still has snapshots in the copy, although those in the first store have passed to this
+    /// one. A restored cluster claims the copy without a conflict, and must take them over too, with their retention record.
+    func predecessor(in listing: SnapshotListing) -> String? {
+        guard self.mayCopy else { return nil }
+        let origins = Set(self.snapshots.map(\.labels.originUID)).subtracting([""])
+        switch listing.conflict {
+        case .otherCluster(let uid)?: return origins.contains(uid) ? uid : nil
+        case nil: return listing.others.last { origins.contains($0.labels.uid) }?.labels.uid
+        default: return nil
+        }
+    }
+
     /// The results of verifying this copy.
     var verification: VerificationStatus? { self.cluster.status.backup[verificationOf: self.location.name] }
     var damagedSegments: Set<String> { self.verification?.damagedSegmentPaths ?? [] }

@@ -430,9 +430,7 @@ final class CopyWorker: Sendable {
         let store = self.stores.store(self.location.store)
         let listing = try await store.tend(job.owner)
         // The first store has passed from that cluster to this one, and so does its copy.
-        guard job.mayCopy, case .otherCluster(let uid)? = listing.conflict,
-            job.snapshots.contains(where: { $0.labels.originUID == uid })
-        else { return listing }
+        guard let uid = job.predecessor(in: listing) else { return listing }
         var successor = job.owner
         successor.succession = .supersedesAny
         successor.predecessorUID = uid
