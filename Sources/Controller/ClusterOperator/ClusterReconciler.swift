@@ -401,12 +401,16 @@ public final class ClusterReconciler: Sendable {
         }
     }
 
-    /// Deletes the object of a snapshot that was removed.
+    /// Deletes the object of a snapshot that is being removed, or records the removal in it.
     private func removeObject(of name: String, _ cluster: EtcdCluster) async throws(ObjectStoreError) {
         let key = ObjectKey.key(plural: EtcdSnapshot.plural, namespace: cluster.metadata.namespace, name: name)
         guard let snapshot = try await self.objects.get(EtcdSnapshot.self, key: key) else { return }
         do {
-            try await self.objects.finish(snapshot, at: self.clock.now())
+            if let kept = snapshot.afterRemoval {
+                if kept.status != snapshot.status { _ = try await self.objects.update(kept) }
+            } else {
+                try await self.objects.finish(snapshot, at: self.clock.now())
+            }
         } catch {
             if error.code != .notFound { throw error }
         }

@@ -7,6 +7,8 @@ internal import Resources
 enum HistoryLimits {
     /// Failed snapshots, succeeded restores and failed restores: so many of each, of each cluster.
     static let orders = 10
+    /// Requests whose snapshots were removed, of each cluster. See ``EtcdSnapshot/afterRemoval``.
+    static let removedSnapshots = 100
     /// Drills that were held, of each cluster.
     static let drills = 20
     /// Nothing goes before: whoever waits for a result, reads it. Events end as soon.

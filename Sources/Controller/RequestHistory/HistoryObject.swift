@@ -17,12 +17,13 @@ protocol HistoryObject: Resource, StoredObject {
 
 /// Objects of one cluster that are counted together. What succeeded never has to go for what failed.
 enum HistorySeries: String, Sendable, Hashable, CaseIterable {
-    case failedSnapshots, succeededRestores, failedRestores, drills
+    case failedSnapshots, removedSnapshots, succeededRestores, failedRestores, drills
 
     /// So many of each cluster are kept.
     var limit: Int {
         switch self {
         case .failedSnapshots, .succeededRestores, .failedRestores: HistoryLimits.orders
+        case .removedSnapshots: HistoryLimits.removedSnapshots
         case .drills: HistoryLimits.drills
         }
     }
@@ -32,8 +33,10 @@ extension EtcdSnapshot: HistoryObject {
     var clusterName: String { self.spec.clusterRef }
     var isOver: Bool { self.status.phase == .succeeded || self.status.phase == .failed }
     var endedAt: Timestamp? { self.isOver ? self.status.completedAt ?? self.metadata.creationTimestamp ?? .beginning : nil }
-    /// The object of a snapshot goes with the snapshot.
-    var series: HistorySeries? { self.status.phase == .failed ? .failedSnapshots : nil }
+    /// The object of a snapshot stays for as long as the snapshot.
+    var series: HistorySeries? {
+        self.status.phase == .failed ? .failedSnapshots : self.status.artifact == nil ? .removedSnapshots : nil
+    }
     var tellsOfData: Bool { false }
 
     func ended(at now: Timestamp, without near: String?) -> EtcdSnapshot? {

@@ -73,6 +73,20 @@ extension EtcdSnapshot: OneTimeRequest {
     public var isScheduled: Bool { self.metadata.labels[Self.scheduleLabel] == "true" }
 
     public static let scheduleLabel = "quorate.dev/schedule"
+
+    /// The request as it is kept after the removal of its snapshot; nil if it goes too. One that the user has named may still be
+    /// in Git, and would run again if it were created anew.
+    package var afterRemoval: EtcdSnapshot? {
+        let suffix = self.metadata.name.firstMatch(of: #/\d{8}t\d{6}z(?:-\d{1,4})?$/#).map { String($0.output) }
+        let isFromCommand = suffix.map { DerivedName.name(self.spec.clusterRef, $0) } == self.metadata.name
+        guard !self.isScheduled, !isFromCommand, self.metadata.deletionTimestamp == nil, self.status.phase == .succeeded else {
+            return nil
+        }
+        var kept = self
+        kept.status.artifact = nil
+        kept.status.message = "Its snapshot was removed from the backup store. For another one, use a new name."
+        return kept
+    }
 }
 
 extension EtcdRestore: OneTimeRequest {

@@ -10,6 +10,7 @@ extension RuleContext {
         guard let name = source.snapshotName else { return self.choice(for: source, of: restore) }
         if let status = self.input.requests.namedSnapshots[name] {
             guard status.phase == .succeeded, let artifact = status.artifact else {
+                if status.phase == .succeeded { return .missing("the snapshot of the EtcdSnapshot \(name) was removed") }
                 let state = status.phase == .failed ? "has failed: \(status.message)" : "is not complete yet"
                 return .missing("the EtcdSnapshot \(name) \(state)")
             }
