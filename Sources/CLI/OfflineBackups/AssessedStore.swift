@@ -7,7 +7,9 @@ package import Resources
 
 /// The backups of one cluster in a store, as `quorate check STORE` and `quorate backups STORE` read them.
 package struct AssessedStore {
-    package let name: String
+    let name: String
+    /// For messages: the name, with its namespace if another cluster in the store has the same name.
+    package let title: String
     package let planner: RestorePlanner
     let verification: VerificationRecord?
     package let findings: [BackupFinding]
@@ -16,9 +18,13 @@ package struct AssessedStore {
     package static func all(
         in source: BackupSource, at path: String, _ access: BackupAccess, readsVerification: Bool = true
     ) -> [AssessedStore] {
-        (source.clusterNames.isEmpty ? [path] : source.clusterNames).map { name in
+        let clusters = (source.clusterNames.isEmpty ? [path] : source.clusterNames).flatMap { name in
             var own = source
             if source.clusterNames.count > 1 { own.select(cluster: name) }
+            let parts = own.splitByNamespace(disk: access.disk)
+            return parts.isEmpty ? [(name, name, own)] : parts.map { (name, $0.key, $0.source) }
+        }
+        return clusters.map { name, title, own in
             var reader = CatalogReader(own, disk: access.disk, comparesManifests: true)
             var errors = reader.unreadableRoots.map { "The WAL archive cannot be read: \($0)" }
             var (verification, hostFiles): (VerificationRecord?, HostFilesRecord?) = (nil, nil)
@@ -34,7 +40,8 @@ package struct AssessedStore {
             facts.hostFiles = hostFiles
             facts.identityIDs = access.identities.isEmpty ? nil : Set(access.identities.map(\.recipient.id))
             let findings = errors.map { BackupFinding(.critical, "StoreUnreadable", $0) } + BackupVerdict.findings(in: [facts])
-            return AssessedStore(name: name, planner: facts.planner, verification: verification, findings: findings)
+            return AssessedStore(
+                name: name, title: title, planner: facts.planner, verification: verification, findings: findings)
         }
     }
 }

@@ -134,16 +134,16 @@ package struct BackupCheck {
             }
             let own = try access.ownBackups(in: source, at: path)
             for store in AssessedStore.all(in: own, at: path, access, readsVerification: self.maxVerificationAge != .zero) {
-                for finding in store.findings { self.add(store.name, finding.message, severity: finding.severity) }
+                for finding in store.findings { self.add(store.title, finding.message, severity: finding.severity) }
                 if let record = try? HibernationRecord.read(of: store.name, in: OfflineStore(path, access.opener).files),
                     store.planner.plan(to: .latest).path.map(record.matches) == true
                 {
                     self.add(
-                        store.name, "it is hibernated since \(record.since), and the store has its last write", isGood: true)
+                        store.title, "it is hibernated since \(record.since), and the store has its last write", isGood: true)
                     continue
                 }
-                try self.addNewestPoint(of: store.planner, store.name, access.disk)
-                if store.verification?.damage == nil { self.addVerification(store.name, at: store.verification?.time) }
+                try self.addNewestPoint(of: store.planner, store.title, access.disk)
+                if store.verification?.damage == nil { self.addVerification(store.title, at: store.verification?.time) }
             }
         } catch {
             let advice = access.alternatives(to: path, asksStore: false).map { ". \($0)" }.joined()

@@ -187,6 +187,9 @@ package struct SiteWorker: Sendable {
         if let error = reader.unreadableRoots.first { throw error }
         let plan = RestorePlanner(reader.catalog, current: nil, divergences: source.snapshots.divergences).plan(to: .latest)
         head.refusal = plan.refusal?.message
+        if store == paths.standbySource {
+            do { try source.requireOneNamespace(disk: disk) } catch { head.refusal = error.description }
+        }
         guard let path = plan.path else { return (head, nil) }
         let marked = path.segments.last { $0.times != nil }
         head.time = [path.snapshot?.labels.takenAt, marked?.runs.last?.last.time].compactMap(\.self).max()

@@ -345,6 +345,8 @@ struct CatalogTests {
         try store.requireOneNamespace(disk: disk)
 
         try setOwner("test/c")
+        let parts = store.splitByNamespace(disk: disk)
+        #expect(parts.map(\.key) == ["shop/c", "test/c"] && parts.map(\.source.clusterIDs) == [["abc"], ["1"]])
         var request = RestoreRequest(from: [], to: "/out")
         request.backups = store
         let error = #expect(throws: RecoveryError.self) { try Restore.resolve(request, disk: disk) }

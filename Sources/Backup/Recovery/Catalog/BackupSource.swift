@@ -109,13 +109,28 @@ public struct BackupSource: Sendable, Hashable {
     /// Leaves out the backups of all clusters with other names.
     public mutating func select(cluster name: String) {
         guard self.clusterNames != [name] else { return }
-        self.pinned.subtract(self.snapshots.filter { $0.labels.cluster != name }.map(\.name))
-        self.snapshots.removeAll { $0.labels.cluster != name }
+        self.removeSnapshots { $0.labels.cluster != name }
+    }
+
+    /// The backups of each `NAMESPACE/NAME`, if clusters in several namespaces have written them; otherwise empty. Blocks.
+    package func splitByNamespace(disk: any Disk) -> [(key: String, source: BackupSource)] {
+        let timelines = StoreOwners.timelinesByNamespace(of: self.snapshots, disk: disk)
+        return timelines.keys.sorted().map { key in
+            let foreign = Set(timelines.filter { $0.key != key }.values.joined())
+            var own = self
+            own.removeSnapshots { foreign.contains($0.labels.clusterID) }
+            return (key, own)
+        }
+    }
+
+    private mutating func removeSnapshots(where isRemoved: (SnapshotManifest) -> Bool) {
+        self.pinned.subtract(self.snapshots.filter(isRemoved).map(\.name))
+        self.snapshots.removeAll(where: isRemoved)
         self.clusterIDs = Set(self.snapshots.map(\.labels.clusterID))
     }
 
     /// Refuses backups of clusters that have the same name in different namespaces: the newest may be of any of them. Blocks.
-    func requireOneNamespace(disk: any Disk) throws(RecoveryError) {
+    package func requireOneNamespace(disk: any Disk) throws(RecoveryError) {
         let clusters = StoreOwners.timelinesByNamespace(of: self.snapshots, disk: disk)
             .map { "\($0.key) has \($0.value.joined(separator: ", then "))" }.sorted()
         guard !clusters.isEmpty else { return }

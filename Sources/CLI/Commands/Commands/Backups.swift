@@ -108,7 +108,7 @@ struct BackupsCommand: ControllerCommand {
             let listing = try source.map { source -> StoreListing in
                 let stores = AssessedStore.all(in: try access.ownBackups(in: source, at: path), at: path, access)
                 let problems = stores.flatMap { store in
-                    store.findings.filter { $0.severity != .info }.map { "\(store.name): \($0.message)" }
+                    store.findings.filter { $0.severity != .info }.map { "\(store.title): \($0.message)" }
                 }
                 return StoreListing(path, planners: stores.map(\.planner), problems: problems)
             }
