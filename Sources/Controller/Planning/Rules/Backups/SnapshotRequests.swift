@@ -37,6 +37,12 @@ extension BackupRules {
         // It was taken, and is only not reported yet.
         if self.input.observed.snapshots?.snapshots.contains(where: { $0.name == name }) ?? false { return nil }
         if self.cluster.metadata.deletionTimestamp != nil {
+            // A job that is cancelled in its last step still stores its snapshot.
+            guard snapshot.status.phase != .inProgress else {
+                return (
+                    .deleted, "\(self.name) was deleted while the snapshot was being taken. The store may or may not have it."
+                )
+            }
             return (.deleted, "\(self.name) was deleted before the snapshot was taken.")
         }
         if let message = self.exclusionMessage { return (.standby, message) }
