@@ -14,7 +14,8 @@ package protocol Archiver: Sendable {
     func follow(_ key: String, _ source: LogArchives.Source, _ connector: any EtcdConnector) async -> ArchiveObservation?
     func observation(of key: String, within limit: Duration) async -> ArchiveObservation?
     func isFollowing(_ key: String) -> Bool
-    func end(_ key: String, sendingFor limit: Duration) async
+    @discardableResult
+    func end(_ key: String, sendingFor limit: Duration) async -> ArchiveObservation?
 }
 
 extension LogArchives: Archiver {}

@@ -87,7 +87,10 @@ package struct RecordKeeper: Sendable {
         guard let record = await self.runtime.completed(own, of: paths.cluster) else { return }
         do throws(RuntimeError) { try await self.runtime.keep(record, of: paths.cluster) } catch {
             // Another controller has the cluster, and archives its WAL. A full disk is reported by others.
-            if error.code == .refused { return await self.stores.archives.end(cluster.storeKey) }
+            if error.code == .refused {
+                await self.stores.archives.end(cluster.storeKey)
+                return
+            }
         }
         guard target == .membersAndStore else { return }
         // Every step of a restore changes the record, and clients have no cluster meanwhile.

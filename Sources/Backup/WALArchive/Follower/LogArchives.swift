@@ -168,16 +168,25 @@ public final class LogArchives: Sendable {
 
     /// Stops archiving one cluster.
     /// - Parameter limit: For how long the entries that its backup store lacks may be archived first.
-    package func end(_ key: String, sendingFor limit: Duration = .zero) async { _ = await self.flush(key, within: limit) }
+    /// - Returns: The archive's state after that; nil if the limit is zero.
+    @discardableResult
+    package func end(_ key: String, sendingFor limit: Duration = .zero) async -> ArchiveObservation? {
+        await self.finish(key, within: limit).archive
+    }
 
     /// The same, for a caller that is about to delete the spool.
     /// - Returns: False if the time did not suffice to upload it.
-    package func flush(_ key: String, within limit: Duration) async -> Bool {
-        guard let following = self.state.withLock({ $0.followed.removeValue(forKey: key) }) else { return true }
-        if limit > .zero { await self.sendRest(of: [following], within: limit) }
-        let awaitsUpload = limit > .zero ? await following.follower.awaitsUpload : false
+    package func flush(_ key: String, within limit: Duration) async -> Bool { await self.finish(key, within: limit).isUploaded }
+
+    private func finish(_ key: String, within limit: Duration) async -> (isUploaded: Bool, archive: ArchiveObservation?) {
+        guard let following = self.state.withLock({ $0.followed.removeValue(forKey: key) }) else { return (true, nil) }
+        var result: (isUploaded: Bool, archive: ArchiveObservation?) = (true, nil)
+        if limit > .zero {
+            await self.sendRest(of: [following], within: limit)
+            result = await (!following.follower.awaitsUpload, following.follower.observation)
+        }
         await self.stop(following)
-        return !awaitsUpload
+        return result
     }
 
     private func sendRest(of all: [Following], within limit: Duration) async {

@@ -24,7 +24,7 @@ struct CopyJob: Sendable {
     private(set) var snapshots: [SnapshotManifest]
     let archive: ArchiveObservation?
     /// What the spool has of the current timeline, and where that ends. Nil unless this controller archives it.
-    let spool: (archive: ArchiveObservation, end: SpoolEnd)?
+    var spool: (archive: ArchiveObservation, end: SpoolEnd)?
     /// The least time between two uploads from the spool.
     let uploadInterval: Duration
     /// Whether the first store responds, and the cluster owns it. Otherwise nothing is read from it.

@@ -229,6 +229,22 @@ final class CopyWorker: Sendable {
         }
     }
 
+    /// Makes one attempt to send the rest of a spool that is no longer written, after the upload that is running.
+    func flush(_ archive: ArchiveObservation) async {
+        let spool = self.state.withLock { state -> ArchiveObservation? in
+            guard let job = state.job, let spool = CopyJob.spool(of: archive, job.cluster.status),
+                state.request != nil || state.observation.isOwned
+            else { return nil }
+            state.job?.spool = spool
+            return spool.archive
+        }
+        while spool != nil, self.mayContinue, !Task.isCancelled, self.walLane.output(for: SpoolInput(spool)) == nil {
+            self.walLane.skipMinDelay()
+            await self.sendWAL()
+            try? await self.clock.sleep(for: .milliseconds(20))
+        }
+    }
+
     private func send(_ job: CopyJob) async throws -> (LaneResult, NextRun) {
         let uptime = self.clock.uptime()
         let newestEntry = self.state.withLock { $0.observation.snapshots?.snapshots.last?.lastEntry ?? 0 }

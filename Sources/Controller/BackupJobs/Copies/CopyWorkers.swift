@@ -44,6 +44,16 @@ package final class CopyWorkers: Sendable {
         for (place, worker) in current.enumerated() { await worker.run(CopyJob(cluster, paths, observed, copy: place)) }
     }
 
+    /// Sends the last writes to each copy at a shutdown. The first store may be down, and the spool lost with the host.
+    package func flush(_ archive: ArchiveObservation, within limit: Duration) async {
+        let workers = self.workers.withLock { $0 }
+        await self.stores.workers.start(waitingAtMost: limit) {
+            await withTaskGroup(of: Void.self) { group in
+                for worker in workers { group.addTask { await worker.flush(archive) } }
+            }
+        }
+    }
+
     /// Passes what `stream` writes to the first store on to each idle copy of it. The copies finish in the background.
     func relaying(
         _ snapshot: PendingSnapshot, from writer: any SnapshotWriter, _ paths: ClusterPaths,

@@ -37,7 +37,7 @@ final class ClusterSupervisor: Sendable {
         let requestHeartbeat: Heartbeats.Request
     }
 
-    /// How long the end waits for cancelled workers. One that is blocked on a hung file server may never return.
+    /// How long the end waits for the copies, and then for cancelled workers. A call to a hung file server may never return.
     private static let gracePeriod = Duration.seconds(2)
 
     /// The cluster's key in the state store.
@@ -109,13 +109,15 @@ final class ClusterSupervisor: Sendable {
 
     /// Cancels all work, and waits briefly for its end.
     func end(_ ending: WorkEnding) async {
-        self.workers.close()
+        if ending != .handOver { self.workers.close() }
         // The caller may be cancelled, and could wait for nothing itself.
         await Task {
             // Another cluster of this name may have the archiver, unless this supervisor has run any work.
             if ending != .keepArchive, self.state.withLock({ $0.basis != nil }) {
-                await self.archiver.end(self.key, sendingFor: ending == .handOver ? .seconds(10) : .zero)
+                let archive = await self.archiver.end(self.key, sendingFor: ending == .handOver ? .seconds(10) : .zero)
+                if let archive { await self.copies.flush(archive, within: Self.gracePeriod) }
             }
+            self.workers.close()
             await self.workers.wait(atMost: Self.gracePeriod)
             if ending == .handOver { await self.externalTasks?.releaseLease() }
         }.value
@@ -126,7 +128,7 @@ final class ClusterSupervisor: Sendable {
 package enum WorkEnding: Sendable {
     /// Both are left as they are, because another controller may have taken over.
     case stop
-    /// The spool is uploaded, since that of a pod is lost with it. Then the lease is released.
+    /// The spool is uploaded to each store, since that of a pod is lost with it. Then the lease is released.
     case handOver
     /// The archive runs on, for a user of the library who ends it with `LogArchives.end(sendingFor:)`.
     case keepArchive

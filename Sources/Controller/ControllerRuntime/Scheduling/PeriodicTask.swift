@@ -114,6 +114,9 @@ package final class PeriodicTask<Input: Equatable & Sendable, Output: Sendable>:
     /// Makes the next input count as a new one.
     package func invalidate() { self.storage.withLock { $0.isInvalid = true } }
 
+    /// Lets a new input start a run at once, whatever delay the last run chose.
+    package func skipMinDelay() { self.storage.withLock { $0.notBefore = .zero } }
+
     /// Changes the last result, and leaves the schedule as it is.
     package func amend(_ change: (inout Output) -> Void) {
         self.storage.withLock { state in

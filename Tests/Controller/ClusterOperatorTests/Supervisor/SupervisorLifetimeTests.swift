@@ -5,6 +5,7 @@ import EmbeddedStore
 import FakeBackupStore
 import Logging
 import Platform
+import Recovery
 import Resources
 import Runtimes
 import Synchronization
@@ -97,6 +98,24 @@ struct SupervisorLifetimeTests {
         #expect(try site.disk.stat("\(ClusterPaths(site.cluster).cluster.dataDirectory)/.restore") == nil)
         withExtendedLifetime(reconciler) {}
         try await store.close()
+    }
+
+    @Test("A shutdown sends the last writes to the copy")
+    func handOver() async throws {
+        let site = try await SupervisedWorld(.managed, isInline: false)
+        let (world, supervisor) = (site.world, site.executor.supervisor(of: site.cluster))
+        try await poll("the copy is up to date") {
+            world.clock.advance(by: .milliseconds(250))
+            let copy = await site.executor.turn(site.cluster).copies.first
+            return copy?.isOwned == true && copy?.archive != nil ? () : nil
+        }
+        try world.source.write([1], [1])
+        // No deadline comes.
+        await world.clock.endingSleeps(upTo: .milliseconds(250)) { await supervisor.end(.handOver) }
+        let (_, _, disk) = try world.inCopy { try world.openStore() }
+        #expect(
+            try Restore.resolve(RestoreRequest(from: [world.copy.uri], to: "/out"), disk: disk).revision
+                == world.source.revision)
     }
 
     /// - Returns: The bucket in which the activity stops.

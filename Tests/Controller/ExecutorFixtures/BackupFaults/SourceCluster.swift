@@ -16,7 +16,7 @@ import WriteAheadLog
 
 /// The cluster that is backed up: one member with a real database and WAL, on a disk that never fails. It serves the part of
 /// etcd's API that the observer, snapshots and the archive of an external cluster use.
-// Unchecked: the test writes only while no call is running, and calls take `lock`.
+// Unchecked: writes and calls take `lock`, and the test does all else while none is running.
 final class SourceCluster: EtcdConnector, @unchecked Sendable {
     /// The object of a managed cluster that has just become ready.
     let object: EtcdCluster
@@ -66,7 +66,9 @@ final class SourceCluster: EtcdConnector, @unchecked Sendable {
     var revision: Int64 { self.store.revision }
 
     /// Puts a key, or deletes one that exists if `value` is nil.
-    func write(_ key: [UInt8], _ value: [UInt8]?) throws {
+    func write(_ key: [UInt8], _ value: [UInt8]?) throws { try self.locked { try self.apply(key, value) } }
+
+    private func apply(_ key: [UInt8], _ value: [UInt8]?) throws {
         let operation: InternalRaftRequest.Operation =
             value.map { .put(PutRequest(key: key, value: $0)) } ?? .deleteRange(DeleteRangeRequest(key: key))
         let header = RequestHeader(id: self.initialStatus.header.memberID << 48 | 1)

@@ -147,7 +147,11 @@ private final class SteppedArchive: Archiver, @unchecked Sendable {
 
     func observation(of key: String, within limit: Duration) async -> ArchiveObservation? { await self.follower?.observation }
 
-    func end(_ key: String, sendingFor limit: Duration) async { await self.workers.take()?.follower.close() }
+    @discardableResult
+    func end(_ key: String, sendingFor limit: Duration) async -> ArchiveObservation? {
+        await self.workers.take()?.follower.close()
+        return nil
+    }
 
     func follow(_ key: String, _ source: LogArchives.Source, _ connector: any EtcdConnector) async -> ArchiveObservation? {
         if self.workers?.route != source.route { await self.end(key, sendingFor: .zero) }
