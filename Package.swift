@@ -92,7 +92,7 @@ let sources: KeyValuePairs<String, [Module]> = [
             "APIServer", "AdmissionRules Certificates ClusterOperator ClusterState ControllerRuntime Domain EtcdAPI EtcdWire",
             "ExternalBackups HTTPServer MemberAccess ObjectRecovery Planning Platform Resources Runtimes StateStore YAML",
             "Logging NIOCore NIOHTTP1 NIOPosix ServiceLifecycle"),
-        Module("MemberAccess", "Backups ClusterState EtcdAPI EtcdWire Platform Resources Runtimes StateStore"),
+        Module("MemberAccess", "Backups ClusterState Domain EtcdAPI EtcdWire Platform Resources Runtimes StateStore"),
         Module("StateStore", "ControllerRuntime EtcdAPI EtcdWire Platform Resources Runtimes Logging"),
         Module(
             "Agents",
@@ -117,8 +117,8 @@ let sources: KeyValuePairs<String, [Module]> = [
             "WALArchive WarmReplica"),
         Module(
             "ClusterObservation",
-            "BackupAccess Backups ClusterState ControllerRuntime Domain EtcdAPI EtcdWire ExternalBackups ExternalClusters",
-            "MemberAccess Planning Platform Resources Runtimes StateStore WALArchive"),
+            "BackupAccess Backups ClusterState ControllerRuntime Detectors Domain EtcdAPI EtcdWire ExternalBackups",
+            "ExternalClusters MemberAccess Planning Platform Resources Runtimes StateStore WALArchive"),
     ],
     "Kubernetes": [
         Module("ManifestGenerator", "Resources YAML"),
@@ -311,7 +311,7 @@ let tests: KeyValuePairs<String, [Module]> = [
             "FakeBackupStore Planning Platform Resources Runtimes TestSupport WALArchive WriteAheadLog"),
         Module(
             "WarmReplicaTests",
-            "BackupJobs Backups ClusterOperator ClusterState ControllerRuntime Domain EtcdWire ExecutorFixtures",
+            "BackupJobs Backups ClusterOperator ClusterState ControllerRuntime Domain EtcdAPI EtcdWire ExecutorFixtures",
             "FakeBackupStore Platform Recovery Resources Runtimes Store TestSupport WarmReplica"),
         Module(
             "RequestHistoryTests",
@@ -341,7 +341,7 @@ let tests: KeyValuePairs<String, [Module]> = [
             "PlanningTestSupport Platform Recovery Resources Runtimes TestSupport WALArchive"),
         Module(
             "ClusterObservationTests",
-            "BackupJobs ClusterModel ClusterObservation ClusterOperator ClusterState ControllerRuntime Detectors Domain",
+            "BackupJobs Backups ClusterModel ClusterObservation ClusterOperator ClusterState ControllerRuntime Detectors Domain",
             "EtcdAPI EtcdWire ExecutorFixtures MemberAccess Planning PlanningCore PlanningTestSupport Platform Resources",
             "Runtimes TestSupport WALArchive"),
     ],

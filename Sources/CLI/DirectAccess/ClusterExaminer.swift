@@ -29,8 +29,10 @@ package struct ClusterExaminer {
 
     package func close() async { await self.connector.close() }
 
-    /// - Parameter seconds: For how long to measure; nil to neither measure nor compare the data.
-    package func diagnose(named name: String, seconds: UInt16?, _ output: Output) async -> Diagnosis {
+    /// - Parameters:
+    ///   - seconds: For how long to measure; nil to neither measure nor compare the data.
+    ///   - mayPause: Whether to compare the data even if that pauses the members.
+    package func diagnose(named name: String, seconds: UInt16?, mayPause: Bool = false, _ output: Output) async -> Diagnosis {
         var cluster = EtcdCluster(metadata: ObjectMeta(name: name), spec: EtcdClusterSpec())
         cluster.spec.external = self.access.spec
         var observed = await self.probe.observe(self.access.spec, cluster.status)
@@ -42,7 +44,7 @@ package struct ClusterExaminer {
             // Hashing slows the members down, so it comes second.
             metrics = await self.measure(members, for: seconds)
             for number in 1...DataCheck.proof where data.proven == nil {
-                data.follow(await self.probe.compareData(observed, number: number))
+                data.follow(await self.probe.compareData(observed, number: number, mayPause: mayPause))
             }
         }
         let now = metrics.values.joined().map(\.time).max() ?? SystemClock().now()

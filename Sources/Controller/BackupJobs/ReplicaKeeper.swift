@@ -40,7 +40,8 @@ package final class ReplicaKeeper: Sendable {
             {
                 let statuses = observed.probes.compactMap(\.status).filter { $0.header.revision >= hash.revision }
                 let entry = paths.external == nil ? statuses.map(\.raftIndex).max() : nil
-                self.worker.expect(ExpectedHash(hash, timeline: timeline, time: time, entry: entry))
+                self.worker.expect(
+                    ExpectedHash(hash, timeline: timeline, time: time, entry: entry, isOfCompaction: comparison.isOfCompaction))
             }
             await self.follow(
                 spec, paths, snapshots: observed.snapshots?.snapshots, timeline: paths.timelineID, maxLag: maxLag,

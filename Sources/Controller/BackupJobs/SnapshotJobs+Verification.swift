@@ -13,10 +13,13 @@ internal import WarmReplica
 
 extension SnapshotJobs {
     /// Verifies a snapshot, and the part of the WAL archive that is replayed onto it, on a thread of the lowest priority.
-    /// - Parameter copy: The name of the copy to read; nil for the first store.
+    /// - Parameters:
+    ///   - copy: The name of the copy to read; nil for the first store.
+    ///   - agreed: Hashes that the members of the snapshot's timeline have agreed on, oldest first. They stand in for those that
+    ///     large members are not asked for.
     package func verify(
         _ manifest: SnapshotManifest, _ level: VerificationSpec.Level, inCopy copy: String?, of cluster: EtcdCluster,
-        _ report: @escaping ActionProgress.Report
+        agreed: [MemberHash], _ report: @escaping ActionProgress.Report
     ) async throws -> SnapshotVerification {
         let places = try ClusterPaths(cluster).reading(copy: copy)
         let path = try SnapshotLocation.parse(manifest.uri).path
@@ -29,7 +32,7 @@ extension SnapshotJobs {
         // The segments are read even so: the replica read their pieces, and did that earlier.
         let replica = copy == nil ? self.replica.progress : nil
         let walLevel = replica?.hasVerifiedWAL(after: manifest, at: clock.now()) == true ? .checksum : level
-        let hash = walLevel == .restore ? await self.hash(after: manifest, among: snapshots, of: cluster) : nil
+        let hash = walLevel == .restore ? await self.hash(after: manifest, among: snapshots, of: cluster, agreed) : nil
         return try await blocking {
             giveWay()
             if places.backups.isInBucket {
@@ -43,7 +46,8 @@ extension SnapshotJobs {
                 switch level {
                 case .checksum: try SnapshotTrial.check(manifest, at: path, disk: disk, progress: progress)
                 case .restore:
-                    let restored = try Self.tryRestore(manifest, path, in: directory, disk, clock, progress)
+                    let restored = try Self.tryRestore(
+                        manifest.comparable(with: agreed), path, in: directory, disk, clock, progress)
                     proof.result = restored.isCompared ? .compared : .restored
                     proof.restoreMilliseconds = Int64(restored.duration / .milliseconds(1))
                 }
@@ -63,20 +67,24 @@ extension SnapshotJobs {
     }
 
     /// The cluster's HashKV at the end of the archive after a snapshot: recorded with the next snapshot, or requested now.
+    /// Failing that, the last agreed hash within that part of the archive.
     private func hash(
-        after snapshot: SnapshotManifest, among all: [SnapshotManifest], of cluster: EtcdCluster
+        after snapshot: SnapshotManifest, among all: [SnapshotManifest], of cluster: EtcdCluster, _ agreed: [MemberHash]
     ) async -> MemberHash? {
         guard snapshot.labels.externalClusterID != nil else { return nil }
         let timeline = snapshot.labels.clusterID
+        func lastAgreed(through end: UInt64) -> MemberHash? {
+            agreed.last { snapshot.lastEntry < $0.revision && $0.revision <= end }
+        }
         if let next = all.first(where: { $0.labels.clusterID == timeline && $0.lastEntry > snapshot.lastEntry }) {
-            return next.labels.memberHash
+            return next.labels.memberHash ?? lastAgreed(through: next.lastEntry)
         }
         guard let archive = await self.stores.archives.observation(of: cluster.storeKey), archive.clusterID == timeline,
             archive.timelineEnd == nil, archive.failure == nil,
             let member = cluster.status.members.first(where: { $0.state == .ready && !$0.hasDifferentData })
         else { return nil }
-        return await self.members.memberHash(
-            at: Int64(clamping: archive.position.index), member.endpoint, ClusterPaths(cluster))
+        let end = archive.position.index
+        return await self.members.memberHash(at: Int64(clamping: end), member.endpoint, of: cluster) ?? lastAgreed(through: end)
     }
 
     /// Leaves the result in the store for `quorate check` and the next writer. If that fails, the last one there only
@@ -156,6 +164,18 @@ extension SnapshotJobs {
         return try SnapshotTrial.restore(manifest, at: path, to: "\(scratch.path)/data", disk: disk, progress: progress) {
             clock.uptime()
         }
+    }
+}
+
+extension SnapshotManifest {
+    /// The same manifest with a hash that its keys must have, if it lacks one. That of the first compaction after a snapshot
+    /// normally fits, because Kubernetes compacts to a revision that is five minutes old.
+    fileprivate func comparable(with agreed: [MemberHash]) -> SnapshotManifest {
+        var manifest = self
+        manifest.labels.memberHash =
+            self.labels.memberHash
+            ?? agreed.last { $0.compactRevision == self.contents.compactRevision && $0.revision <= self.contents.reached }
+        return manifest
     }
 }
 

@@ -28,18 +28,17 @@ package struct SnapshotJobs: Sendable {
         _ name: String, _ labels: SnapshotLabels, _ endpoint: String, of cluster: EtcdCluster,
         _ report: @escaping ActionProgress.Report
     ) async throws -> SnapshotManifest {
-        let isWithoutQuorum = cluster.status.leader == nil && cluster.status.readyReplicas == 0
         let target = try ClusterPaths(cluster).reading(copy: labels.destinationCopy)
         let mayUseReplica =
             labels.isCheckpoint && labels.destinationCopy == nil && cluster.status.backup.replica?.lastMismatch == nil
         let manifest = try await self.takeSnapshot(
-            name, labels, endpoint, target, isWithoutQuorum: isWithoutQuorum, mayUseReplica: mayUseReplica, report)
+            name, labels, endpoint, of: cluster, target, mayUseReplica: mayUseReplica, report)
         if let copy = labels.destinationCopy { self.copies.add(manifest, to: copy) }
         return manifest
     }
 
     private func takeSnapshot(
-        _ name: String, _ labels: SnapshotLabels, _ endpoint: String, _ places: ClusterPaths, isWithoutQuorum: Bool,
+        _ name: String, _ labels: SnapshotLabels, _ endpoint: String, of cluster: EtcdCluster, _ places: ClusterPaths,
         mayUseReplica: Bool, _ report: @escaping ActionProgress.Report
     ) async throws -> SnapshotManifest {
         defer { self.stores.noteChange(places.backups) }
@@ -53,6 +52,7 @@ package struct SnapshotJobs: Sendable {
         }
         if let done = listing.snapshots.first(where: { $0.name == name }) { return done }
         let connection = self.members.connect([endpoint])
+        let isWithoutQuorum = cluster.status.leader == nil && cluster.status.readyReplicas == 0
         // After a linearizable read, the member has the revision that an external cluster's archive began with.
         if labels.externalClusterID != nil, !isWithoutQuorum {
             _ = try await connection.range(RangeRequest(key: [0], keysOnly: true))
@@ -83,7 +83,7 @@ package struct SnapshotJobs: Sendable {
                 // It lacks the writes since then, which a recovery window must not claim.
                 labels.takenAt = min(labels.takenAt, checkpoint.time)
             } else {
-                labels.memberHash = await self.members.memberHash(at: status.header.revision, endpoint, places)
+                labels.memberHash = await self.members.memberHash(at: status.header.revision, endpoint, of: cluster)
             }
             let pending = PendingSnapshot(
                 name: name, labels: labels, sizeBytes: size, isEncoded: !places.encoding.isPlain, firstStore: listing)
@@ -125,7 +125,7 @@ package struct SnapshotJobs: Sendable {
 }
 
 /// Collects the 32 KiB chunks of a snapshot stream, because each write to a store is a hop to another thread.
-private final class SnapshotBatch: Sendable {
+final class SnapshotBatch: Sendable {
     private static let size = 1 << 20
 
     private let state = Mutex<(bytes: [UInt8], total: Int64)>(([], 0))

@@ -82,15 +82,20 @@ package struct ExternalProbe: Sendable {
     }
 
     /// Compares the voters' HashKV once.
-    package func compareData(_ observed: ObservedCluster, number: Int) async -> DataComparison? {
+    /// - Parameter mayPause: Whether the user accepts that a large member applies no writes during its scan.
+    package func compareData(_ observed: ObservedCluster, number: Int, mayPause: Bool) async -> DataComparison? {
         guard let membership = observed.membership else { return nil }
-        switch DataWatch.plan(observed, membership) {
+        switch VoterHashes.plan(observed, membership) {
         case .failure(let obstacle): return DataComparison(number: number, revision: 0, hashes: [:], failure: obstacle.message)
         case .success(let (voters, revision)):
-            let questions = DataWatch.Questions {
-                self.connector.connect(to: [$0], timeout: DataWatch.timeout, as: self.credentials)
+            guard mayPause || voters.count == 1 || voters.allSatisfy(\.isScanHarmless) else {
+                let failure =
+                    "each member would apply no writes while it scans its keys, which takes a second for each GB, or minutes "
+                    + "if they are not in the page cache. To accept that, add --allow-pause"
+                return DataComparison(number: number, revision: 0, hashes: [:], failure: failure)
             }
-            return await DataWatch.compare(voters, number, revision, questions)
+            let hashes = VoterHashes { self.connector.connect(to: [$0], timeout: VoterHashes.timeout, as: self.credentials) }
+            return await hashes.compareByScans(voters, number, at: revision)
         }
     }
 

@@ -10,11 +10,13 @@ public struct DataComparison: Sendable, Hashable {
     public var hashes: [UInt64: UInt32]
     /// Why not all voters could be compared. Then it shows nothing.
     public var failure: String?
-    /// When the observation began that chose the revision; nil if that is not known.
+    /// When an observation began that found the cluster at this revision, or an earlier one; nil if that is not known.
     package var observedAt: Timestamp?
-    /// The hash that all voters returned, and the cluster's timeline then. Set only for a cluster with a warm replica.
+    /// The hash that all voters returned, and the cluster's timeline then. Nil if a single voter was not hashed.
     package var agreedHash: MemberHash?
     package var timelineID: String?
+    /// Whether these are the hashes that the members stored when they compacted to `revision`.
+    package var isOfCompaction = false
 
     public init(number: Int, revision: Int64, hashes: [UInt64: UInt32], failure: String? = nil) {
         self.number = number

@@ -44,7 +44,8 @@ public struct DataCheck: Sendable, Hashable {
     public mutating func follow(_ comparison: DataComparison?) {
         guard let comparison, comparison.number != self.last?.number else { return }
         self.last = comparison
-        guard let verdict = comparison.verdict else { return }
+        // After a voter has missed a probe, the result from before is published again.
+        guard let verdict = comparison.verdict, comparison != self.evidence else { return }
         self.count = verdict == self.verdict ? self.count + 1 : 1
         self.verdict = verdict
         self.evidence = comparison

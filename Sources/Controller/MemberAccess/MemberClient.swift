@@ -1,8 +1,9 @@
 package import Backups
 package import ClusterState
+internal import Domain
 package import EtcdAPI
-internal import EtcdWire
-internal import Resources
+package import EtcdWire
+package import Resources
 
 /// Calls members through etcd's API, with the credentials that each accepts.
 package struct MemberClient: Sendable {
@@ -62,14 +63,23 @@ package struct MemberClient: Sendable {
         }
     }
 
-    /// What a member says of its keys, to prove the snapshot by that it is about to send; nil where it does not tell.
-    package func memberHash(at revision: Int64, _ endpoint: String, _ places: ClusterPaths) async -> MemberHash? {
-        guard places.comparesKeys else { return nil }
-        // It reads all keys.
+    /// A member's `HashKV`, to verify backups with; nil if none is needed, the scan would pause the member, or it fails.
+    package func memberHash(at revision: Int64, _ endpoint: String, of cluster: EtcdCluster) async -> MemberHash? {
+        guard ClusterPaths(cluster).comparesKeys else { return nil }
         let connection = self.connect([endpoint], timeout: .seconds(60))
-        guard let response = try? await connection.hashKV(HashKVRequest(revision: revision)) else { return nil }
-        // etcd says -1 where nothing is compacted.
-        return MemberHash(revision: revision, compactRevision: max(0, response.compactRevision), hash: response.hash)
+        let isNative = cluster.status.members.contains { $0.endpoint == endpoint && $0.engine == EngineType.native.rawValue }
+        guard let status = try? await connection.status(),
+            HashScan.isHarmless(sizeInUse: status.dbSizeInUse, isNative: isNative),
+            let response = try? await connection.hashKV(HashKVRequest(revision: revision))
+        else { return nil }
+        return MemberHash(revision: revision, response)
+    }
+}
+
+extension MemberHash {
+    package init(revision: Int64, _ response: HashKVResponse) {
+        // etcd reports -1 if nothing is compacted.
+        self.init(revision: revision, compactRevision: max(0, response.compactRevision), hash: response.hash)
     }
 }
 

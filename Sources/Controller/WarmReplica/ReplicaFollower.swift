@@ -15,6 +15,8 @@ final class ReplicaFollower: @unchecked Sendable {
     private static let quietInterval = Duration.seconds(10)
     /// A step reports its progress after this many pieces at the latest.
     private static let maxBatches = 64
+    /// How many times longer than the hashing of a compaction the pause after it is.
+    private static let hashRest = 50
 
     private(set) var progress = ReplicaProgress()
     private let directory: String
@@ -26,6 +28,8 @@ final class ReplicaFollower: @unchecked Sendable {
     private var session: Session?
     /// Hashes whose revision has not been replayed yet.
     private var pending: [ExpectedHash] = []
+    /// From when the next compaction is hashed; nil unless the members are compared by the hashes of their compactions.
+    private var compactionHashDueAt: Duration?
     private var newestSnapshot: String?
     /// Why each snapshot that it found damaged is not read again, by name.
     private var damagedSnapshots: [String: String] = [:]
@@ -200,6 +204,7 @@ final class ReplicaFollower: @unchecked Sendable {
         var (count, time) = (0, self.progress.status.sourceTime)
         while count < Self.maxBatches, let batch = try session.tail?.next() {
             try self.cancellation.check()
+            try self.hashCompactionIfDue(in: batch.entries, of: database)
             try self.changingDatabase { try database.apply(batch.entries) }
             if let mark = batch.lastMark, mark.index >= session.firstEntry, mark.index <= database.lastEntry {
                 time = mark.time
@@ -244,6 +249,7 @@ final class ReplicaFollower: @unchecked Sendable {
                 }
                 continue
             }
+            self.expectKeys(of: snapshot, in: database, disk: disk)
             do {
                 try self.changingDatabase { try database.takeUsers(from: snapshot, disk: disk) }
             } catch let error as RecoveryError where error.code == .damaged {
@@ -319,9 +325,30 @@ final class ReplicaFollower: @unchecked Sendable {
                 self.pending.append(ExpectedHash(hash, timeline: newest.labels.clusterID, time: newest.labels.takenAt))
             }
         }
-        if let hash { self.pending.append(hash) }
+        if let hash {
+            self.pending.append(hash)
+            self.compactionHashDueAt = hash.isOfCompaction ? self.compactionHashDueAt ?? .zero : nil
+        }
         // The oldest stays, so that a replica which lags is compared too.
         while self.pending.count > 4 { self.pending.remove(at: 1) }
+    }
+
+    private func hashCompactionIfDue(in entries: [RaftEntry], of database: ReplicaDatabase) throws {
+        let start = self.clock.uptime()
+        // The members no longer have the hashes of the compactions that a replica passes while it catches up.
+        guard let dueAt = self.compactionHashDueAt, start >= dueAt, self.session?.hasReachedEnd == true,
+            try self.changingDatabase({ try database.hashBeforeCompaction(in: entries) })
+        else { return }
+        self.compactionHashDueAt = start + (self.clock.uptime() - start) * Self.hashRest
+    }
+
+    /// The manifest of a large snapshot has no hash, so its keys are hashed here, where it has been downloaded anyway.
+    private func expectKeys(of snapshot: SnapshotManifest, in database: ReplicaDatabase, disk: any Disk) {
+        let revision = snapshot.contents.reached
+        guard snapshot.labels.memberHash == nil, snapshot.sizeBytes > HashScan.maxBytes, database.compactRevision < revision,
+            let hash = try? KeyHash.ofLiveKeys(snapshot.path, at: revision, disk: disk)
+        else { return }
+        self.pending.append(ExpectedHash(hash, timeline: snapshot.labels.clusterID, time: snapshot.labels.takenAt))
     }
 
     private func compare() throws {

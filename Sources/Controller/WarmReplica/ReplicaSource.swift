@@ -43,8 +43,11 @@ package struct ExpectedHash: Sendable, Hashable {
     var time: Timestamp
     /// An entry by which the cluster had the revision; nil if none is known. It exposes a replay that makes too few revisions.
     var entry: UInt64?
+    /// Whether the members stored it during a compaction. `time` is then only a lower bound for the time of its revision.
+    var isOfCompaction: Bool
 
-    package init(_ hash: MemberHash, timeline: String, time: Timestamp, entry: UInt64? = nil) {
+    package init(_ hash: MemberHash, timeline: String, time: Timestamp, entry: UInt64? = nil, isOfCompaction: Bool = false) {
+        self.isOfCompaction = isOfCompaction
         self.hash = hash
         self.timeline = timeline
         self.time = time
@@ -76,7 +79,7 @@ package struct ReplicaProgress: Sendable {
     /// The state that may serve as a checkpoint: one that equals the cluster's, and covers at least three quarters of the
     /// revisions since the newest snapshot. An external cluster has none, because only its snapshots have its current users.
     package func checkpoint(after newest: SnapshotManifest, clusterRevision: Int64) -> (hash: MemberHash, time: Timestamp)? {
-        guard newest.labels.unit == .raftEntries, let hash = self.match(after: newest),
+        guard newest.labels.unit == .raftEntries, let hash = self.match(after: newest), self.match?.isOfCompaction == false,
             let time = self.match?.time, time > newest.labels.takenAt,
             clusterRevision - hash.revision <= (hash.revision - max(0, newest.contents.reached)) / 3
         else { return nil }

@@ -72,14 +72,14 @@ struct MigrationTests {
     @Test("A write that only one member carried out is found even if it is the last")
     func lastWrite() async {
         let voters = [
-            DataWatch.Voter(name: "old", id: 1, endpoint: "", revision: 7),
+            VoterHashes.Voter(name: "old", id: 1, endpoint: "", revision: 7),
             .init(name: "new", id: 2, endpoint: "", revision: 8),
         ]
-        let questions = DataWatch.Questions(
+        let hashes = VoterHashes(
             hash: { voter, revision in
                 revision > voter.revision ? nil : HashKVResponse(header: ResponseHeader(memberID: voter.id), hash: 5)
             }, hasKeys: { _, _ in true })
-        #expect(await MigrationWatch.compare(voters, questions) == .failed("old returned no hash for revision 8"))
+        #expect(await MigrationWatch.compare(voters, hashes) == .failed("old returned no hash for revision 8"))
     }
 
     @Test("A plan shows that the new engine cannot take over the data")

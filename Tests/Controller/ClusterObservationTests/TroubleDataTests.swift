@@ -159,26 +159,26 @@ struct TroubleDataTests {
         var observed = play.model.observe(play.cluster)
         let membership = try #require(observed.membership)
         for index in observed.probes.indices { observed.probes[index].status?.header.revision = Int64(9 - index) }
-        let (voters, revision) = try DataWatch.plan(observed, membership).get()
+        let (voters, revision) = try VoterHashes.plan(observed, membership).get()
         #expect(voters.map(\.name).sorted() == ["orders-1", "orders-2", "orders-3"] && revision == 7)
         #expect(Set(voters.map(\.id)) == Set(membership.members.map(\.id)))
         var unmanaged = observed
         unmanaged.processes = []
         for (index, member) in observed.members.enumerated() { unmanaged.probes[index].endpoint = member.endpoint }
-        #expect(try DataWatch.plan(unmanaged, membership).get().0.map(\.endpoint) == voters.map(\.endpoint))
+        #expect(try VoterHashes.plan(unmanaged, membership).get().0.map(\.endpoint) == voters.map(\.endpoint))
         var mixed = observed
         mixed.probes[1].status?.version = "3.5.99"
-        #expect(throws: DataWatch.Obstacle.self) { try DataWatch.plan(mixed, membership).get() }
+        #expect(throws: VoterHashes.Obstacle.self) { try VoterHashes.plan(mixed, membership).get() }
         var moving = observed
         for index in moving.processes.indices { moving.processes[index].engine = index == 0 ? .native : .etcd }
-        #expect(throws: DataWatch.Obstacle.self) { try DataWatch.plan(moving, membership).get() }
+        #expect(throws: VoterHashes.Obstacle.self) { try VoterHashes.plan(moving, membership).get() }
         observed.probes[1].status = nil
-        #expect(throws: DataWatch.Obstacle.self) { try DataWatch.plan(observed, membership).get() }
+        #expect(throws: VoterHashes.Obstacle.self) { try VoterHashes.plan(observed, membership).get() }
     }
 
-    private static func voters(at revisions: [Int64]) -> [DataWatch.Voter] {
+    private static func voters(at revisions: [Int64]) -> [VoterHashes.Voter] {
         revisions.enumerated().map { index, revision in
-            DataWatch.Voter(
+            VoterHashes.Voter(
                 name: "orders-\(index + 1)", id: UInt64(index + 1), endpoint: "http://127.0.0.1:1", revision: revision)
         }
     }
@@ -187,14 +187,14 @@ struct TroubleDataTests {
         _ revisions: [Int64] = [7, 8, 8], hasKeys: Bool? = true,
         _ response: @escaping @Sendable (_ id: UInt64, _ revision: Int64) -> (hash: UInt32, compacted: Int64)?
     ) async -> DataComparison {
-        let questions = DataWatch.Questions(
+        let hashes = VoterHashes(
             hash: { voter, revision in
                 guard let response = response(voter.id, revision) else { return nil }
                 let header = ResponseHeader(memberID: voter.id, revision: voter.revision)
                 return HashKVResponse(header: header, hash: response.hash, compactRevision: response.compacted)
             },
             hasKeys: { _, _ in hasKeys })
-        return await DataWatch.compare(Self.voters(at: revisions), 1, revisions.min() ?? 0, questions)
+        return await hashes.compareByScans(Self.voters(at: revisions), 1, at: revisions.min() ?? 0)
     }
 
     @Test("Hashes count only where all answer, and none has compacted more than another")
@@ -221,10 +221,10 @@ struct TroubleDataTests {
 
     @Test("An answer of whoever has a member's port by now is none of the member's")
     func otherMember() async {
-        let questions = DataWatch.Questions(
+        let hashes = VoterHashes(
             hash: { voter, _ in HashKVResponse(header: ResponseHeader(memberID: 1), hash: UInt32(voter.id)) },
             hasKeys: { _, _ in true })
-        let comparison = await DataWatch.compare(Self.voters(at: [7, 7, 7]), 1, 7, questions)
+        let comparison = await hashes.compareByScans(Self.voters(at: [7, 7, 7]), 1, at: 7)
         #expect(comparison.verdict == nil && comparison.failure == "orders-2 returned no hash for revision 7")
     }
 

@@ -178,7 +178,7 @@ struct ReplicaTests {
         let (executor, snapshot) = (try #require(world.controller).executor, try self.newestSnapshot(world))
         func replays() async throws -> Bool {
             let found = try await executor.supervisor(of: world.stored.cluster).snapshots.verify(
-                snapshot, .restore, inCopy: nil, of: world.stored.cluster
+                snapshot, .restore, inCopy: nil, of: world.stored.cluster, agreed: []
             ) { _ in }
             #expect(found.result.isGood, "\(found)")
             return found.replayedRevision != nil

@@ -28,7 +28,7 @@ extension EndToEnd {
 
         /// Changes a value on the disk of the member with the lowest ID, and makes it the leader.
         /// - Returns: Another member.
-        private static func corrupt(
+        static func corrupt(
             _ members: [EtcdProcess], _ workspace: Workspace, _ connector: GRPCConnector
         ) async throws -> EtcdProcess {
             let clients = members.map { connector.connect(to: [$0.clientURL], timeout: hangTimeout) }

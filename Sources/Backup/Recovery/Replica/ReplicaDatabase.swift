@@ -4,6 +4,7 @@ internal import Domain
 package import EtcdWire
 package import Platform
 internal import Store
+internal import WALArchive
 
 /// A warm replica that is open for writing: a restore whose replay never ends, and which records how to undo it.
 ///
@@ -12,6 +13,8 @@ internal import Store
 package final class ReplicaDatabase: @unchecked Sendable {
     /// How long a reader may take to copy the database.
     private static let lockTimeout = Duration.seconds(600)
+    /// As many as etcd keeps.
+    private static let maxCompactionHashes = 10
 
     private let files: ReplicaFiles
     private let log: UndoLog
@@ -23,6 +26,8 @@ package final class ReplicaDatabase: @unchecked Sendable {
     private var check: ReplicaCheck?
     /// When the last check ran, in seconds since the epoch, even if it failed.
     private var checkedSeconds: Int64?
+    /// What it had before each of the last compactions that were hashed, oldest first.
+    private var compactionHashes: [MemberHash] = []
 
     /// Replaces the replica with a restore of the latest point.
     /// - Parameter disk: Reads the backups.
@@ -100,6 +105,7 @@ package final class ReplicaDatabase: @unchecked Sendable {
 
     package var timeline: String { self.log.metadata.timeline }
     package var revision: Int64 { self.replay.revision }
+    package var compactRevision: Int64 { self.replay.compactRevision }
     package var lastEntry: UInt64 { self.replay.appliedIndex }
     /// Every entry after this one was replayed.
     package var baseEntry: UInt64 { self.log.metadata.baseEntry }
@@ -127,7 +133,37 @@ package final class ReplicaDatabase: @unchecked Sendable {
         try self.apply { rest.popFirst() }
     }
 
-    /// The same for the entries that `next` returns, until it returns nil.
+    /// Applies the entries before the first compaction among them, and hashes the keys as etcd does during that compaction.
+    /// Afterwards they could not be compared with the members' stored hash any more.
+    /// - Returns: Whether there is such a compaction.
+    package func hashBeforeCompaction(in entries: [RaftEntry]) throws -> Bool {
+        let compacted = max(0, self.replay.compactRevision)
+        let compactions = entries.indices.lazy.filter { entries[$0].index > self.lastEntry }.compactMap { place in
+            self.compactRevision(of: entries[place]).map { (place: place, revision: $0) }
+        }
+        guard let (place, revision) = compactions.first(where: { $0.revision > compacted }) else { return false }
+        try self.apply(Array(entries[..<place]))
+        try self.commit()
+        guard revision <= self.revision else { return false }
+        let found = try KeyHash.totals(self.files.database, at: revision, compactedTo: compacted, disk: self.files.disk)
+        // Without a live key, etcd hashes whatever its last compaction has not removed yet.
+        if let hash = found.hash, found.live > 0 || compacted == 0 {
+            let new = MemberHash(revision: revision, compactRevision: compacted, hash: hash)
+            self.compactionHashes = self.compactionHashes.suffix(Self.maxCompactionHashes - 1) + [new]
+        }
+        return true
+    }
+
+    private func compactRevision(of entry: RaftEntry) -> Int64? {
+        if self.replay.takesRevisionRecords { return (try? RevisionRecord(decoding: entry.data))?.compactRevision }
+        guard case .request(let request)? = try? EntryContent(entry), case .compaction(let compaction) = request.operation
+        else {
+            return nil
+        }
+        return compaction.revision
+    }
+
+    /// The same as ``apply(_:)`` for the entries that `next` returns, until it returns nil.
     func apply(next: () throws -> RaftEntry?) throws {
         try self.writing {
             while let entry = try next() {
@@ -184,6 +220,10 @@ package final class ReplicaDatabase: @unchecked Sendable {
 
     /// Whether the committed file has a member's hash; nil if a compaction keeps them from being compared.
     package func matches(_ expected: MemberHash) throws(RecoveryError) -> Bool? {
+        let stored = self.compactionHashes.first {
+            $0.revision == expected.revision && $0.compactRevision == expected.compactRevision
+        }
+        if let stored { return stored.hash == expected.hash }
         // etcd versions disagree about the hash of the compacted revision itself.
         guard self.replay.compactRevision <= expected.compactRevision, expected.compactRevision < expected.revision else {
             return nil

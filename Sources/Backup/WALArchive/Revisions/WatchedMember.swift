@@ -60,24 +60,21 @@ struct WatchedMember {
         guard isSame else { throw self.restored("its revision \(tail.revision) differs from the archived one") }
     }
 
-    /// Checks all history up to the newest snapshot, if nothing was compacted since and the member hashes it in time.
+    /// Checks all history up to the newest snapshot, if nothing was compacted since and the member can hash it without a pause.
     func requireSnapshotHash(compactedTo compacted: Int64) async throws(TimelineEnd) {
         guard let known = self.cluster.snapshotHash, known.compactRevision == compacted,
+            let status = try? await self.connection.status(), HashScan.isHarmless(sizeInUse: status.dbSizeInUse),
             let response = try? await self.connection.hashKV(HashKVRequest(revision: known.revision)),
             max(0, response.compactRevision) == compacted, response.hash != known.hash
         else { return }
         throw self.restored("its HashKV at revision \(known.revision) differs from that of the last snapshot")
     }
 
-    /// Finds a newer compaction by bisection. Only HashKV reports it directly, and that reads the whole database.
+    /// The revision of a compaction after a known one; nil if there was none.
     func compaction(after known: Int64, through revision: Int64) async throws(EtcdError) -> Int64? {
-        var (compacted, readable) = (max(1, known), revision)
-        guard compacted < readable, try await self.read([0], at: compacted) == nil else { return nil }
-        while readable - compacted > 1 {
-            let middle = compacted + (readable - compacted) / 2
-            if try await self.read([0], at: middle) == nil { compacted = middle } else { readable = middle }
+        try await HashScan.lastCompaction(after: known, through: revision) { revision throws(EtcdError) in
+            try await self.read([0], at: revision) == nil
         }
-        return readable
     }
 
     /// Returns at least one revision. It may end before `goal`, or after it.

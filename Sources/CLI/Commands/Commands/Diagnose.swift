@@ -11,8 +11,8 @@ struct Diagnose: AsyncParsableCommand {
         commandName: "diagnose", abstract: "Check the health of any running etcd cluster.",
         discussion: """
             Needs no controller, and changes nothing. Reports quorum, alarms, disk and peer latency, quota, fragmentation, \
-            whether the members' data agrees, certificate expiry and risky versions, each with its remedy. Comparing the data \
-            makes one member at a time read its whole database. For Kubernetes, it also lists the largest resources.
+            whether the members' data agrees, certificate expiry and risky versions, each with its remedy. The data of a \
+            database over 32 MiB is compared only with --allow-pause. For Kubernetes, it also lists the largest resources.
 
             Takes etcdctl's connection flags and ETCDCTL_* variables. Without certificates, it looks for those of kubeadm, \
             kubespray, K3s, RKE2, Talos and k0s on this host.
@@ -51,6 +51,14 @@ struct Diagnose: AsyncParsableCommand {
     @Option(name: .long, help: ArgumentHelp("The quota of members that do not report it, such as 8Gi.", valueName: "size"))
     var quota: String?
 
+    @Flag(
+        name: .long,
+        help: """
+            Compare the data of a large database too. One member after another then applies no writes, for a second for each \
+            GB, or for minutes if its database is not in the page cache. A difference is confirmed by two more scans.
+            """)
+    var allowPause = false
+
     @OptionGroup(title: "Access to the etcd cluster") var etcd: EtcdctlOptions
 
     func validate() throws {
@@ -81,7 +89,8 @@ struct Diagnose: AsyncParsableCommand {
         access.spec.quota = self.quota.flatMap(ExternalSpec.parseQuota)
         if let distribution = access.distribution { output.note("Using the certificates of \(distribution).\n") }
         let examiner = ClusterExaminer(access)
-        let diagnosis = await examiner.diagnose(named: self.name, seconds: self.output == .spec ? nil : self.seconds, output)
+        let seconds = self.output == .spec ? nil : self.seconds
+        let diagnosis = await examiner.diagnose(named: self.name, seconds: seconds, mayPause: self.allowPause, output)
         let largest = self.output == .spec ? [] : await examiner.largestResources(diagnosis, output)
         let notes = self.output == .spec ? [] : await examiner.encryptionNotes(diagnosis)
         await examiner.close()

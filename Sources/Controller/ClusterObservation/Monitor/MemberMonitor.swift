@@ -1,3 +1,4 @@
+package import Backups
 package import ClusterState
 package import ControllerRuntime
 package import MemberAccess
@@ -26,9 +27,13 @@ package struct MemberMonitor: Sendable {
     }
 
     /// Starts the scrapes, comparisons and size refreshes that are due.
-    /// - Parameter observedAt: When the observation began.
-    package func run(_ work: BackgroundWork, for cluster: EtcdCluster, _ observed: ObservedCluster, observedAt: Timestamp) async
-    {
+    /// - Parameters:
+    ///   - observedAt: When the observation began.
+    ///   - hashSnapshots: Hashes the keys of members outside etcd. It gets their endpoints by their IDs, and a revision.
+    package func run(
+        _ work: BackgroundWork, for cluster: EtcdCluster, _ observed: ObservedCluster, observedAt: Timestamp,
+        hashSnapshots: @escaping @Sendable ([UInt64: String], Int64) async throws -> [UInt64: MemberHash]
+    ) async {
         let (client, members) = (self.members, observed.members)
         // An external cluster has one client certificate for all of its URLs.
         let shared = cluster.spec.external == nil ? nil : members.first?.endpoint
@@ -37,17 +42,24 @@ package struct MemberMonitor: Sendable {
             client.connect([$0], timeout: SizeRefresher.timeout)
         }
         guard work.comparesData else { return }
-        var questions = DataWatch.Questions { client.connect([$0], timeout: DataWatch.timeout) }
-        questions.replicaTimeline = cluster.replicaSpec == nil ? nil : cluster.status.currentTimeline
-        await self.dataWatch?.run(observed, questions, observedAt: observedAt)
-        if observed.external == nil { await self.migrationWatch?.run(observed, questions) }
+        var hashes = VoterHashes { client.connect([$0], timeout: VoterHashes.timeout) }
+        hashes.snapshotHashes = hashSnapshots
+        hashes.timeline = cluster.status.currentTimeline
+        hashes.hasReplica = cluster.replicaSpec != nil && hashes.timeline != nil
+        await self.dataWatch?.run(observed, hashes, observedAt: observedAt)
+        if observed.external == nil { await self.migrationWatch?.run(observed, hashes) }
+    }
+
+    /// The hashes that members which are too large to scan have agreed on in about the last day, oldest first.
+    package func agreedHashes(in timeline: String) -> [MemberHash] {
+        self.dataWatch?.state?.agreed.filter { $0.timeline == timeline }.map(\.hash) ?? []
     }
 
     /// Adds the last results.
     package func addResults(of cluster: EtcdCluster, to observed: inout ObservedCluster) {
         observed.metrics = self.latestMetrics(of: observed.members, in: cluster)
         guard !cluster.status.isPassive else { return }
-        observed.comparison = self.dataWatch?.lastComparison
+        observed.comparison = self.dataWatch?.state?.comparison
         if observed.external == nil { observed.migration = self.migrationWatch?.result(for: observed) }
     }
 

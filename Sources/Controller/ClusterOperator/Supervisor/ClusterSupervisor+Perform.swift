@@ -1,6 +1,7 @@
 internal import BackupAccess
 internal import BackupJobs
 internal import Backups
+internal import ClusterObservation
 internal import ClusterState
 internal import ControllerRuntime
 internal import EtcdAPI
@@ -87,8 +88,9 @@ extension ClusterSupervisor {
         case .discardStagedData:
             try await self.restorer.discardStagedData(places)
         case .proveSnapshot(let manifest, let level, let order):
+            let agreed = self.monitor.agreedHashes(in: manifest.labels.clusterID)
             return .verified(
-                try await self.snapshots.verify(manifest, level, inCopy: order.copy, of: cluster, report))
+                try await self.snapshots.verify(manifest, level, inCopy: order.copy, of: cluster, agreed: agreed, report))
         case .resolveTarget(let question):
             return try await self.stores.holdingBackups(of: places, and: question.from) {
                 .resolved(try await self.restorer.resolve(question, places, report))
@@ -123,7 +125,9 @@ extension ClusterSupervisor {
                 try await self.runtime.release(places.cluster)
                 try? await self.restorer.discardStagedData(places)
             }
-        case .addLearner, .promote, .removeMember, .updatePeerURL, .moveLeader, .compact, .defragment, .disarmNoSpace,
+        case .defragment:
+            try await self.hasher.withoutDownloads(places) { try await self.members.call(action) }
+        case .addLearner, .promote, .removeMember, .updatePeerURL, .moveLeader, .compact, .disarmNoSpace,
             .enableDowngrade, .cancelDowngrade:
             try await self.members.call(action)
         }

@@ -140,6 +140,9 @@ extension ClusterSupervisor {
 
     private func startWorkers(_ work: BackgroundWork, for cluster: EtcdCluster, _ observation: ObservedCluster) async {
         guard !self.workers.isClosed else { return }
+        if self.comparesData, self.state.withLock({ $0.basis == nil }) {
+            await self.hasher.removeAbandonedFiles(ClusterPaths(cluster))
+        }
         let observedAt = self.state.withLock { state in
             state.basis = Basis(cluster, observation)
             state.archive = work.archive
@@ -164,7 +167,9 @@ extension ClusterSupervisor {
         await self.copies.run(work.copies, for: cluster, paths, observed)
         if let sites = work.sites { await self.sites.run(sites, for: cluster, paths, observed) }
         observed.site = self.sites.observation(of: cluster, paths)
-        await self.monitor.run(work, for: cluster, observed, observedAt: observedAt)
+        await self.monitor.run(work, for: cluster, observed, observedAt: observedAt) { [hasher] in
+            try await hasher.hashes(of: $0, at: $1, paths)
+        }
         await self.replica.run(work.replica, for: cluster, paths, observed)
     }
 }

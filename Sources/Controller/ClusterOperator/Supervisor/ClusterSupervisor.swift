@@ -58,6 +58,8 @@ final class ClusterSupervisor: Sendable {
     let sites: SiteWorker
     let records: RecordKeeper
     let monitor: MemberMonitor
+    let hasher: SnapshotHasher
+    let comparesData: Bool
     let restorer: Restorer
     /// Both are nil outside a running controller.
     let externalTasks: ExternalTasks?
@@ -86,6 +88,8 @@ final class ClusterSupervisor: Sendable {
         self.monitor = MemberMonitor(
             members: members, metrics: environment.metrics, workers: workers, comparesData: environment.comparesData,
             refreshesSizes: service != nil)
+        self.hasher = SnapshotHasher(members: members, stores: stores)
+        self.comparesData = environment.comparesData
         self.restorer = Restorer(runtime: runtime, stores: stores, replica: self.replica.worker)
         self.externalTasks = service.map { ExternalTasks(host: $0.host, stores: stores) }
         self.heartbeats = service.map {

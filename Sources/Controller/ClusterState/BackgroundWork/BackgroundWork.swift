@@ -36,7 +36,7 @@ package struct BackgroundWork: Sendable, Hashable {
     /// Whether to take part in the election of an external cluster's writer.
     package var holdsElection = false
     package var storesHostFiles = false
-    /// Each comparison makes the members read their whole database, so passive hosts leave it to the writer.
+    /// A comparison can make the members read their whole database, so passive hosts leave it to the writer.
     package var comparesData = false
     /// The names of the members whose `dbSizeInUse` is kept up to date.
     package var refreshedSizes: [String] = []

@@ -68,8 +68,8 @@ final class BackupFaultWorld {
     private var lastHour: Int64
     private var nextReconcile = Duration.zero
 
-    init(seed: UInt64) throws {
-        let (configuration, source) = (Configuration(seed: seed), try SourceCluster())
+    init(seed: UInt64, isLarge: Bool = false) throws {
+        let (configuration, source) = (Configuration(seed: seed), try SourceCluster(isLarge: isLarge))
         self.configuration = configuration
         self.source = source
         self.random = SeededRandom(seed: seed)

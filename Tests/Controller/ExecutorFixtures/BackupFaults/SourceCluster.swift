@@ -1,5 +1,7 @@
+import Backups
 import Bolt
 import Digests
+import Domain
 import EtcdAPI
 import EtcdWire
 import Platform
@@ -26,6 +28,10 @@ final class SourceCluster: EtcdConnector, @unchecked Sendable {
     /// The requests that would have changed the cluster.
     let refusedChanges = Mutex<[String]>([])
 
+    /// How often it was asked for `HashKV`.
+    let scans = Atomic(0)
+
+    private let isLarge: Bool
     private let lock = Mutex(())
     private let membership: ObservedMembership
     private let initialStatus: StatusResponse
@@ -38,8 +44,10 @@ final class SourceCluster: EtcdConnector, @unchecked Sendable {
     /// What a replay does in place of the next write.
     private var plantedBranch: [RequestOp]?
 
-    init() throws {
-        var play = Play(replicas: 1)
+    /// - Parameter isLarge: Whether it runs etcd, and reports a database that is too large to scan.
+    init(isLarge: Bool) throws {
+        self.isLarge = isLarge
+        var play = Play(replicas: 1) { if isLarge { $0.engine.type = .etcd } }
         let isSettled = play.run { $0.isSettled }
         try #require(isSettled)
         let observed = play.input.observed
@@ -94,6 +102,15 @@ final class SourceCluster: EtcdConnector, @unchecked Sendable {
         try #require(self.revision == revision)
     }
 
+    /// Compacts to the latest revision but one.
+    /// - Returns: The hash that etcd would store for that compaction.
+    func compact() throws -> MemberHash {
+        let revision = self.revision - 1
+        let response = try self.store.hashKV(HashKVRequest(revision: revision))
+        try self.commitWithoutRevision(.compaction(CompactionRequest(revision: revision)))
+        return MemberHash(revision: revision, compactRevision: max(0, response.compactRevision), hash: response.hash)
+    }
+
     /// Logs the next write as a transaction whose replay takes another branch than the member did. No file is damaged.
     func plantReplayFault(makesRevision: Bool) {
         self.plantedBranch = makesRevision ? [.put(PutRequest(key: [1], value: [1]))] : []
@@ -129,6 +146,7 @@ final class SourceCluster: EtcdConnector, @unchecked Sendable {
             do { return try self.locked { try self.store.range(request) } } catch { throw EtcdError(.outOfRange, "\(error)") }
         }
         answers.hashKV = { request throws(EtcdError) in
+            self.scans.add(1, ordering: .relaxed)
             do { return try self.locked { try self.store.hashKV(request) } } catch { throw EtcdError(.outOfRange, "\(error)") }
         }
         answers.tell = { request in self.locked { self.watchResponses(from: request.startRevision) } }
@@ -154,6 +172,7 @@ final class SourceCluster: EtcdConnector, @unchecked Sendable {
         status.header.revision = self.revision
         status.raftIndex = self.index
         status.raftAppliedIndex = self.index
+        if self.isLarge { status.dbSizeInUse = HashScan.maxBytes + 1 }
         return status
     }
 

@@ -64,12 +64,13 @@ final class SteppedController {
     /// Gives the replica the result of one comparison of the members, which otherwise runs in the background.
     /// - Returns: The revision that was hashed.
     func compareReplica(of cluster: EtcdCluster, with source: SourceCluster) async -> Int64? {
-        var questions = DataWatch.Questions { source.connect(to: [$0], timeout: DataWatch.timeout, as: nil) }
-        questions.replicaTimeline = cluster.status.currentTimeline
+        var hashes = VoterHashes { source.connect(to: [$0], timeout: VoterHashes.timeout, as: nil) }
+        hashes.timeline = cluster.status.currentTimeline
+        hashes.hasReplica = true
         guard var observed = self.lastInput?.observed, let membership = observed.membership,
-            let (voters, _) = try? DataWatch.plan(observed, membership).get()
+            let (voters, _) = try? VoterHashes.plan(observed, membership).get()
         else { return nil }
-        observed.comparison = await DataWatch.compare(voters, 1, source.revision, questions)
+        observed.comparison = await hashes.compareByScans(voters, 1, at: source.revision)
         observed.comparison?.observedAt = self.clock.now()
         let paths = ClusterPaths(cluster)
         await self.executor.supervisor(of: cluster).replica.run(

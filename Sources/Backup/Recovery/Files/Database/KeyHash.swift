@@ -1,8 +1,20 @@
+package import Backups
 package import Platform
 internal import Bolt
 
 /// HashKV of a database file, as the members of any release compute it.
 package enum KeyHash {
+    /// Hashes the keys that a snapshot had at a revision, as if all before it were compacted. So the result does not depend on
+    /// when the snapshot was taken. Blocks.
+    /// - Returns: Nil if the file does not have that revision, or not all of its rows can be read.
+    package static func ofLiveKeys(_ path: String, at revision: Int64, disk: any Disk) throws(RecoveryError) -> MemberHash? {
+        let summary = try DatabaseSummary.open(path, disk: disk)
+        guard summary.compactRevision <= revision, revision <= summary.revision else { return nil }
+        let compacted = max(revision - 1, summary.compactRevision)
+        return try self.totals(path, at: revision, compactedTo: compacted, disk: disk).hash.map {
+            MemberHash(revision: revision, compactRevision: compacted, hash: $0)
+        }
+    }
 
     /// Hashes and counts the keys up to a revision. Blocks; memory stays bounded.
     /// - Parameters:
