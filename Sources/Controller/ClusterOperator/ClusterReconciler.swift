@@ -200,7 +200,7 @@ public final class ClusterReconciler: Sendable {
     private func observe(_ cluster: EtcdCluster, _ supervisor: ClusterSupervisor?) async throws -> ObservedCluster {
         func observe() async throws -> ObservedCluster {
             guard let supervisor else { return await self.executor.observe(cluster) }
-            let observed = await supervisor.beginTurn(cluster, observe: self.executor.observe)
+            let observed = await supervisor.beginTurn(cluster, mayAct: self.mayAct, observe: self.executor.observe)
             // A cancelled turn has waited for no response.
             try Task.checkCancellation()
             return observed

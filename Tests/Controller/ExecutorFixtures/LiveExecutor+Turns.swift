@@ -8,7 +8,7 @@ extension LiveExecutor {
 
     /// Renews the cluster's claims and observes it, as the reconciler does before it decides.
     func beginTurn(_ cluster: EtcdCluster) async -> ObservedCluster {
-        await self.supervisor(of: cluster).beginTurn(cluster, observe: self.observe)
+        await self.supervisor(of: cluster).beginTurn(cluster, mayAct: { true }, observe: self.observe)
     }
 
     /// A turn whose decision leaves the status as it is.

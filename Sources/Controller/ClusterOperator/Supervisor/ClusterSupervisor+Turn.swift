@@ -67,8 +67,12 @@ extension ClusterSupervisor {
 
     /// Renews the cluster's claims, and returns the observation to decide on. In a first turn, after the ``Basis`` has
     /// changed, and after a long pause, it first brings the workers up to date with the stored object.
-    /// - Parameter observe: The executor's, which calls ``observe(_:)``.
-    func beginTurn(_ cluster: EtcdCluster, observe: (EtcdCluster) async -> ObservedCluster) async -> ObservedCluster {
+    /// - Parameters:
+    ///   - mayAct: Whether this controller still leads. If not, the object may be outdated, and no worker is given it.
+    ///   - observe: The executor's, which calls ``observe(_:)``.
+    func beginTurn(
+        _ cluster: EtcdCluster, mayAct: () -> Bool, observe: (EtcdCluster) async -> ObservedCluster
+    ) async -> ObservedCluster {
         let (paths, last) = (ClusterPaths(cluster), self.state.withLock { $0.basis })
         let claims = await self.renewClaims(of: cluster, paths, seeing: last?.fingerprint)
         self.state.withLock { state in
@@ -81,7 +85,7 @@ extension ClusterSupervisor {
         // A slow state store must not hold the recovery point back.
         if let commit = observed.memberWAL?.commit { self.confirm(commit) }
         let isOutdated = self.state.withLock { $0.outdatedAt }.map { self.stores.clock.uptime() >= $0 } ?? false
-        guard isOutdated || Basis(cluster, observed) != last else { return observed }
+        guard isOutdated || Basis(cluster, observed) != last, mayAct(), !Task.isCancelled else { return observed }
         if BackgroundWork(cluster, paths, observed).holdsElection, self.externalTasks != nil {
             await self.elect(cluster, observed)
             observed.setListing(await self.claimStore(of: cluster, paths, seeing: observed.fingerprint))

@@ -79,6 +79,16 @@ struct ReadOnlyObservationTests {
         #expect(await site.executor.beginTurn(site.cluster).site?.startedAt == site.world.clock.now())
     }
 
+    @Test("A controller that has lost its leadership during a pause starts no worker")
+    func deposedController() async throws {
+        let site = try await SupervisedWorld(.standby, isInline: true)
+        let before = await site.executor.turn(site.cluster).site?.startedAt
+        site.world.clock.advance(by: .seconds(60))
+        let supervisor = site.executor.supervisor(of: site.cluster)
+        let observed = await supervisor.beginTurn(site.cluster, mayAct: { false }, observe: site.executor.observe)
+        #expect(before != nil && observed.site?.startedAt != site.world.clock.now())
+    }
+
     @Test("A writer that has lost its lease since the observation does not act on its decision")
     func deposedWriter() async throws {
         let site = try await SupervisedWorld(.external, isInline: true)
