@@ -47,6 +47,23 @@ struct SchedulerTests {
         #expect(self.trace.events == ["hangs", "other files", "timed out", "released", "ended", "same files"])
     }
 
+    @Test("The end of a group waits for a task that was cancelled earlier")
+    func waitsForEarlierCancellation() async throws {
+        let group = WorkerGroup(Scheduler(clock: self.clock))
+        await group.start(using: WorkerFiles("/a")) { await self.trace.hang() }
+        try await self.trace.wait(for: "hangs")
+        group.cancel(using: WorkerFiles("/a"))
+        group.close()
+        let end = Task {
+            await group.wait(atMost: .seconds(3600))
+            self.trace.add("waited")
+        }
+        try await self.clock.waitForSleepers(1)
+        self.trace.add("released")
+        await end.value
+        #expect(self.trace.events == ["hangs", "released", "ended", "waited"])
+    }
+
     @Test("Work is due after its delay, and for a new input after its least delay")
     func schedule() async {
         let task = PeriodicTask<Int, Int>(in: WorkerGroup(Scheduler(clock: self.clock, isInline: true)))

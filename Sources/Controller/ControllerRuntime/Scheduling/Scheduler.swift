@@ -20,6 +20,7 @@ package struct WorkerFiles: Sendable, Hashable {
 /// term, or for a later cluster of the same name.
 package final class Scheduler: Sendable {
     struct Entry {
+        let group: Int
         let path: String?
         let task: Task<Void, Never>
     }
@@ -71,13 +72,12 @@ package final class Scheduler: Sendable {
                     state.cancelled[id] = nil
                 }
             }
-            state.running[group]?[id] = Entry(path: files?.path, task: task)
+            state.running[group]?[id] = Entry(group: group, path: files?.path, task: task)
             return (id, task)
         }
     }
 
-    @discardableResult
-    func cancel(in group: Int, closing: Bool = false, where matches: (Int, Entry) -> Bool) -> [Task<Void, Never>] {
+    func cancel(in group: Int, closing: Bool = false, where matches: (Int, Entry) -> Bool) {
         let tasks = self.state.withLock { state in
             let entries = state.running[group, default: [:]].filter { matches($0.key, $0.value) }
             for (id, entry) in entries {
@@ -88,7 +88,11 @@ package final class Scheduler: Sendable {
             return entries.values.map(\.task)
         }
         for task in tasks { task.cancel() }
-        return tasks
+    }
+
+    /// The tasks of a group that were cancelled, and have not ended.
+    func cancelledTasks(in group: Int) -> [Task<Void, Never>] {
+        self.state.withLock { $0.cancelled.values.filter { $0.group == group }.map(\.task) }
     }
 
     func wait(for tasks: [Task<Void, Never>], atMost limit: Duration?) async {

@@ -7,8 +7,6 @@ internal import Synchronization
 package final class WorkerGroup: Sendable {
     private let scheduler: Scheduler
     private let id: Int
-    /// The tasks that ``close()`` has cancelled.
-    private let closing = Mutex<[Task<Void, Never>]>([])
 
     package init(_ scheduler: Scheduler) {
         self.scheduler = scheduler
@@ -67,13 +65,10 @@ package final class WorkerGroup: Sendable {
     package func cancel(using files: WorkerFiles) { self.scheduler.cancel(in: self.id) { $1.path == files.path } }
 
     /// Cancels all tasks.
-    package func close() {
-        let tasks = self.scheduler.cancel(in: self.id, closing: true) { _, _ in true }
-        self.closing.withLock { $0 += tasks }
-    }
+    package func close() { self.scheduler.cancel(in: self.id, closing: true) { _, _ in true } }
 
-    /// Waits for the tasks that ``close()`` has cancelled.
+    /// Waits for the cancelled tasks, also those that were cancelled before ``close()``.
     package func wait(atMost limit: Duration) async {
-        await self.scheduler.wait(for: self.closing.withLock { $0 }, atMost: limit)
+        await self.scheduler.wait(for: self.scheduler.cancelledTasks(in: self.id), atMost: limit)
     }
 }
