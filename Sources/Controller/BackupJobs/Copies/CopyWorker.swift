@@ -238,7 +238,15 @@ final class CopyWorker: Sendable {
             state.job?.spool = spool
             return spool.archive
         }
-        while spool != nil, self.mayContinue, !Task.isCancelled, self.walLane.output(for: SpoolInput(spool)) == nil {
+        let earlier = self.walLane.state.newest?.number ?? 0
+        while spool != nil, self.mayContinue, !Task.isCancelled {
+            // An attempt that failed earlier does not count.
+            if let (run, result) = self.walLane.state.last, run.input == SpoolInput(spool),
+                run.number > earlier || result.uploadInterval != nil
+            {
+                return
+            }
+            self.walLane.invalidate()
             self.walLane.skipMinDelay()
             await self.sendWAL()
             try? await self.clock.sleep(for: .milliseconds(20))
