@@ -287,11 +287,15 @@ package final class ClusterAuthorities: CertificateAuthorities {
             let credentials = ClientCredentials(certificate: certificate, key: certificate, authorities: trusted)
             return Issued(credentials: credentials, renewAt: now + (ends - now) / 2)
         }
+        self.remember(issued, as: key, at: now)
+        return issued.credentials
+    }
+
+    private func remember(_ issued: Issued, as key: String, at now: Timestamp) {
         self.issued.withLock { all in
             all = all.filter { $0.value.renewAt > now }
             all[key] = issued
         }
-        return issued.credentials
     }
 
     func credentials(from files: CertificateFiles) async throws(ActionError) -> ClientCredentials {
@@ -359,7 +363,7 @@ package final class ClusterAuthorities: CertificateAuthorities {
             try authority.issue(.init(name: name, hosts: hosts, ends: ends), now: now)
         }
         let credentials = ClientCredentials(certificate: certificate, key: certificate, authorities: authority.certificate)
-        self.issued.withLock { $0[key] = Issued(credentials: credentials, renewAt: now + (ends - now) / 2) }
+        self.remember(Issued(credentials: credentials, renewAt: now + (ends - now) / 2), as: key, at: now)
         return credentials
     }
 
@@ -422,7 +426,11 @@ package final class ClusterAuthorities: CertificateAuthorities {
         guard let secret = (try? await readSecret(file.namespace, file.name)) ?? known?.secret else {
             throw NamedSecret.unreadable("the Secret \(key) does not exist, or cannot be read")
         }
-        self.mounted.withLock { $0[key] = (secret, now + .seconds(60)) }
+        self.mounted.withLock { all in
+            // No cluster has asked for the others in an hour.
+            all = all.filter { $0.value.until + .seconds(3600) > now }
+            all[key] = (secret, now + .seconds(60))
+        }
         return try secret.text(file.key)
     }
 
