@@ -4,8 +4,8 @@ internal import EtcdWire
 /// One controller's part in electing the writer of an external cluster's backups. It is stepped every few seconds.
 ///
 /// For example, A writes as owner U in term 0. Alone, it only reads the ``StoreRecord``. B and C join, and request renewals
-/// there. They see the lease change, and stand by. A's host is lost. When the lease has not changed for ``leaseDuration``, both
-/// try to replace it with their own in term 1, and the store lets one of them. The same write fences A if it was only cut off.
+/// there. They see the lease change, and stay passive. A's host is lost. When the lease has not changed for ``leaseDuration``,
+/// both try to replace it with their own in term 1, and the store lets one of them. That write fences A if it was only cut off.
 ///
 /// The store's current cluster changes only together with the lease, so the holder always belongs to it.
 ///
@@ -23,11 +23,11 @@ package struct WriterElection: Sendable {
     private static let maxSilence = Duration.seconds(600)
     /// The time between renewals that nobody has requested. They show that the writer can still write.
     private static let idleInterval = Duration.seconds(3600)
-    /// How many renewals a standby requests: those of an hour. It asks again when half are left.
+    /// How many renewals a passive host requests: those of an hour. It asks again when half are left.
     private static let renewalsPerRequest = 360
 
     package enum Role: Sendable, Hashable {
-        case writer, standby
+        case writer, passive
     }
 
     /// What a controller knows when it takes a step.
@@ -59,7 +59,7 @@ package struct WriterElection: Sendable {
         case confirmed
     }
 
-    /// What a standby has seen of the writer.
+    /// What a passive host has seen of the writer.
     package enum Liveness: Sendable, Hashable {
         case renewing, notSeen, expired
     }
@@ -68,7 +68,7 @@ package struct WriterElection: Sendable {
         /// No lease concerns this controller, and ownership alone decides whether it writes.
         case noLease
         case writer(WriterLease, Continuity)
-        case standby(WriterLease, Liveness)
+        case passive(WriterLease, Liveness)
         /// The controller has taken part before, but the cluster at its endpoints is not the store's current one.
         case excluded(WriterLease, current: ClusterFingerprint)
     }
@@ -85,7 +85,7 @@ package struct WriterElection: Sendable {
         case refused
     }
 
-    /// A standby's view of another controller's lease. Times are uptimes.
+    /// A passive host's view of another controller's lease. Times are uptimes.
     private struct Watch: Sendable {
         var renewals: UInt64
         var holder: String
@@ -104,7 +104,7 @@ package struct WriterElection: Sendable {
     /// The previous writer's last position, until it has been compared with the cluster.
     private var inherited: WriterLease.Position?
     private var continuity = Continuity.unknown
-    /// A standby writes at least once, and would otherwise find out that it may not when it has to take over.
+    /// A passive host writes at least once, and would otherwise find out that it may not when it has to take over.
     private var hasCheckedWriteAccess = false
     /// The uptime of this controller's last renewal.
     private var wroteAt: Duration?
@@ -115,8 +115,8 @@ package struct WriterElection: Sendable {
     private var followedClusterID: String?
     /// The result of the last step that succeeded.
     package private(set) var outcome: Outcome?
-    /// Whether that step made this controller the writer, or a standby that has seen the store's current cluster. The controller
-    /// of a restored copy stands by too, while it waits to replace that cluster or cannot reach its own.
+    /// Whether that step made this controller the writer, or a passive host that has seen the store's current cluster. The
+    /// controller of a restored copy is passive too, while it waits to replace that cluster or cannot reach its own.
     package private(set) var servesCurrentCluster = false
 
     package init() {}
@@ -157,7 +157,7 @@ package struct WriterElection: Sendable {
                 return isChanged
             }
         } catch {
-            if case .standby? = next.outcome { self.outcome = next.outcome }
+            if case .passive? = next.outcome { self.outcome = next.outcome }
             // A takeover may have been stored although its response was lost.
             self.inherited = next.inherited
             self.continuity = next.continuity
@@ -178,7 +178,7 @@ package struct WriterElection: Sendable {
         self.continuity = .unknown
     }
 
-    /// Lets a standby take over at once. Call it after the last upload. Blocks.
+    /// Lets a passive host take over at once. Call it after the last upload. Blocks.
     package func release(in files: any BackupFiles) throws(BackupError) {
         guard case .writer(let held, _)? = self.outcome else { return }
         try StoreOwners.update(in: files) { (owners) throws(BackupError) in
@@ -221,12 +221,12 @@ package struct WriterElection: Sendable {
         if isHolder, admission != .forced {
             if case .writer(let held, _)? = previous, held.renewals == lease.renewals { lease.position = held.position }
             lease = Self.renewed(lease, by: candidate)
-        } else if let liveness = self.standBy(for: lease, candidate, admission, after: last, at: uptime) {
+        } else if let liveness = self.observeWriter(for: lease, candidate, admission, after: last, at: uptime) {
             var followed = lease
             // The status must keep the highest term, unless a writer is at work in a lower one.
             let isRenewed = last.map { $0.holder == lease.holder && $0.renewals < lease.renewals } ?? false
             if !isRenewed, own.owner.uid == lease.owner.uid { followed.owner.term = max(lease.owner.term, own.owner.term) }
-            self.outcome = .standby(followed, liveness)
+            self.outcome = .passive(followed, liveness)
             self.servesCurrentCluster = admission == .member && self.seen != nil
             // An earlier version's writer renews without a request, and any writer replaces a lease that is missing.
             let isDue = !stored.isLegacy && stored.lease == lease && lease.requestedRenewals < Self.renewalsPerRequest / 2
@@ -238,7 +238,7 @@ package struct WriterElection: Sendable {
             self.hasCheckedWriteAccess = true
             return true
         } else {
-            // Standbys of an earlier version compete for the next term in their own file, so that term is left to them.
+            // Passive hosts of an earlier version compete for the next term in their own file, so that term is left to them.
             let legacy = try WriterLease.readLegacy(of: own.owner.cluster, in: files)
             // A store that was set back has forgotten terms that the copies still enforce.
             let known = own.owner.uid == lease.owner.uid ? own.owner.term : 0
@@ -277,7 +277,7 @@ package struct WriterElection: Sendable {
 
     /// Watches another controller's lease.
     /// - Returns: Nil if the candidate takes it over now.
-    private mutating func standBy(
+    private mutating func observeWriter(
         for lease: WriterLease, _ candidate: Candidate, _ admission: Admission, after last: Watch?, at uptime: Duration
     ) -> Liveness? {
         if let last, last.renewals != lease.renewals || last.holder != lease.holder {
@@ -331,7 +331,7 @@ package struct WriterElection: Sendable {
             return nil
         }
         lease.supportsFailover = files.limitation == nil
-        if candidate.role == .standby || term > lease.owner.term {
+        if candidate.role == .passive || term > lease.owner.term {
             lease.holder = ""
             lease.host = ""
             lease.position = nil
@@ -367,7 +367,7 @@ package struct WriterElection: Sendable {
 
     private static func renewed(_ lease: WriterLease, by candidate: Candidate) -> WriterLease {
         // Until the controller acts in this term, its status may not have the timeline that it is to continue.
-        guard candidate.role != .standby, candidate.lease.owner == lease.owner else { return lease }
+        guard candidate.role != .passive, candidate.lease.owner == lease.owner else { return lease }
         var next = candidate.lease
         next.renewals = lease.renewals
         next.requestedRenewals = lease.requestedRenewals
@@ -386,7 +386,7 @@ package struct WriterElection: Sendable {
             renewals: lease.renewals, holder: lease.holder, access: access, checkedAt: uptime, eligibleSince: uptime)
         guard let last, uptime - last.checkedAt <= Self.maxPause else { return watch }
         let isRenewed = last.renewals != lease.renewals || last.holder != lease.holder
-        // A writer that cannot read the cluster gives way to a standby that can.
+        // A writer that cannot read the cluster gives way to a passive host that can.
         let isServed = isRenewed && lease.access >= access
         if !isServed, access > .unreachable, access <= last.access { watch.eligibleSince = last.eligibleSince }
         return watch

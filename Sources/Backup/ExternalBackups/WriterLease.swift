@@ -4,8 +4,8 @@ internal import YAML
 /// Which of an external cluster's controllers writes its backups, and what the next one needs to continue them. It is part of
 /// the ``StoreRecord``.
 ///
-/// A lease whose owner the store no longer lists is void. It holds no time: a standby measures on its own clock for how long a
-/// renewal that it has requested does not come.
+/// A lease whose owner the store no longer lists is void. It holds no time: a passive host measures on its own clock for how
+/// long a renewal that it has requested does not come.
 package struct WriterLease: Sendable, Hashable {
     /// How much of the cluster a controller can read.
     package enum Access: Int, Sendable, Hashable, Comparable {
@@ -45,11 +45,11 @@ package struct WriterLease: Sendable, Hashable {
     package var access = Access.unreachable
     /// Counts the writer's writes.
     var renewals: UInt64 = 0
-    /// For how many more steps the writer must renew. Standbys and commands raise it, and each renewal lowers it.
+    /// For how many more steps the writer must renew. Passive hosts and commands raise it, and each renewal lowers it.
     var requestedRenewals = 0
-    /// Whether the writer has shut down, so that a standby need not wait.
+    /// Whether the writer has shut down, so that a passive host need not wait.
     package internal(set) var isReleased = false
-    /// False if the store has no conditional writes: two standbys could then both win.
+    /// False if the store has no conditional writes: two passive hosts could then both win.
     package internal(set) var supportsFailover = true
 
     /// The etcd cluster ID, the current timeline and an unaccepted rollback, all hexadecimal.

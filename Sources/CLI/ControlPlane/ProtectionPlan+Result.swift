@@ -27,7 +27,7 @@ extension ProtectionPlan {
         guard let store else { return "the store cannot be read" }
         guard self.standing(in: store.record) == .current else { return "the store does not follow this cluster yet" }
         // A restart hands the lease over, and the status shows that only later.
-        if let writer = status.backup.writer, !writer.isStandby, let lease = store.record.lease, lease.host != writer.host {
+        if let writer = status.backup.writer, !writer.isPassive, let lease = store.record.lease, lease.host != writer.host {
             return "the controller on \(lease.host) has taken the backups over"
         }
         if self.inheritsPolicy, Set(cluster.effective.spec.backup?.encryption?.recipients ?? []) != Set(self.recipients) {

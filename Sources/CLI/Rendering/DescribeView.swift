@@ -178,7 +178,7 @@ package struct DescribeView {
         let schedule = spec.schedule.map { "\($0)\(zone)\(spec.suspend ? " (suspended)" : "")" }
         if let writer = status.writer {
             let standby = "; this controller stands by, and sees changes to the backups up to a minute late"
-            lines.append(Self.field("Writer", writer.host + (writer.isStandby ? standby : ""), indent: 2))
+            lines.append(Self.field("Writer", writer.host + (writer.isPassive ? standby : ""), indent: 2))
         }
         lines.append(Self.field("Schedule", schedule ?? "none, only on request", indent: 2))
         if let next = status.nextScheduledTime, !spec.suspend { lines.append(Self.field("Next", "\(next)", indent: 2)) }

@@ -129,7 +129,7 @@ package struct BackupWriterState {
     private var election: BackupFinding? {
         guard self.observed.external?.election?.lease?.exclusion == nil else { return nil }
         guard let writer = self.status.backup.writer else { return nil }
-        if writer.isStandby {
+        if writer.isPassive {
             let name = self.cluster.metadata.name
             let check = self.cluster.isOperatedWithKubectl ? "see status.backup" : "run quorate check \(name)"
             return BackupFinding(

@@ -200,7 +200,7 @@ extension SnapshotOwner {
         self.retentionPolicy = RetentionPolicy(backup, status)
         self.retentionApprovals = PendingRemoval.approvals(in: cluster.metadata)
         self.hasUsedStore = EmptyStoreAcceptance.isRequired(for: cluster, at: store) && !planted(.writesToReplacedStore)
-        // A standby follows the writer, which may have been told to accept another store.
+        // A passive host follows the writer, which may have been told to accept another store.
         self.storeID = self.hasUsedStore && !status.isPassive ? status.backup.storeID : nil
         self.storeIDSeed = cluster.metadata.annotations[EmptyStoreAcceptance.annotation] ?? ""
         // Whoever gave the cluster its data has already chosen what becomes of a lost cluster of this name.

@@ -54,7 +54,7 @@ package enum ElectionObservation: Sendable, Hashable {
         /// Whether the lease describes another controller's work, which a cluster with this status is to follow.
         package func isInherited(by status: EtcdClusterStatus, uid: String) -> Bool {
             let known = status.backup.writer
-            return self.writer.isStandby || status.isPassive || self.writer.uid != known?.uid ?? uid
+            return self.writer.isPassive || status.isPassive || self.writer.uid != known?.uid ?? uid
                 || self.writer.term != known?.term ?? 0
         }
     }
@@ -65,7 +65,7 @@ package enum ElectionObservation: Sendable, Hashable {
     package func writer(after known: BackupWriter?) -> BackupWriter? {
         switch self {
         case .pending: known
-        case .noLease: known?.isStandby == true ? nil : known
+        case .noLease: known?.isPassive == true ? nil : known
         case .elected(let lease): lease.writer
         }
     }

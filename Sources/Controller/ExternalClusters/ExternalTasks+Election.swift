@@ -56,18 +56,18 @@ extension ExternalTasks {
         switch state.election.outcome(seeing: fingerprint) {
         case nil: break
         case .noLease: role.election = .noLease
-        case .standby(let lease, let liveness):
-            var seen = ElectionObservation.Lease(lease, isStandby: true)
+        case .passive(let lease, let liveness):
+            var seen = ElectionObservation.Lease(lease, isPassive: true)
             seen.liveness =
                 state.failure != nil || liveness == .notSeen ? .notSeen : liveness == .expired ? .expired : .renewing
             role.election = .elected(seen)
         case .excluded(let lease, let current):
-            var seen = ElectionObservation.Lease(lease, isStandby: true)
+            var seen = ElectionObservation.Lease(lease, isPassive: true)
             seen.liveness = .notSeen
             seen.exclusion = ElectionObservation.Exclusion(currentCluster: current.description, token: lease.takeoverToken)
             role.election = .elected(seen)
         case .writer(let lease, let continuity):
-            role.election = .elected(ElectionObservation.Lease(lease, isStandby: false))
+            role.election = .elected(ElectionObservation.Lease(lease, isPassive: false))
             role.continuity = continuity
         }
         return role
@@ -105,7 +105,7 @@ extension ExternalTasks {
         lease.members = voters.flatMap { member in member.peerURLs.map { "\(member.name)=\($0)" } }.joined(separator: ",")
         lease.recipients = paths.encoding.recipients.map(\.description)
         var candidate = WriterElection.Candidate(
-            lease, role: status.backup.writer.map { $0.isStandby ? .standby : .writer },
+            lease, role: status.backup.writer.map { $0.isPassive ? .passive : .writer },
             supersedes: cluster.spec.backup?.supersedes)
         candidate.cluster = observed.fingerprint
         candidate.storeID = paths.snapshotOwner.hasUsedStore ? status.backup.storeID : nil
@@ -137,8 +137,8 @@ extension ExternalTasks {
 }
 
 extension ElectionObservation.Lease {
-    fileprivate init(_ lease: WriterLease, isStandby: Bool) {
-        self.init(BackupWriter(uid: lease.owner.uid, term: lease.owner.term, host: lease.host, isStandby: isStandby))
+    fileprivate init(_ lease: WriterLease, isPassive: Bool) {
+        self.init(BackupWriter(uid: lease.owner.uid, term: lease.owner.term, host: lease.host, isPassive: isPassive))
         self.holder = lease.holder
         self.supportsFailover = lease.supportsFailover
         self.clusterID = lease.clusterID

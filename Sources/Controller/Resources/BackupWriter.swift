@@ -7,35 +7,35 @@ package struct BackupWriter: Sendable, Hashable {
     /// The name of the writer's host.
     package var host: String
     /// Whether the writer is another controller.
-    package var isStandby: Bool
+    package var isPassive: Bool
 
     /// Its reason until the writer is seen to renew the lease.
     package static let notSeenReason = "WriterNotSeen"
     /// The reason of a standby's `BackupReady` while it cannot read or write the lease.
     package static let unavailableReason = "LeaseUnavailable"
 
-    package init(uid: String, term: Int64, host: String, isStandby: Bool) {
+    package init(uid: String, term: Int64, host: String, isPassive: Bool) {
         self.uid = uid
         self.term = term
         self.host = host
-        self.isStandby = isStandby
+        self.isPassive = isPassive
     }
 }
 
 extension BackupWriter: Fielded {
-    package static var blank: BackupWriter { BackupWriter(uid: "", term: 0, host: "", isStandby: false) }
+    package static var blank: BackupWriter { BackupWriter(uid: "", term: 0, host: "", isPassive: false) }
 
     package mutating func fields(_ list: inout Fields) {
         list.field("uid", &self.uid, .text, "The uid under which the cluster's controllers write to the store.", .required)
         list.field("term", &self.term, .integer, "The writer's term, which rises with each takeover.")
         list.field("host", &self.host, .text, "The host of the controller that writes the backups.")
-        list.field("standby", &self.isStandby, .bool, "Whether that is another controller.")
+        list.field("standby", &self.isPassive, .bool, "Whether that is another controller.")
     }
 }
 
 extension EtcdClusterStatus {
     /// Whether another controller writes this external cluster's backups, and maintains it.
-    package var isPassive: Bool { self.backup.writer?.isStandby == true }
+    package var isPassive: Bool { self.backup.writer?.isPassive == true }
 
     /// The cluster ID that an external cluster must have: the spec's, unless a restore replaced that, or the last known.
     package func pinnedClusterID(_ spec: ExternalSpec) -> String? {

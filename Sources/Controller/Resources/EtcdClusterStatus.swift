@@ -58,7 +58,7 @@ public struct EtcdClusterStatus: Sendable, Hashable {
         set { self.storedAdoption = newValue }
     }
     @Indirect package var hibernation: HibernationStatus?
-    /// Nil unless this is a standby cluster. ``isStandby`` is about the controllers of an external cluster instead.
+    /// Nil unless this is a standby cluster.
     @Indirect package var standby: StandbyStatus?
     /// Why nothing is happening.
     public var blocked: [BlockedAction] = []

@@ -30,7 +30,7 @@ private struct Controller: Sendable {
         try self.election.step(self.candidate, in: files, at: time - self.bootedAt)
         switch self.election.outcome {
         case .writer(let lease, _)?: self.follow(lease, as: .writer)
-        case .standby(let lease, _)?, .excluded(let lease, _)?: self.follow(lease, as: .standby)
+        case .passive(let lease, _)?, .excluded(let lease, _)?: self.follow(lease, as: .passive)
         case .noLease?, nil: break
         }
     }
@@ -178,7 +178,7 @@ struct WriterElectionTests {
         self.files = UnconditionalFiles(files: self.memory)
         self.run([0, 1, 2], seconds: 20)
         self.run([1, 2], seconds: 300)
-        guard case .standby(let lease, .expired)? = self.all[1].election.outcome, !lease.supportsFailover else {
+        guard case .passive(let lease, .expired)? = self.all[1].election.outcome, !lease.supportsFailover else {
             Issue.record("\(self.all[1].election)")
             return
         }
@@ -310,7 +310,7 @@ extension WriterElectionTests {
         self.run([0], seconds: 10)
         self.all[0].candidate.cluster = cluster("BBBB")
         self.run([0, 1, 2], seconds: 10)
-        #expect(self.all.map(\.candidate.role) == [.writer, .standby, nil])
+        #expect(self.all.map(\.candidate.role) == [.writer, .passive, nil])
     }
 
     @Test("A restored copy replaces a running cluster only with approval", arguments: [false, true])

@@ -159,7 +159,7 @@ final class ProtectedHost: HostSystem, ProtectionEnvironment {
             state.staleStatuses -= 1
             return state.staleStatuses >= 0
         }
-        cluster.status.backup.writer = BackupWriter(uid: "u", term: 1, host: isStale ? self.name : holder, isStandby: false)
+        cluster.status.backup.writer = BackupWriter(uid: "u", term: 1, host: isStale ? self.name : holder, isPassive: false)
         cluster.status.conditions = [
             Condition(
                 type: "BackupReady", status: .true, reason: "", message: "", observedGeneration: 1,

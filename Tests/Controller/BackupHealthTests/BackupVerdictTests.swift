@@ -107,7 +107,7 @@ struct BackupVerdictTests {
 
     @Test("A standby reports a missing pinned snapshot, and what it does not check")
     mutating func standby() {
-        self.input.cluster.status.backup.writer = BackupWriter(uid: "u", term: 1, host: "cp-2", isStandby: true)
+        self.input.cluster.status.backup.writer = BackupWriter(uid: "u", term: 1, host: "cp-2", isPassive: true)
         #expect(self.findings.map(\.severity) == [.info])
         self.input.observed.snapshots?.brokenPins = ["audit"]
         #expect(self.findings.map(\.reason) == ["PinnedSnapshotUnusable", "Standby"])
@@ -115,7 +115,7 @@ struct BackupVerdictTests {
 
     @Test("A writer warns that it cannot renew its lease")
     mutating func leaseRenewal() {
-        self.input.cluster.status.backup.writer = BackupWriter(uid: "u", term: 1, host: "cp-1", isStandby: false)
+        self.input.cluster.status.backup.writer = BackupWriter(uid: "u", term: 1, host: "cp-1", isPassive: false)
         self.input.observed.external = ExternalObservation()
         self.input.observed.external?.electionFailure = "access denied"
         #expect(self.findings.contains { $0.reason == "LeaseRenewalFailed" && $0.severity == .warning })

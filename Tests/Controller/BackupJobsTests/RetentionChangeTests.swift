@@ -121,7 +121,7 @@ struct RetentionChangeTests {
             let listing = try #require(input.observed.snapshots)
             input.cluster.metadata.annotations[PinRequest.pinAnnotation] = listing.snapshots[0].name
             #expect(listing.pins(of: input.cluster) == [listing.snapshots[0].name])
-            input.cluster.status.backup.writer = BackupWriter(uid: "other", term: 1, host: "cp-2", isStandby: true)
+            input.cluster.status.backup.writer = BackupWriter(uid: "other", term: 1, host: "cp-2", isPassive: true)
             #expect(listing.pins(of: input.cluster) == [])
         }
     }

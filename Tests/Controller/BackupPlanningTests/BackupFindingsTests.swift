@@ -39,7 +39,7 @@ struct BackupFindingsTests {
 
     @Test("A standby remembers another store only once the writer has taken a snapshot there")
     mutating func swappedStore() {
-        self.input.cluster.status.backup.writer = BackupWriter(uid: "u", term: 1, host: "cp-2", isStandby: true)
+        self.input.cluster.status.backup.writer = BackupWriter(uid: "u", term: 1, host: "cp-2", isPassive: true)
         self.input.cluster.status.backup.storeID = "own"
         self.input.observed.snapshots?.storeID = "other"
         #expect(decide(self.input).status.backup.storeID == "own")
@@ -61,7 +61,7 @@ struct BackupFindingsTests {
         self.input.cluster.spec.backup?.verification = VerificationSpec(schedule: "0 5 * * *")
         #expect(decide(self.input).status.backup.findings.contains { $0.reason == "SnapshotDamaged" })
         self.input.observed.snapshots?.pinned = [snapshot.name]
-        self.input.cluster.status.backup.writer = BackupWriter(uid: "u", term: 1, host: "cp-2", isStandby: true)
+        self.input.cluster.status.backup.writer = BackupWriter(uid: "u", term: 1, host: "cp-2", isPassive: true)
         #expect(self.findings.first?.reason == "PinnedSnapshotUnusable")
     }
 }

@@ -111,7 +111,7 @@ struct DiagnosisTests {
     @Test("A standby maintains nothing")
     func standby() {
         let decision = self.decision {
-            let writer = BackupWriter(uid: "u", term: 1, host: "cp-2", isStandby: true)
+            let writer = BackupWriter(uid: "u", term: 1, host: "cp-2", isPassive: true)
             $0.cluster.spec.maintenance.compaction = .revision(retention: 10)
             $0.cluster.status.backup.writer = writer
             $0.observed.external?.election = .elected(.init(writer))

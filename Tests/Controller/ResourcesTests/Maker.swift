@@ -433,7 +433,7 @@ struct Maker {
         status.backup.policy = self.maybe { $0.backupPolicy() }
         status.backup.storeID = self.maybe { $0.text() }
         status.backup.writer = self.maybe {
-            BackupWriter(uid: $0.text(), term: $0.int(), host: $0.text(), isStandby: $0.pick([true, false]))
+            BackupWriter(uid: $0.text(), term: $0.int(), host: $0.text(), isPassive: $0.pick([true, false]))
         }
         status.token = self.maybe { $0.text() }
         status.leader = self.maybe { $0.text() }

@@ -48,7 +48,7 @@ package struct SnapshotKeeping {
     /// The cluster's object, if this controller is the one that writes its backups.
     private func writersObject() async throws -> EtcdCluster {
         let object = try await self.context.client.get(EtcdCluster.self, self.cluster)
-        if let writer = object.status.backup.writer, writer.isStandby {
+        if let writer = object.status.backup.writer, writer.isPassive {
             throw CommandError(.failed, "nothing was changed: this controller stands by. Run this command on \(writer.host)")
         }
         return object
@@ -141,7 +141,7 @@ package struct SnapshotKeeping {
         }
         if row.keptBy == [BackupRow.predecessor] { return "it is a predecessor's. Use --remove-predecessors" }
         if row.keptBy == [RollbackAcceptance.keptBy] { return "it is from before a rollback that was not accepted" }
-        if let writer = object.status.backup.writer, writer.isStandby { return "run this command on \(writer.host)" }
+        if let writer = object.status.backup.writer, writer.isPassive { return "run this command on \(writer.host)" }
         return object.spec.paused ? "the cluster is paused" : nil
     }
 

@@ -139,7 +139,7 @@ struct BackupsCommand: ControllerCommand {
         guard let pending = cluster.status.rollbackID else {
             return context.print("\(cluster.reference): there is no rollback to accept")
         }
-        if let writer = cluster.status.backup.writer, writer.isStandby {
+        if let writer = cluster.status.backup.writer, writer.isPassive {
             throw CommandError(.failed, "nothing was accepted: this controller stands by. Run this command on \(writer.host)")
         }
         guard pending == id else {

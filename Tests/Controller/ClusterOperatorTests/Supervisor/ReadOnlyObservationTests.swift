@@ -94,7 +94,7 @@ struct ReadOnlyObservationTests {
         let site = try await SupervisedWorld(.external, isInline: true)
         for _ in 0..<3 { _ = await site.executor.turn(site.cluster) }
         let observed = await site.executor.beginTurn(site.cluster)
-        try #require(observed.external?.election?.lease?.writer.isStandby == false)
+        try #require(observed.external?.election?.lease?.writer.isPassive == false)
 
         let otherHost = LiveExecutor(site.executor.supervisors.environment)
         var other = site.cluster
@@ -104,7 +104,7 @@ struct ReadOnlyObservationTests {
             other.status.backup.writer = await otherHost.turn(other).external?.election?.lease?.writer
             site.world.clock.advance(by: .seconds(5))
         }
-        try #require(other.status.backup.writer?.isStandby == false)
+        try #require(other.status.backup.writer?.isPassive == false)
         _ = site.changes.take()
         let work = BackgroundWork(site.cluster, ClusterPaths(site.cluster), observed)
         #expect(await !site.executor.supervisor(of: site.cluster).run(work, for: site.cluster, observed))

@@ -248,7 +248,7 @@ package enum BackupAccount {
         }
         report.notes += builder.divergenceNotes
         if let notice = builder.catalog.coldStorageNotice { report.notes.append(notice) }
-        if let writer = builder.status.backup.writer, writer.isStandby {
+        if let writer = builder.status.backup.writer, writer.isPassive {
             report.notes.append("this controller stands by: see \(writer.host) for whether new writes are being backed up")
         }
         guard let backup = builder.spec.backup else {

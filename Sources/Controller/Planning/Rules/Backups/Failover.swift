@@ -12,7 +12,7 @@ extension BackupRules {
     package mutating func followElection() {
         let before = self.cluster.status.backup.writer
         // A standby whose volume is not mounted sees no lease, but the writer may still be at work.
-        let isBlind = before?.isStandby == true && self.input.observed.snapshots?.conflict == .missing
+        let isBlind = before?.isPassive == true && self.input.observed.snapshots?.conflict == .missing
         if let election = self.input.observed.external?.election, !isBlind || election != .noLease {
             self.state.backup.writer = election.writer(after: before)
         }
@@ -20,12 +20,12 @@ extension BackupRules {
         if let message = self.exclusionMessage {
             let isReported = self.cluster.status.conditions.contains { $0.reason == "StoreNotOwned" }
             if !isReported { self.event("StoreNotOwned", message, .warning) }
-        } else if writer.isStandby, before?.isStandby != true || before?.host != writer.host {
+        } else if writer.isPassive, before?.isPassive != true || before?.host != writer.host {
             self.event("Standby", "\(self.writerName) writes the backups, and this controller stands by.")
-        } else if !writer.isStandby, writer.term != before?.term ?? 0 {
+        } else if !writer.isPassive, writer.term != before?.term ?? 0 {
             self.event("BackupsTakenOver", "This controller writes the backups now, in term \(writer.term).", .warning)
         }
-        guard writer.isStandby else { return }
+        guard writer.isPassive else { return }
         self.state.backup.lastScheduledTime = self.input.observed.snapshots?.snapshots.last?.labels.takenAt
         self.state.backup.nextScheduledTime = nil
         self.state.backup.lastFailure = nil

@@ -77,7 +77,7 @@ extension RuleContext {
         else { return nil }
         let timelines = rollback.abandonedTimelines.map { "--timeline \($0)" }.joined(separator: " or ")
         let restore = timelines.isEmpty ? "" : " To restore them, use \(external.restoreProgram) with \(timelines)."
-        let place = self.status.backup.writer.flatMap { $0.isStandby && !$0.host.isEmpty ? " on \($0.host)" : nil } ?? ""
+        let place = self.status.backup.writer.flatMap { $0.isPassive && !$0.host.isEmpty ? " on \($0.host)" : nil } ?? ""
         let command = ", or run\(place): quorate backups \(self.name) --accept-rollback \(rollback.id)"
         return "The cluster was restored or replaced, and may lack data that its earlier backups have. Retention keeps "
             + "them.\(restore) To let them expire, set the annotation \(RollbackAcceptance.annotation) to \"\(rollback.id)\""

@@ -34,7 +34,7 @@ extension MaintenanceRules {
     private mutating func inheritCompaction() -> Bool {
         guard let writer = self.status.backup.writer, self.spec.backup != nil else { return true }
         let lease = self.input.observed.external?.election?.lease
-        if writer.isStandby || lease?.isInherited(by: self.cluster.status, uid: self.cluster.metadata.uid) == true {
+        if writer.isPassive || lease?.isInherited(by: self.cluster.status, uid: self.cluster.metadata.uid) == true {
             self.state.maintenance.compaction = DelayedSetting()
             return false
         }
