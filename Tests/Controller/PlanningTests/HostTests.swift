@@ -135,7 +135,7 @@ struct HostTests {
         let restored = play.status.clusterID
         // Two of the former three: they have quorum, and a later term.
         for host in away { play.model.cut(host, isCut: false) }
-        #expect(play.run { $0.events.last?.reason == "FormerMembersStopped" })
+        #expect(play.run { $0.events.contains { $0.reason == "FormerMembersStopped" } })
         // While the leader tells nobody who the members are, they stay down.
         play.actions = []
         for name in play.model.nodes.filter({ String($0.clusterID, radix: 16) == restored }).map(\.place.name) {

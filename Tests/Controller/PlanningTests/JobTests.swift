@@ -133,6 +133,49 @@ struct JobTests {
         #expect(play.events.contains { $0.reason == "RecoveryRefused" && $0.message.contains("has regained quorum") })
     }
 
+    @Test("A build continues while members are too slow to respond, and its result is used", arguments: [false, true])
+    func slowMembers(isApproved: Bool) {
+        var play = Self.play(replicas: 1, slow: .restore)
+        func hang(_ isHung: Bool, for seconds: Int) {
+            play.model.change("orders-1") { $0.isHung = isHung }
+            play.step(for: .seconds(seconds))
+        }
+        play.requests.restores = [Self.restore("real", approved: isApproved)]
+        #expect(play.run { $0.jobs[.restore] != nil })
+        for seconds in [2, 8, 2] {
+            hang(true, for: seconds)
+            hang(false, for: 3)
+        }
+        hang(true, for: 5)
+        play.finishJob(.restore)
+        play.step(for: .seconds(5))
+        #expect(play.actionNames == ["ResolveTarget"] && play.requests.restores.first?.status.basis == nil)
+        hang(false, for: 3)
+        #expect(play.actionNames.count { $0 == "ResolveTarget" } == 1)
+        #expect(isApproved ? play.actionNames.contains("Stop") : play.requests.restores.first?.status.basis?.isQuorate == true)
+    }
+
+    @Test("A build starts over with the members' data once they have exited, or have not responded for long after its end")
+    func lostMembers() {
+        for hasExited in [true, false] {
+            var play = Self.play(slow: .restore)
+            play.requests.restores = [Self.restore("preview", approved: false)]
+            #expect(play.run { $0.jobs[.restore] != nil })
+            for name in ["orders-1", "orders-2"] {
+                play.model.change(name) { node in
+                    if hasExited { (node.pid, node.data) = (nil, .lost) } else { node.isHung = true }
+                }
+            }
+            if !hasExited { play.finishJob(.restore) }
+            play.step(for: .seconds(hasExited ? 2 : 35))
+            guard case .resolveTarget(let question)? = play.jobs[.restore]?.action else {
+                Issue.record("no build runs: \(play.actionNames)")
+                continue
+            }
+            #expect(question.includesLaterWrites)
+        }
+    }
+
     @Test("No snapshot is chosen for verification while retention removes some")
     func verificationAfterRetention() {
         var play = Self.play(slow: .retention)

@@ -161,8 +161,13 @@ extension RuleContext {
         guard !self.view.isServing, self.status.phase != .quorumLost, let missing = self.memory.absences.quorum else {
             return false
         }
+        return missing < Absences.timeout && self.mayRegainQuorum
+    }
+
+    /// Whether enough voters may still run to form a quorum, so that they may only be slow.
+    var mayRegainQuorum: Bool {
         let left = self.view.voters.count { $0.isRunning || $0.isUnreachable || $0.isUnmanaged }
-        return missing < Absences.timeout && left >= ClusterView.quorum(of: max(1, self.view.voters.count))
+        return left >= ClusterView.quorum(of: max(1, self.view.voters.count))
     }
 
     var lostSince: Timestamp {

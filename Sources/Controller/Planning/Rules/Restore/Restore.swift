@@ -34,6 +34,7 @@ extension RestoreRules {
     /// Finds the data that a restore begins with, and begins it if it was approved; else it is shown.
     mutating func attend(to restore: EtcdRestore) -> RuleResult? {
         guard self.allowsPromotion(by: restore) else { return nil }
+        if self.awaitsSlowMembers(restore) { return self.awaitBuild(of: restore) }
         if let difference = self.difference(since: restore) { return self.outdate(restore, difference) }
         // Whoever approves a plan has seen what it would do now.
         if restore.spec.approved, restore.status.basis == nil, !restore.isAutomatic {
@@ -68,6 +69,7 @@ extension RestoreRules {
             }
             if let difference = self.difference(since: restore, to: choice) { return self.outdate(restore, difference) }
             return self.begin(restore, with: choice)
+        case .ask where self.hasJustBuilt(restore) && self.mayHaveSlowMembers: return self.awaitBuild(of: restore)
         case .ask(let action, let why):
             self.state.attended.insert(restore.metadata.name)
             return self.build(restore, with: action, why: why)
@@ -78,6 +80,27 @@ extension RestoreRules {
         case .missing(let message): self.write(restore, .failed, message)
         }
         return nil
+    }
+
+    /// How long members get to respond again after a build, before another one begins that assumes a loss of quorum.
+    private static var slowMemberGrace: Duration { .seconds(30) }
+
+    private var mayHaveSlowMembers: Bool { self.restoration == nil && !self.view.isQuorate && self.mayRegainQuorum }
+
+    /// Whether a request is left as it is although quorum is missing. Without quorum it restores other data, so its build would
+    /// start over. But that build may be what keeps the members' disk too busy for them to respond.
+    private func awaitsSlowMembers(_ restore: EtcdRestore) -> Bool {
+        guard self.mayHaveSlowMembers else { return false }
+        guard case .resolveTarget(let question)? = self.jobs[.restore]?.action, question.asker == restore.metadata.name else {
+            return self.isLossPassing
+        }
+        return !question.includesLaterWrites
+    }
+
+    /// Whether a build has just ended whose result was not shown yet.
+    private func hasJustBuilt(_ restore: EtcdRestore) -> Bool {
+        guard restore.status.basis == nil, let result = self.memory.resolved[restore.metadata.name] else { return false }
+        return (.zero..<Self.slowMemberGrace).contains(self.now - result.time)
     }
 
     /// Starts the job that builds the data of a restore, or waits for it.
@@ -96,7 +119,10 @@ extension RestoreRules {
         {
             self.state.restoresAfterQuorumLoss.insert(restore.metadata.name)
         }
-        if let turn = self.act(action, why: why, yielding: true) { return turn }
+        return self.act(action, why: why, yielding: true) ?? self.awaitBuild(of: restore)
+    }
+
+    private mutating func awaitBuild(of restore: EtcdRestore) -> RuleResult? {
         guard restore.spec.approved, !restore.isAutomatic else { return nil }
         let waiting = self.wait("The data of the restore \(restore.metadata.name) is being built.", for: Self.jobInterval)
         if self.restoration != nil { return self.jobs[.restore] == nil ? nil : waiting }
