@@ -31,6 +31,8 @@ extension ClusterSupervisor {
         var observedAt = Timestamp(seconds: 0)
         /// Whether the election has been given this turn's observation.
         var hasElected = false
+        /// Whether the store was last listed with a claim. A new cluster makes none until its ID is stored.
+        var hasClaimedStore = false
     }
 
     /// What the renewal of a cluster's claims has read, so that the observation need not read it again.
@@ -134,7 +136,9 @@ extension ClusterSupervisor {
         of cluster: EtcdCluster, _ paths: ClusterPaths, seeing fingerprint: ClusterFingerprint?
     ) async -> RemoteListings.Listing {
         let elected = self.role(in: cluster, seeing: fingerprint)?.applied(to: cluster)
-        return await self.stores.claimStore(of: cluster, elected.map { ClusterPaths($0) } ?? paths)
+        let paths = elected.map { ClusterPaths($0) } ?? paths
+        self.state.withLock { $0.hasClaimedStore = paths.snapshotOwner.claimsStore }
+        return await self.stores.claimStore(of: cluster, paths)
     }
 
     private func elect(_ cluster: EtcdCluster, _ observed: ObservedCluster) async {
@@ -164,9 +168,14 @@ extension ClusterSupervisor {
         }
         // The copies read the archive's spool, and a standby's replica what the sites' round has listed.
         var observed = observation
+        var archive = role?.mayArchive(cluster) == false ? .stop : work.archive
+        if archive.hasSource, paths.snapshotOwner.claimsStore, !self.state.withLock({ $0.hasClaimedStore }) {
+            // The store would refuse its writes. The next turn claims that, and then starts the archiver before it decides.
+            archive = .keep
+            self.state.withLock { $0.outdatedAt = .zero }
+        }
         observed.archive = await self.archive.run(
-            role?.mayArchive(cluster) == false ? .stop : work.archive, for: cluster, paths, observed,
-            continuesArchive: role?.continuesArchive ?? false)
+            archive, for: cluster, paths, observed, continuesArchive: role?.continuesArchive ?? false)
         if let target = work.record { await self.records.run(target, for: cluster, paths) }
         await self.copies.run(work.copies, for: cluster, paths, observed)
         if let sites = work.sites { await self.sites.run(sites, for: cluster, paths, observed) }
