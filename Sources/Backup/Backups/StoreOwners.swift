@@ -42,7 +42,7 @@ public enum OwnershipConflict: Sendable, Hashable, CustomStringConvertible {
         case .laterTerm(let term): "another controller took over this cluster and its backup store in term \(term)"
         case .superseded(let uid): "a new cluster of the same name (uid \(uid)) took over the backup store"
         case .otherCluster(let uid):
-            "the backup store has the backups of another cluster of the same name (uid \(uid)), which was never deleted"
+            "the backup store has the backups of another cluster of the same name (uid \(uid)), which has not released it"
         case .original: "this cluster was recovered from a copy, and the backup store belongs to the original cluster"
         case .unknown(let reason): "the owner of the backup store is unknown: \(reason)"
         case .missing: "the backup store has lost all that this cluster wrote to it, or another store is in its place"

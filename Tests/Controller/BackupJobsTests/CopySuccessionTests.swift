@@ -42,4 +42,27 @@ struct CopySuccessionTests {
         #expect(listing.snapshots.map(\.name) == (try world.storedSnapshots().map(\.name)))
         #expect(world.status.backup.pendingRemovals.map(\.copy) == ["offsite"])
     }
+
+    @Test("It passes to an external cluster, whose new timeline does not continue the earlier snapshots")
+    func external() async throws {
+        let world = try BackupFaultWorld(seed: 7)
+        defer { world.killController() }
+        world.addCopy()
+        world.startController()
+        try await world.run(for: .seconds(60))
+        world.killController()
+        let paths = ClusterPaths(world.stored.cluster)
+        let store = FileSnapshotStore(
+            files: world.bucket, path: paths.backups.path, disk: world.host.local, known: KnownManifests(),
+            inspect: { _, _ throws(BackupError) in throw BackupError(.refused, "no snapshot is written") })
+        try await store.release(paths.snapshotOwner)
+        world.stored.cluster.metadata.uid = "successor"
+        world.stored.cluster.status = .init()
+        world.startController()
+        try await world.run(for: .seconds(120))
+
+        let listing = try #require(world.controller?.lastInput?.observed.copies.first?.snapshots)
+        #expect(listing.conflict == nil && listing.snapshots.last?.labels.uid == "successor")
+        #expect(listing.snapshots.contains { $0.labels.originUID == paths.snapshotOwner.uid })
+    }
 }

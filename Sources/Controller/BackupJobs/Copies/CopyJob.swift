@@ -22,6 +22,8 @@ struct CopyJob: Sendable {
     let location: CopyLocation
     /// The first store's snapshots that may be copied, oldest first.
     private(set) var snapshots: [SnapshotManifest]
+    /// The uids of the clusters whose snapshots in the first store have passed to this one, whether or not it has their data.
+    private let earlierOwners: Set<String>
     let archive: ArchiveObservation?
     /// What the spool has of the current timeline, and where that ends. Nil unless this controller archives it.
     var spool: (archive: ArchiveObservation, end: SpoolEnd)?
@@ -39,6 +41,7 @@ struct CopyJob: Sendable {
         self.paths = paths
         self.location = location
         self.snapshots = Self.copyable(in: listing, cluster)
+        self.earlierOwners = Set(listing?.snapshots.map(\.labels.originUID) ?? []).subtracting([""])
         self.archive = observed.archive.flatMap { $0.clusterID == status.currentTimeline ? $0 : nil }
         self.spool = Self.spool(of: observed.archive, status)
         // A bucket charges for each piece, and a directory does not.
@@ -100,7 +103,7 @@ struct CopyJob: Sendable {
         guard self.mayCopy else { return nil }
         let origins = Set(self.snapshots.map(\.labels.originUID)).subtracting([""])
         switch listing.conflict {
-        case .otherCluster(let uid)?: return origins.contains(uid) ? uid : nil
+        case .otherCluster(let uid)?: return self.earlierOwners.contains(uid) ? uid : nil
         case nil: return listing.others.last { origins.contains($0.labels.uid) }?.labels.uid
         default: return nil
         }
