@@ -66,6 +66,18 @@ struct VerificationTests {
         #expect(Self.condition(play) == nil && play.status.backup.verification == nil)
     }
 
+    @Test("The results are kept while the store is not mounted")
+    func missingStore() {
+        var play = Self.play()
+        play.step()
+        play.now = play.now + .seconds(60)
+        #expect(play.run { $0.status.backup.verification?.proofs.count == 1 })
+        var input = play.input
+        input.observed.snapshots?.snapshots = []
+        input.observed.snapshots?.conflict = .missing
+        #expect(decide(input).status.backup.verification?.proofs == play.status.backup.verification?.proofs)
+    }
+
     @Test("The newest is proven first, and in time each older one")
     func turns() {
         var play = Self.play(["a", "b", "c", "d"])

@@ -17,10 +17,12 @@ extension BackupRules {
 
     private var verifiedStores: [String?] { [nil] + self.status.backup.copies.map(\.name) }
 
-    /// Nil until the store has been listed.
+    /// Nil until the store has been listed, and while it is missing.
     private func contents(ofCopy copy: String?) -> (snapshots: [SnapshotManifest], archives: ArchiveListing)? {
         let observed = self.input.observed
-        guard let copy else { return observed.snapshots.map { ($0.snapshots, observed.archives) } }
+        guard let copy else {
+            return observed.snapshots.flatMap { $0.conflict == .missing ? nil : ($0.snapshots, observed.archives) }
+        }
         guard let found = observed.copies.first(where: { $0.name == copy }), found.snapshots?.conflict == nil else {
             return nil
         }
