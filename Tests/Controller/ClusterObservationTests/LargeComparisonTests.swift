@@ -179,6 +179,19 @@ struct LargeComparisonTests {
         #expect(watch.check.proven == .differ([2]))
     }
 
+    @Test("After the replica has differed, snapshots are compared at once, and only once", arguments: [true, false])
+    func replicaMismatch(isCompacted: Bool) async {
+        var watch = Watch()
+        await watch.run(minutes: 6, isCompacted: isCompacted)
+        let (downloads, time) = (watch.counts[1], watch.members.clock.now())
+        watch.change { $0.differing = 3 }
+        for _ in 0..<2 {
+            watch.state.note(mismatch: time)
+            await watch.run(minutes: 1, isCompacted: isCompacted)
+            #expect(watch.check.proven == .differ([3]) && watch.counts == [0, downloads + 9])
+        }
+    }
+
     @Test("A new member is not reported as compared")
     func newMember() async {
         var watch = Watch()

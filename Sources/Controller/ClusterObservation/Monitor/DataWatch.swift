@@ -2,6 +2,7 @@ internal import Backups
 internal import ClusterState
 internal import ControllerRuntime
 internal import Platform
+internal import Resources
 
 /// Compares the voters' data between the turns of their cluster, in a way that stops none of them.
 struct DataWatch: Sendable {
@@ -25,6 +26,15 @@ struct DataWatch: Sendable {
         /// The last result for large members, which holds until the next.
         private var lastLarge: DataComparison?
         private var number = 0
+        private var mismatch: Timestamp?
+
+        /// A replica that differs from a member's snapshot may be the one that is right, so the voters are compared at once.
+        /// - Parameter mismatch: When the replica was last found to differ.
+        mutating func note(mismatch: Timestamp?) {
+            guard let mismatch, mismatch != self.mismatch else { return }
+            self.mismatch = mismatch
+            self.large.snapshotsDueAt = .zero
+        }
 
         /// Compares the voters, if that is possible and due.
         /// - Returns: The pause until the next call.
@@ -71,7 +81,8 @@ struct DataWatch: Sendable {
     }
 
     private let clock: any WallClock
-    private let task: PeriodicTask<NoInput, State>
+    /// Its input is the time of the replica's last mismatch.
+    private let task: PeriodicTask<Timestamp?, State>
 
     init(_ workers: WorkerGroup) {
         self.clock = workers.clock
@@ -85,8 +96,10 @@ struct DataWatch: Sendable {
     /// - Parameter observedAt: When the observation began.
     func run(_ observed: ObservedCluster, _ hashes: VoterHashes, observedAt: Timestamp?) async {
         guard let membership = observed.membership else { return }
-        await self.task.startIfDue(for: NoInput()) { last in
+        let mismatch = observed.replica?.lastMismatch?.time
+        await self.task.startIfDue(for: mismatch) { last in
             var state = last ?? State()
+            state.note(mismatch: mismatch)
             let plan = VoterHashes.plan(observed, membership)
             let pause = await state.advance(plan, hashes, observedAt: observedAt, clock: self.clock)
             return (state, .after(pause))

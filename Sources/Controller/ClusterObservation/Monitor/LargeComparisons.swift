@@ -28,8 +28,8 @@ struct LargeComparisons: Sendable {
     private var pending: Compaction?
     /// When the cluster had which revision, oldest first.
     private var samples: [(revision: Int64, time: Timestamp)] = []
-    /// The uptime from which snapshots are hashed; nil before the first poll.
-    private var snapshotsDueAt: Duration?
+    /// The uptime from which snapshots are hashed; nil before the first poll, and zero to ask for them at once.
+    var snapshotsDueAt: Duration?
     /// The last comparison that did not fail, and how many in a row had its verdict.
     private var evidence: (comparison: DataComparison, count: Int)?
 
@@ -53,7 +53,8 @@ struct LargeComparisons: Sendable {
         {
             self.pending = nil
             stored.observedAt = pending.time
-            if self.record(stored) { dueAt = max(dueAt, start + Self.storedHashTimeout) }
+            // Snapshots that were asked for must cover later writes than this hash does.
+            if self.record(stored), dueAt > .zero { dueAt = max(dueAt, start + Self.storedHashTimeout) }
             return stored
         }
         // A member that differed is reported until its replacement has been compared.
