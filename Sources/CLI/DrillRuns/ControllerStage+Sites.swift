@@ -1,4 +1,5 @@
 internal import APIClient
+internal import Domain
 internal import Drills
 internal import Platform
 internal import Resources
@@ -45,12 +46,13 @@ extension ControllerStage: TwoSiteStage {
     }
 
     private func wait(for type: ConditionKind, of name: String) async throws {
+        let timeout = Self.longestRestore + ((try? await self.cluster())?.status.allowance.transfer ?? .zero)
         let start = self.clock.uptime()
         while true {
             let cluster = try? await self.client.get(EtcdCluster.self, name)
             let condition = cluster?.status.conditions[type]
             if condition?.status == .true, cluster?.status.observedGeneration == cluster?.metadata.generation { return }
-            guard self.clock.uptime() - start < Self.longestRestore else {
+            guard self.clock.uptime() - start < timeout else {
                 throw DrillError(.failed, "\(name) did not become \(type): \(condition?.message ?? "it has no such condition")")
             }
             try await self.clock.sleep(for: .milliseconds(100))

@@ -104,6 +104,7 @@ package struct ControllerStage: DrillStage {
         var restore = EtcdRestore(metadata: ObjectMeta(name: ""), spec: EtcdRestoreSpec(clusterRef: self.activeName))
         restore.spec.source = RestoreSource(target: target)
         restore.spec.approved = true
+        let timeout = Self.longestRestore + ((try? await self.cluster())?.status.allowance.transfer ?? .zero)
         let made = try await self.client.create(restore, for: self.activeName, at: self.clock.now())
         let start = self.clock.uptime()
         while true {
@@ -112,7 +113,7 @@ package struct ControllerStage: DrillStage {
             case .succeeded: return
             case .failed: throw DrillError(.failed, "the restore failed: \(seen.status.message)")
             default:
-                guard self.clock.uptime() - start < Self.longestRestore else {
+                guard self.clock.uptime() - start < timeout else {
                     throw DrillError(.failed, "the restore did not finish: \(seen.status.message)")
                 }
                 try await self.clock.sleep(for: .milliseconds(100))

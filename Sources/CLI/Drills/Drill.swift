@@ -1,3 +1,4 @@
+internal import Domain
 internal import EtcdAPI
 internal import EtcdWire
 public import Platform
@@ -97,7 +98,7 @@ public struct Drill: Sendable {
         let recovery = cluster.spec.recovery
         // A controller that restores by itself first waits for the quorum to come back.
         let wait = scenario == .quorumLoss && recovery.quorumLossMode == .automatic ? recovery.quorumLossWaitFor : .zero
-        return max(self.spec.objectives.recovery * 2, .seconds(60)) + wait
+        return max(self.spec.objectives.recovery * 2, .seconds(60)) + wait + cluster.status.allowance.transfer
     }
 
     /// Plays the steps until one does not recover.
@@ -175,10 +176,14 @@ public struct Drill: Sendable {
         let start = self.clock.uptime()
         var last: EtcdCluster?
         var told = start
-        while self.clock.uptime() - start < Self.preparation {
+        var size: Int64 = 0
+        while self.clock.uptime() - start < Self.preparation + DatabaseAllowance(bytes: size).transfer {
             // A controller that has just begun does not know its cluster yet.
             last = (try? await self.stage.cluster()) ?? last
             if let last, last.isSettled { return last }
+            // Until a copy has members, only its restore job knows the size.
+            size = ((last?.status.members.map(\.dbSize) ?? []) + (last?.status.jobs.compactMap(\.totalBytes) ?? []))
+                .reduce(size, max)
             let blocked = last?.status.blocked.filter { $0.isTransient == false } ?? []
             if blocked.contains(where: { self.clock.now() - $0.since >= Self.blockedTimeout }) { break }
             if let last, self.clock.uptime() - told > .seconds(10) {

@@ -111,10 +111,10 @@ package struct BackupWriterState {
         return nil
     }
 
-    /// When a snapshot was due that is not even begun.
+    /// When a snapshot was due that is not even begun. It may have had to wait for another.
     private var overdueSnapshot: Timestamp? {
         guard let spec = self.spec.backup, spec.schedule != nil, !spec.suspend, !self.status.isDormant,
-            let due = self.status.backup.nextScheduledTime, self.now - due > .seconds(300)
+            let due = self.status.backup.nextScheduledTime, self.now - due > .seconds(300) + self.status.allowance.transfer
         else { return nil }
         return due
     }

@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import Domain
 internal import EtcdWire
 internal import Platform
 internal import Resources
@@ -52,7 +53,7 @@ package struct OperationProgress: Sendable, Hashable {
         }
         var size = input.cluster.status.members.map(\.dbSize).max() ?? 0
         if case .restore(let restoration)? = operation?.change { size = max(size, restoration.sizeBytes) }
-        self.deadline = .seconds(600 + 60 * (max(0, size) >> 28))
+        self.deadline = .seconds(600) + DatabaseAllowance(bytes: size).transfer
         self.refusedTime = member?.entry != nil && member?.refusal != nil ? self.refusedTime + step : .zero
         self.leastLag = min(self.leastLag, lag)
         self.milestone = milestone

@@ -1,5 +1,6 @@
 internal import Backups
 internal import ClusterState
+internal import Domain
 internal import Resources
 
 // Background jobs: when they are cancelled. `JobConflicts.swift` says which actions may run beside them.
@@ -73,14 +74,17 @@ extension DecisionBuilder {
     private mutating func showProgress(of job: Job, _ kind: JobKind) {
         // Of the other kinds, only a verification reports progress, and nobody waits for that.
         guard kind == .snapshot || kind == .restore else { return }
-        if job.idleTime >= Self.slowJobThreshold {
+        // Sending the restored database to a host or pod reports no progress.
+        let unreported = job.action.canBeAbandoned ? 0 : self.restoration?.sizeBytes ?? 0
+        let threshold = Self.slowJobThreshold + DatabaseAllowance(bytes: unreported).transfer
+        if job.idleTime >= threshold {
             let timeout = self.stallTimeout(of: job).components.seconds
             let until =
                 job.action.canBeAbandoned
                 ? "it continues, or is cancelled after \(timeout) s without progress"
                 : "the backup store and the member's disk respond, or the controller is restarted"
             self.block(
-                job.action.retryKey, "it has made no progress for over \(Self.slowJobThreshold.components.seconds) s",
+                job.action.retryKey, "it has made no progress for over \(threshold.components.seconds) s",
                 until: until, isTransient: job.action.canBeAbandoned)
         }
         let text = job.status(as: kind).message

@@ -1,4 +1,5 @@
 internal import ClusterState
+internal import Domain
 internal import Platform
 internal import Resources
 internal import Runtimes
@@ -21,9 +22,15 @@ extension RuleContext {
         let lastObserved = self.input.memory.absences.observedAt ?? self.now
         let wasRestarted = previous.state == .ready && self.memory.restarts[member.name].map { $0.last > lastObserved } == true
         guard wasRestarted || previous.disruption == .restarting else { return nil }
-        // A member reads its whole database before it responds: allow a minute, and one more for each GiB.
-        let deadline = Duration.seconds(60 + 60 * (max(0, previous.dbSize) >> 30))
+        let deadline = Duration.seconds(60) + previous.allowance.start
         return (.zero..<deadline).contains(self.now - (previous.unhealthySince ?? self.now)) ? .restarting : nil
+    }
+
+    /// How much longer than the spec says to wait for a member that runs and does not respond. It may be starting, and only
+    /// this controller's own starts are known.
+    func startAllowance(of member: MemberView) -> Duration {
+        guard member.isRunning, !member.isUnreachable, member.response == nil else { return .zero }
+        return member.previous?.allowance.start ?? .zero
     }
 
     /// A member that is out of service on purpose, if the cluster lacks only such members to serve.

@@ -1,5 +1,6 @@
 internal import Backups
 package import ClusterState
+internal import Domain
 internal import PlanningCore
 internal import Platform
 internal import Resources
@@ -52,7 +53,9 @@ extension BackupRules {
         }
         guard snapshot.status.phase == .pending else { return nil }
         let again = "to request another, \(self.cluster.howTo(.snapshot, "run "))"
-        if let end = snapshot.end, end <= self.now {
+        // It may be waiting for another snapshot.
+        let standardEnd = snapshot.standardEnd.map { $0 + self.cluster.status.allowance.transfer }
+        if let end = snapshot.chosenEnd ?? standardEnd, end <= self.now {
             let obstacle = self.cluster.status.blocked.first { $0.action == "Snapshot \(name)" }?.reason
             let why = (obstacle ?? (self.view.isQuorate ? nil : "no quorum")).map { " (\($0))" } ?? ""
             return (.expired, "The request expired at \(end) before it started\(why). No snapshot was taken; \(again).")

@@ -90,7 +90,10 @@ extension MembershipRules {
         if isOver, self.input.observed.snapshots?.conflict == .missing { return "its backup store is missing" }
         guard !self.view.isQuorate else { return nil }
         if self.view.members.allSatisfy({ $0.process?.data != .present }) { return "no member has data" }
-        return isOver ? "the cluster had no quorum for five minutes" : nil
+        // Its members may be starting, and a snapshot that has begun may only have made them slow.
+        let loadingEnd = self.operation.map { $0.startedAt + Self.finalSnapshotTimeout + self.cluster.status.allowance.start }
+        guard isOver, loadingEnd.map({ $0 < self.now }) == true, self.jobs[.snapshot] == nil else { return nil }
+        return "the cluster had no quorum for five minutes"
     }
 
     private mutating func takeFinalSnapshot() -> RuleResult? {

@@ -202,7 +202,7 @@ extension MembershipRules {
     /// How long a learner may be unhealthy before it is given up. It does not respond while it receives the database, so the
     /// time doubles with each learner in a row that was given up.
     private var learnerTimeout: Duration {
-        let first = max(self.spec.recovery.memberLossReplaceAfter, .seconds(10))
+        let first = max(self.spec.recovery.memberLossReplaceAfter, .seconds(10)) + self.input.cluster.status.allowance.transfer
         return Backoff(base: first, cap: first * 64).longestDelay(after: self.memory.abandonedLearners + 1)
     }
 
@@ -297,7 +297,7 @@ extension MembershipRules {
         // Its owner said that the machine is gone for good.
         if member.isUnreachable, self.isDrained(member), !self.runtime.reschedulesMembers { return true }
         if duration >= Absences.timeout, self.isDownAndReplaceable(member) || member == self.memberToReplace { return true }
-        return duration >= self.spec.recovery.memberLossReplaceAfter
+        return duration >= self.spec.recovery.memberLossReplaceAfter + self.startAllowance(of: member)
     }
 
     /// The lowest `NAME-N` that no place and no listed member has.
@@ -376,7 +376,7 @@ extension MembershipRules {
             guard let elapsed = self.memory.absences.unhealthy[member.name], elapsed >= Absences.timeout,
                 self.disruption(of: member) == nil
             else { continue }
-            let due = self.now + (self.spec.recovery.memberLossReplaceAfter - elapsed)
+            let due = self.now + (self.spec.recovery.memberLossReplaceAfter + self.startAllowance(of: member) - elapsed)
             let host = member.isUnreachable && self.hasNoFreeHost ? " and \(self.hostRemedy)" : ""
             self.block(
                 "Replace \(member.name)",

@@ -95,9 +95,10 @@ extension MembershipRules {
         return left.count < ClusterView.quorum(of: max(1, self.view.voters.count))
     }
 
-    /// The silence of a member, once it has lasted as long as the spec waits for quorum.
+    /// The silence of a member, once it has lasted as long as the spec waits for quorum, and as its start may take.
     private func longSilence(of member: MemberView) -> Absences.Silence? {
-        self.memory.absences.silent[member.name].flatMap { $0.duration >= self.spec.recovery.quorumLossWaitFor ? $0 : nil }
+        let limit = self.spec.recovery.quorumLossWaitFor + self.startAllowance(of: member)
+        return self.memory.absences.silent[member.name].flatMap { $0.duration >= limit ? $0 : nil }
     }
 
     /// Whether a member says that there is no leader. While all are silent, it may be the controller that hears nothing.
@@ -143,6 +144,10 @@ extension MembershipRules {
     private func lossHint(_ survivors: [MemberView]) -> String {
         let running = survivors.filter { $0.isRunning && !$0.isUnreachable }
         let silent = self.hung(of: survivors)
+        let starting = running.filter { self.startAllowance(of: $0) > .zero && self.longSilence(of: $0) == nil }.map(\.name)
+        if !starting.isEmpty {
+            return "\(starting.joined(separator: ", ")) may still be loading the database, which can take minutes. "
+        }
         if self.isLeaderMissed, running.count == self.view.voters.count, silent.isEmpty {
             return "All of them are running, but cannot reach each other: check the network between their peer URLs. "
         }
