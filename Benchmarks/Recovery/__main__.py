@@ -12,7 +12,10 @@ from pathlib import Path
 
 import deletion
 import external
+import harm
 import history
+import largest
+import limits
 import recovery_time
 import scenarios
 import worst
@@ -20,6 +23,8 @@ from environment import BenchmarkError, Environment
 from meter import MB
 
 PARTS = ["aged", "small", "large", "worst", "history", "external", "deletion", *recovery_time.PARTS]
+# They change this host's limits, so they run only when they are named.
+LIMITED_PARTS = ["harm", "largest"]
 ENGINES = ["native", "etcd"]
 SIZES = {"small": 1.0, "large": 10.0}
 MODES = ["plain", "encrypted"]
@@ -34,8 +39,16 @@ def size(text: str) -> tuple[str, float]:
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="scripts/benchmark recovery", description=__doc__)
     parser.add_argument(
-        "--only", action="append", choices=PARTS, help="the part to run; `large` and `worst` need 25 GB in TMPDIR"
+        "--only",
+        action="append",
+        choices=PARTS + LIMITED_PARTS,
+        help="the part to run; `large` and `worst` need 25 GB in TMPDIR. Not by default: `harm`, which needs root and 30 GB, "
+        "and `largest`, which needs 60 GB and takes most of the host's memory",
     )
+    parser.add_argument(
+        "--gigabytes", type=float, help="the database's size for `harm` (default: 2) and `largest` (default: 8)"
+    )
+    parser.add_argument("--cluster", action="append", choices=["external", "managed"], help="for `harm` (default: both)")
     parser.add_argument("--mode", action="append", choices=MODES, help="the kind of store (default: both)")
     parser.add_argument("--segments", type=int, default=22_680, help="WAL segments in the aged store (default: %(default)s)")
     parser.add_argument("--snapshots", type=int, default=720, help="snapshots in the aged store (default: %(default)s)")
@@ -51,8 +64,8 @@ def parse_arguments() -> argparse.Namespace:
 
 
 @contextlib.contextmanager
-def environment(options: argparse.Namespace, part: str, mode: str) -> Iterator[Environment]:
-    root = Path(tempfile.mkdtemp(prefix="quorate-recovery-")).resolve()
+def environment(options: argparse.Namespace, part: str, mode: str, parent: Path | None = None) -> Iterator[Environment]:
+    root = Path(tempfile.mkdtemp(prefix="quorate-recovery-", dir=parent)).resolve()
     print(f"{part}, {mode}" + (f", in {root}" if options.keep else ""), flush=True)
     program = os.path.abspath(os.environ["QUORATE_BINARY"])
     try:
@@ -107,6 +120,34 @@ def measure_recovery_time(options: argparse.Namespace, mode: str, parts: list[st
     return rows
 
 
+def measure_harm(options: argparse.Namespace, mode: str) -> dict[str, float]:
+    rows: dict[str, float] = {}
+    database = int((options.gigabytes or 2) * 1000 * MB)
+    for kind in options.cluster or ["external", "managed"]:
+        with (
+            limits.volume(4000 * MB + 13 * database) as volume,
+            environment(options, f"harm, {kind}", mode, volume.path) as created,
+        ):
+            created.engine = "etcd"
+            created.uses_directory = True
+            results = harm.Harm(created, volume, is_external=kind == "external").measure(database)
+        for title, latency in results.items():
+            rows[f"{title}, {kind}, p99, ms"] = latency.p99 * 1000
+            rows[f"{title}, {kind}, longest put, ms"] = latency.longest * 1000
+        limit = max(0.25, 2 * results.pop(harm.BASELINE).longest)
+        rows[f"Longest put / its limit, {kind} (at most 1)"] = max(latency.longest for latency in results.values()) / limit
+    return rows
+
+
+def measure_largest(options: argparse.Namespace, mode: str) -> dict[str, float]:
+    with environment(options, "largest", mode) as created:
+        created.engine = "etcd"
+        created.uses_directory = True
+        run = largest.Largest(created)
+        run.measure(int((options.gigabytes or 8) * 1000 * MB))
+    return run.rows
+
+
 def measure(options: argparse.Namespace, mode: str) -> dict[str, float]:
     """Returns the rows of the table for one kind of store."""
     parts = options.only or PARTS
@@ -143,6 +184,10 @@ def measure(options: argparse.Namespace, mode: str) -> dict[str, float]:
         rows["Restore CPU, large / small"] = large.from_bucket.cpu_seconds / small.from_bucket.cpu_seconds
     if any(part in parts for part in recovery_time.PARTS):
         rows |= measure_recovery_time(options, mode, parts)
+    if "harm" in parts:
+        rows |= measure_harm(options, mode)
+    if "largest" in parts:
+        rows |= measure_largest(options, mode)
     if "worst" in parts:
         rows |= measure_worst(options, mode)
     if "history" in parts:

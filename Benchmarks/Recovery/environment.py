@@ -55,6 +55,8 @@ class Environment:
         self.controller: subprocess.Popen[bytes] | None = None
         self.endpoint = ""
         self.engine = "native"
+        # Whether the backups go to the directory `store` instead of the bucket.
+        self.uses_directory = False
         self.recipient: str | None = None
         # What commands without a controller need to read the store.
         self.identity_flags: list[str] = []
@@ -117,17 +119,25 @@ class Environment:
 
     def backup_spec(self, **backup: object) -> dict[str, object]:
         backup["store"] = {"s3": {"bucket": "backups", "endpoint": self.bucket.url}}
+        if self.uses_directory:
+            backup["store"] = {"directory": {"path": f"{self.root}/store"}}
         if self.recipient:
             backup["encryption"] = {"recipients": [self.recipient], "identityFile": f"{self.root}/key.txt"}
         return backup
 
     def apply(self, **backup: object) -> None:
-        runtime = {"process": {"dataDirectory": str(self.members)}}
-        spec = {"replicas": 1, "storage": {"quota": "8Gi"}, "runtime": runtime, "backup": self.backup_spec(**backup)}
-        if self.engine == "etcd":
-            spec["engine"] = {"type": "Etcd", "version": "3.5"}
+        self.apply_managed({"backup": self.backup_spec(**backup)})
+
+    def apply_spec(self, spec: dict[str, object]) -> None:
         manifest = {"apiVersion": "quorate.dev/v1alpha1", "kind": "EtcdCluster", "metadata": {"name": CLUSTER}, "spec": spec}
         self.run(self.program, "apply", "-f", "-", input=json.dumps(manifest))
+
+    def apply_managed(self, fields: dict[str, object]) -> None:
+        runtime = {"process": {"dataDirectory": str(self.members)}}
+        spec: dict[str, object] = {"replicas": 1, "storage": {"quota": "8Gi"}, "runtime": runtime}
+        if self.engine == "etcd":
+            spec["engine"] = {"type": "Etcd", "version": "3.5"}
+        self.apply_spec(spec | fields)
         wait_for("the member", lambda: self.cluster()["status"]["readyReplicas"] == 1)
         self.endpoint = self.run(self.program, "endpoints", CLUSTER).strip()
 
@@ -164,6 +174,10 @@ class Environment:
         with self.measure_controller(title) as cost, self.spawn(arguments) as process:
             self.check_exit(process, expected)
         return cost
+
+    def preview(self, *target: str) -> None:
+        with self.spawn(["restore", CLUSTER, *target]) as process:
+            self.check_exit(process, 3)
 
     def measure_command(self, title: str, *arguments: str) -> Cost:
         """Measures a command that needs no controller. It may write to `scratch/restored`."""

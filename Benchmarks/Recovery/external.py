@@ -1,17 +1,17 @@
 """Measures what archiving costs an etcd cluster that the controller does not run."""
 
 import dataclasses
-import json
 import os
 import random
 import socket
 import statistics
 import subprocess
 import time
+from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from environment import CLUSTER, Environment, wait_for
+from environment import Environment, wait_for
 from meter import cpu_seconds
 
 RATE, ROUND_SECONDS, ROUNDS = 1000, 20, 3
@@ -25,7 +25,7 @@ class ExternalResults:
     heap: int = 0
 
 
-def start_members(environment: Environment, count: int = 3) -> list[subprocess.Popen[bytes]]:
+def start_members(environment: Environment, count: int = 3, flags: Sequence[str] = ()) -> list[subprocess.Popen[bytes]]:
     sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(6)]
     urls = [f"http://127.0.0.1:{listener.getsockname()[1]}" for listener in sockets]
     for listener in sockets:
@@ -34,10 +34,10 @@ def start_members(environment: Environment, count: int = 3) -> list[subprocess.P
     cluster = ",".join(f"m{number}={urls[3 + number]}" for number in range(count))
     members = []
     for number in range(count):
-        flags = [f"--name=m{number}", f"--data-dir={environment.members}/{number}", f"--initial-cluster={cluster}"]
-        flags += [f"--{kind}-client-urls={urls[number]}" for kind in ("listen", "advertise")]
-        flags += [f"--{kind}-peer-urls={urls[3 + number]}" for kind in ("listen", "initial-advertise")]
-        members.append(subprocess.Popen([etcd, *flags], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+        own = [f"--name=m{number}", f"--data-dir={environment.members}/{number}", f"--initial-cluster={cluster}"]
+        own += [f"--{kind}-client-urls={urls[number]}" for kind in ("listen", "advertise")]
+        own += [f"--{kind}-peer-urls={urls[3 + number]}" for kind in ("listen", "initial-advertise")]
+        members.append(subprocess.Popen([etcd, *own, *flags], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
     environment.endpoint = urls[0]
     wait_for("a leader", lambda: environment.call("maintenance/status")["leader"])
     return members
@@ -57,10 +57,9 @@ def load(environment: Environment, members: list[subprocess.Popen[bytes]]) -> fl
 
 def protect(environment: Environment) -> None:
     """Starts a controller that archives the members, and waits for its first snapshot."""
-    spec = {"external": {"endpoints": [environment.endpoint]}, "backup": environment.backup_spec(archive={})}
-    manifest = {"apiVersion": "quorate.dev/v1alpha1", "kind": "EtcdCluster", "metadata": {"name": CLUSTER}, "spec": spec}
+    spec: dict[str, object] = {"external": {"endpoints": [environment.endpoint]}, "backup": environment.backup_spec(archive={})}
     environment.start()
-    environment.run(environment.program, "apply", "-f", "-", input=json.dumps(manifest))
+    environment.apply_spec(spec)
     wait_for("the first snapshot", lambda: environment.cluster()["status"]["backup"]["lastSnapshot"])
 
 
