@@ -6,6 +6,7 @@
 #include <pthread.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/sysinfo.h>
 #include <unistd.h>
 
 #if defined(__x86_64__)
@@ -81,6 +82,19 @@ int quorate_allocate(int descriptor, int64_t size) {
         result = fallocate(descriptor, 0, 0, size);
     } while (result != 0 && errno == EINTR);
     return result == 0 ? 0 : errno;
+}
+
+int quorate_write_back(int descriptor, int waits) {
+    unsigned int flags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | (waits ? SYNC_FILE_RANGE_WAIT_AFTER : 0);
+    return sync_file_range(descriptor, 0, 0, flags) == 0 ? 0 : errno;
+}
+
+int quorate_memory(uint64_t *free, uint64_t *total) {
+    struct sysinfo info;
+    if (sysinfo(&info) != 0) return errno;
+    *free = (uint64_t)info.freeram * info.mem_unit;
+    *total = (uint64_t)info.totalram * info.mem_unit;
+    return 0;
 }
 
 void quorate_name_thread(const char *name) {

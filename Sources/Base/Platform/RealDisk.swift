@@ -105,7 +105,7 @@ private func retryingOnInterrupt<Result: SignedInteger>(_ call: () -> Result) ->
 }
 
 /// An open file of the machine. The descriptor is -1 once closed; calls after that fail with `EBADF`.
-private final class RealFile: DiskFile {
+private final class RealFile: CachedFile {
     let path: String
     private let descriptor: Atomic<Int32>
     private let hasLock = Atomic(false)
@@ -179,6 +179,18 @@ private final class RealFile: DiskFile {
 
     func sync() throws(DiskError) {
         guard retryingOnInterrupt({ fdatasync(self.open) }) == 0 else { throw DiskError("fdatasync", self.path) }
+    }
+
+    func writeBack(waits: Bool) throws(DiskError) {
+        let code = quorate_write_back(self.open, waits ? 1 : 0)
+        // A sandbox or a file system may not have the call.
+        guard code != 0, ![ENOSYS, EPERM, EINVAL, ESPIPE, EOPNOTSUPP, EINTR].contains(code) else { return }
+        throw DiskError("sync_file_range", self.path, code: code)
+    }
+
+    func evict(_ range: Range<Int64>) {
+        // A length of 0 would mean the rest of the file.
+        if !range.isEmpty { _ = posix_fadvise(self.open, off_t(range.lowerBound), off_t(range.count), POSIX_FADV_DONTNEED) }
     }
 
     func tryLock() throws(DiskError) -> Bool {

@@ -2,6 +2,7 @@ internal import APIClient
 internal import APIServer
 internal import Agents
 internal import BackupClients
+internal import Backups
 internal import CMalloc
 internal import Certificates
 internal import ClusterObservation
@@ -61,7 +62,8 @@ package enum Controller {
         let members = HostsDisk(own: disk, remote: [hosts] + (pods.map { [$0] } ?? []))
         let stores = BackupStoreCache.shared
         // Reads the members' data on all machines, and what is in backup stores.
-        let everywhere = stores.disk(over: members, scratch: "\(directory)/fetched")
+        let paced = PacedDisk(members, budget: IOBudget(), job: IOJob(.prompt))
+        let everywhere = stores.disk(over: paced, scratch: "\(directory)/fetched")
         let archives = LogArchives(disk: everywhere, clock: clock, buckets: stores) { log.notice("\($0)") }
         let runtime = ChosenRuntime(processes: self.processes(disk, clock), hosts: hosts, pods: pods)
         let (executor, observer) = self.executorAndObserver(connector, runtime, everywhere, archives, authorities, options)

@@ -30,13 +30,14 @@ package struct BackupAccess: Sendable {
 
     package init(
         identities: [AgeIdentity], identityFiles: [String], store: String?, opener: any StoreOpener,
-        buckets: (any BackupStores)? = nil
+        buckets: (any BackupStores)? = nil, priority: IOJob.Priority = .outage
     ) {
         self.identities = identities
         self.identityFiles = identityFiles
         self.store = store
         self.opener = opener
-        let stores = BackupDisk(RealDisk(), stores: buckets ?? opener, scratch: Self.scratch, keeps: nil)
+        let local = PacedDisk(RealDisk(), budget: IOBudget(), job: IOJob(priority))
+        let stores = BackupDisk(local, stores: buckets ?? opener, scratch: Self.scratch, keeps: nil)
         let meter = DecodingMeter()
         self.disk = DecodingDisk(
             ArchiveDisk(stores), keyring: Keyring(remedy: "give its identity with --identity FILE") { identities },
@@ -64,8 +65,10 @@ package struct BackupAccess: Sendable {
     }
 
     /// The same identities for one cluster's backups, with nothing listed or downloaded yet.
-    package func reopened(store: String?, cluster: String?) -> BackupAccess {
-        var access = Self(identities: self.identities, identityFiles: self.identityFiles, store: store, opener: self.opener)
+    package func reopened(store: String?, cluster: String?, priority: IOJob.Priority = .outage) -> BackupAccess {
+        var access = Self(
+            identities: self.identities, identityFiles: self.identityFiles, store: store, opener: self.opener,
+            priority: priority)
         access.clusterName = cluster
         return access
     }

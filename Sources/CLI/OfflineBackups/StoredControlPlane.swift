@@ -76,7 +76,8 @@ package struct StoredControlPlane: HostRestoreSource {
             throw CommandError(.usage, "\(error) (this host's are \(build.peerURLs.joined(separator: ",")))")
         }
         // The store is read afresh, because a restore that this host joins may use backups that were written a moment ago.
-        let access = self.access.reopened(store: self.access.store, cluster: self.store.cluster)
+        let priority: IOJob.Priority = !build.isServing ? .outage : build.isStaged ? .prompt : .background
+        let access = self.access.reopened(store: self.access.store, cluster: self.store.cluster, priority: priority)
         let (source, timeline) = try self.backups(for: selection, access)
         let scratch =
             build.isStaged

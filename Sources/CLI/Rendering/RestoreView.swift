@@ -7,8 +7,9 @@ package enum RestoreView {
     package static func proposal(for cluster: EtcdCluster, by restore: EtcdRestore, now: Timestamp) -> [String] {
         let status = cluster.status
         let source = restore.spec.source.isUndo ? "the data that the last restore moved aside" : "these sources"
+        let trial = restore.status.report?.usesReplica == true ? "the warm replica" : "a copy"
         var lines = [
-            "Restoring \(cluster.metadata.name) would:", "", "  1. build the data from \(source); this was tested on a copy",
+            "Restoring \(cluster.metadata.name) would:", "", "  1. build the data from \(source); this was tested on \(trial)",
         ]
         if let report = restore.status.report {
             lines += (self.moment(report) + self.source(report, now)).map { DescribeView.field($0.0, $0.1, indent: 5) }

@@ -121,13 +121,14 @@ package struct StoreAccess: Sendable {
 
     /// The disk on which one job reads a cluster's backups, with that cluster's identities and no other's. A cluster with its
     /// own credentials reads all of its bucket with them, never with the controller's.
-    /// - Parameter sharesDownloads: False to read every file from the bucket, even if another job has downloaded it.
+    /// - Parameter job: Nil for work that is neither bulk nor cancelled. A job in the background reads every file from the
+    ///   bucket, even if another has downloaded it, so that its downloads are paced with it.
     package func backupDisk(
-        for places: ClusterPaths, reserve: FreeSpaceReserve = .standard, sharesDownloads: Bool = true,
+        for places: ClusterPaths, reserve: FreeSpaceReserve = .standard, job: IOJob? = nil,
         progress: DecodingDisk.Progress? = nil
     ) -> any Disk {
-        var disk = self.disk
-        if !sharesDownloads, places.backups.isInBucket, let buckets {
+        var disk = job.map(self.disk.paced) ?? self.disk
+        if job?.priority == .background, places.backups.isInBucket, let buckets {
             disk = BackupDisk(disk, stores: buckets, scratch: places.cluster.dataDirectory)
         }
         let stores = [places.standbySource].compactMap(\.self) + [places.backups] + places.copies.map(\.store)

@@ -72,7 +72,7 @@ package final class ReplicaKeeper: Sendable {
             backups.archiveRoots = [paths.archives]
             backups.results = results
             return ReplicaSource(backups, spec: spec, maxLag: maxLag) { [stores] in
-                (try stores.files(of: paths.backups), stores.backupDisk(for: paths, sharesDownloads: false))
+                (try stores.files(of: paths.backups), stores.backupDisk(for: paths, job: IOJob(.background)))
             }
         }
         await self.worker.follow(source, in: paths.replicaDirectory)

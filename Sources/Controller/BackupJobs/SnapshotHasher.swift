@@ -82,11 +82,12 @@ package final class SnapshotHasher: Sendable {
         of endpoints: [UInt64: String], in directory: String, at revision: Int64
     ) async throws -> [UInt64: MemberHash] {
         var hashes: [UInt64: MemberHash] = [:]
+        let disk = self.stores.disk.paced(for: IOJob(.background))
         for (id, endpoint) in endpoints {
             try Task.checkCancellation()
             hashes[id] = try await blocking {
                 giveWay()
-                return try KeyHash.ofLiveKeys("\(directory)/\(id)", at: revision, disk: self.stores.disk)
+                return try KeyHash.ofLiveKeys("\(directory)/\(id)", at: revision, disk: disk)
             }
             guard hashes[id] != nil else { throw EtcdError(.outOfRange, "that of \(endpoint) lacks revision \(revision)") }
         }
@@ -106,8 +107,8 @@ package final class SnapshotHasher: Sendable {
         if let shortage = FreeSpaceReserve.standard.shortage(writing: 2 * bytes, at: directory) {
             throw RecoveryError(.disk, paths.cluster.dataDirectory, "they may take only half of the free space: \(shortage)")
         }
-        let disk = self.stores.backupDisk(for: paths, sharesDownloads: false)
-        let writer = PacedWriter(streams: connections.count, disk: disk, clock: self.stores.clock)
+        let disk = self.stores.backupDisk(for: paths, job: IOJob(.background))
+        let writer = DownloadWriter(disk: disk, clock: self.stores.clock)
         try await withThrowingTaskGroup(of: Void.self) { group in
             for (id, connection) in connections {
                 group.addTask { try await writer.save(connection, to: "\(directory)/\(id)") }
@@ -119,17 +120,14 @@ package final class SnapshotHasher: Sendable {
     }
 }
 
-/// Writes snapshot streams to a disk that a member may share. Each batch is synced, and the streams pause so that together they
-/// use half of the disk's time.
-private final class PacedWriter: Sendable {
+/// Writes snapshot streams to files, and notices when all of them stall.
+private final class DownloadWriter: Sendable {
     private let disk: any Disk
     private let clock: any WallClock
-    private let streams: Int
     private let queue = BlockingQueue(named: "comparison")
     private let chunks = Atomic(0)
 
-    init(streams: Int, disk: any Disk, clock: any WallClock) {
-        self.streams = streams
+    init(disk: any Disk, clock: any WallClock) {
         self.disk = disk
         self.clock = clock
     }
@@ -157,12 +155,6 @@ private final class PacedWriter: Sendable {
     }
 
     private func append(_ bytes: [UInt8], to file: any DiskFile) async throws {
-        let duration = try await self.queue.run { () throws(DiskError) in
-            let start = self.clock.uptime()
-            try file.write(bytes, at: try file.size())
-            try file.sync()
-            return self.clock.uptime() - start
-        }
-        if duration > .zero { try await self.clock.sleep(for: duration * (2 * self.streams - 1)) }
+        try await self.queue.run { () throws(DiskError) in try file.write(bytes, at: try file.size()) }
     }
 }

@@ -23,7 +23,7 @@ extension SnapshotJobs {
     ) async throws -> SnapshotVerification {
         let places = try ClusterPaths(cluster).reading(copy: copy)
         let path = try SnapshotLocation.parse(manifest.uri).path
-        let disk = self.stores.backupDisk(for: places, sharesDownloads: false, progress: ActionProgress.decoding(report))
+        let disk = self.stores.backupDisk(for: places, job: IOJob(.background), progress: ActionProgress.decoding(report))
         let (clock, directory) = (self.stores.clock, places.cluster.dataDirectory)
         // Retention may remove other snapshots meanwhile, which this listing allows for.
         let listing: Result<SnapshotListing, any Error>

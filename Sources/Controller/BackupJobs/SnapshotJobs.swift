@@ -118,8 +118,10 @@ package struct SnapshotJobs: Sendable {
             let (hash, time) = self.replica.progress?.checkpoint(
                 after: newest, clusterRevision: revision)
         else { return nil }
+        let job = self.replica.beginCheckpoint()
         let file = await ReplicaCheckpoint.make(
-            at: hash, of: newest.labels.clusterID, in: paths.replicaDirectory, disk: self.stores.backupDisk(for: paths))
+            at: hash, of: newest.labels.clusterID, in: paths.replicaDirectory, disk: self.stores.backupDisk(for: paths),
+            job: job)
         return file.map { ($0, time) }
     }
 }

@@ -16,6 +16,7 @@ struct RestoreBuilder {
     let progress: ProgressReport?
     var cancellation: Cancellation?
     var handover: ReplicaHandover?
+    var replicaUse = ReplicaUse.copy
 
     /// A request, and what describes its source if the catalog does not.
     private struct Sources {
@@ -30,11 +31,17 @@ struct RestoreBuilder {
 
     /// A complete database that has not been kept under its next name yet.
     struct Built {
-        var database: String
+        /// Nil if only an outline was built, which has no keys. The approval takes the replica instead.
+        var database: String?
         var resolved: ResolvedTarget
         var survivors: SurvivorLogs
         /// Whether it is the result of the preview, for which nothing was read again.
         var isAsPreviewed = false
+
+        func requireDatabase() throws(RecoveryError) -> String {
+            guard let database else { throw RecoveryError(.refused, "", "only a preview was built, which has no data") }
+            return database
+        }
     }
 
     /// The database of the approved preview, with the writes that have arrived since if the query asks for them.
@@ -71,7 +78,8 @@ struct RestoreBuilder {
         sources.request.base = base
         if base == nil, sources.isWholeStore {
             sources.request.replicaDirectory = self.places.replicaDirectory
-            sources.request.mayTakeReplica = question.stagesData
+            sources.request.replicaUse = self.replicaUse
+            sources.request.previewedEnd = question.previewedEnd
             sources.request.replicaHandover = self.handover
         } else {
             self.handover?.close()
@@ -103,7 +111,7 @@ struct RestoreBuilder {
         resolved.usesReplica = usesReplica
         resolved.isSnapshotRead = !report.usesBuiltDatabase
         let survivors = SurvivorLogs(fingerprints: fingerprints, hasMajority: report.hasMajority)
-        return Built(database: database.path, resolved: resolved, survivors: survivors)
+        return Built(database: report.isOutline ? nil : database.path, resolved: resolved, survivors: survivors)
     }
 
     /// See ``SurvivorLogs/fingerprints``.
@@ -242,5 +250,14 @@ struct RestoreBuilder {
             throw RecoveryError(.notFound, "", "there is no longer any member data in \(directories.joined(separator: ", "))")
         }
         return limit.value
+    }
+}
+
+extension TargetQuery {
+    /// Where the preview ended, if this approves its revision.
+    fileprivate var previewedEnd: PreviewedEnd? {
+        guard let preview = self.preview, self.plannedRevision == preview.revision, self.target == .revision(preview.revision)
+        else { return nil }
+        return PreviewedEnd(timeline: preview.clusterID, entry: preview.lastEntry)
     }
 }

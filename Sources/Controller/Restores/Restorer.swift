@@ -22,47 +22,46 @@ package struct Restorer: Sendable {
         self.replica = replica
     }
 
-    /// Restores a target on a copy, beside the members' data, and keeps the result for the approval or the restore.
+    /// Restores a target beside the members' data, and keeps the result for the approval or the restore. The preview of a point
+    /// in the warm replica builds nothing that needs keeping.
+    /// - Parameter isServing: Whether the cluster has clients that this work could stall.
     /// - Throws: Only errors that may pass, such as an unavailable store, and none for a preview.
     package func resolve(
-        _ question: TargetQuery, _ places: ClusterPaths, _ report: @escaping ActionProgress.Report
+        _ question: TargetQuery, _ places: ClusterPaths, isServing: Bool = false, _ report: @escaping ActionProgress.Report
     ) async throws -> TargetResolution {
-        let (disk, name) = (
-            self.stores.backupDisk(for: places, progress: ActionProgress.decoding(report)),
-            "\(self.stores.clock.now().nanoseconds).db"
-        )
+        let job = IOJob(!isServing ? .outage : question.stagesData ? .prompt : .background)
+        let disk = self.stores.backupDisk(for: places, job: job, progress: ActionProgress.decoding(report))
+        let name = "\(self.stores.clock.now().nanoseconds).db"
         let staged = StagedData(places.cluster, disk: disk)
         staged.beginWork()
         defer { staged.endWork() }
-        // The replica's timeline ends with this restore, so its file need not be copied. It is, if the follower is busy.
-        let replica = self.replica.progress?.status
-        let takesReplica = question.stagesData && question.reusablePreview == nil && replica != nil
-        let handover = ReplicaHandover()
-        if takesReplica {
-            // A comparison may be running. Waiting for it, about 2 s for each GiB, costs less than a copy and its sync.
-            await self.stores.workers.start(waitingAtMost: .milliseconds(500 + min(10_000, (replica?.sizeBytes ?? 0) >> 19))) {
-                await self.replica.suspend(for: handover)
-            }
-        }
+        // The replica's timeline ends with an approved restore, so its file need not be copied.
+        let handover = ReplicaHandover(isLoan: !question.stagesData)
+        if question.mayUseReplica { await self.replica.handOver(to: handover) }
         var hasTakenReplica = false
         defer {
             handover.close()
-            if takesReplica, !hasTakenReplica { self.replica.resume() }
+            self.replica.resume(after: handover, hasTaken: hasTakenReplica)
         }
         do {
-            let built = try await self.build(question, places, staged, disk, handover, report)
+            let built = try await withTaskCancellationHandler {
+                try await self.build(question, places, staged, disk, handover, report)
+            } onCancel: {
+                // An approved restore must be able to finish a change of the replica.
+                if !question.stagesData { job.cancel() }
+            }
             var resolved = built.resolved
             if !built.isAsPreviewed { try await self.addLostTimelines(to: &resolved, question, places, disk) }
             // A job that was cancelled must not replace what a later one has staged.
             try Task.checkCancellation()
             if question.stagesData {
-                try await blocking { try staged.keep(built.database, as: name, survivors: built.survivors) }
+                try await blocking { try staged.keep(try built.requireDatabase(), as: name, survivors: built.survivors) }
                 resolved.staged = name
                 hasTakenReplica = resolved.usesReplica
             } else {
                 let kept = try await blocking {
                     defer { try? staged.removeWork() }
-                    return try staged.keepPreview(built.database, as: name)
+                    return try built.database.flatMap { try staged.keepPreview($0, as: name) }
                 }
                 resolved.kept = kept.map { KeptPreview(name: $0, answering: question, survivors: built.survivors) }
             }
@@ -92,12 +91,16 @@ package struct Restorer: Sendable {
                 let builder = RestoreBuilder(
                     places: places, staged: staged, disk: disk, progress: ActionProgress.progress(report),
                     cancellation: cancellation,
-                    handover: handover)
+                    handover: handover, replicaUse: question.stagesData ? .take : .outline)
                 if let built = try builder.continuePreview(of: question) { return built }
                 // This build needs the space.
                 try staged.removePreviews()
-                // An encoded snapshot may be downloaded or decoded into a file of its own first.
-                try staged.requireSpace(for: question.snapshots.last.map { $0.sizeBytes * ($0.stored == nil ? 1 : 2) } ?? 0)
+                // An encoded snapshot may be downloaded or decoded into a file of its own first. A replica needs no space. If
+                // it lacks the target, the build still stops at the reserve.
+                if self.replica.progress?.status.revision ?? 0 == 0 {
+                    let size = question.snapshots.last.map { $0.sizeBytes * ($0.stored == nil ? 1 : 2) }
+                    try staged.requireSpace(for: size ?? 0)
+                }
                 return try builder.build(question)
             }
         } onCancel: {
@@ -111,7 +114,8 @@ package struct Restorer: Sendable {
         _ report: @escaping ActionProgress.Report
     ) async throws {
         // The old members are stopped, and this is the data of their successor.
-        let disk = self.stores.backupDisk(for: places, reserve: .disabled, progress: ActionProgress.decoding(report))
+        let disk = self.stores.backupDisk(
+            for: places, reserve: .disabled, job: IOJob(.outage), progress: ActionProgress.decoding(report))
         let origin = DataOrigin(source: uri ?? RestoreOptions.leftovers, token: options.token)
         guard let wish = try await self.runtime.needsData(member, of: places.cluster, from: origin) else { return }
         let (directory, data) = try await blocking { () -> (String, RestoredData) in
@@ -142,10 +146,14 @@ package struct Restorer: Sendable {
         }
         try Task.checkCancellation()
         try await self.runtime.fill(member, of: places.cluster, from: origin, with: directory, report: data)
-        try? await self.discardStagedData(places)
+        try? await blocking { try StagedData(places.cluster, disk: self.stores.disk).removeAll() }
     }
 
     package func discardStagedData(_ places: ClusterPaths) async throws {
+        // A restore that has taken the replica, and then did not begin, leaves it to be rebuilt.
+        if try await blocking({ try !StagedData(places.cluster, disk: self.stores.disk).names().isEmpty }) {
+            self.replica.resume()
+        }
         try await blocking { try StagedData(places.cluster, disk: self.stores.disk).removeAll() }
     }
 
@@ -188,7 +196,7 @@ package struct Restorer: Sendable {
         if try staged.path(of: name) == nil {
             try staged.removeAll()
             let built = try Self.rebuild(uri, &options, builder)
-            try staged.keep(built.database, as: name, survivors: built.survivors)
+            try staged.keep(try built.requireDatabase(), as: name, survivors: built.survivors)
             logs = built.survivors
         }
         var result = try database.revisions(lastSeen: options.lastSeen, hasMajority: lost != nil && logs?.hasMajority == true)
@@ -225,6 +233,14 @@ package struct Restorer: Sendable {
         } catch let error as RecoveryError where error.code != .disk {
             throw ActionError(action: "Restore", reason: ActionError.unrestorable, message: error.description)
         }
+    }
+}
+
+extension TargetQuery {
+    /// False if the data is a preview's, was moved aside, or is the newest snapshot alone.
+    fileprivate var mayUseReplica: Bool {
+        self.reusablePreview == nil && self.aside.isEmpty
+            && (self.target != .latest || self.from != nil || self.includesLaterWrites || self.replaysArchive)
     }
 }
 

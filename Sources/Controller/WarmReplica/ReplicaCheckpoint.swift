@@ -20,15 +20,15 @@ package final class ReplicaCheckpoint: Sendable {
     deinit { try? self.file.close() }
 
     /// Nil if the replica no longer has a state with that hash, or the file cannot be written.
+    /// - Parameter job: Ends the copying if it is cancelled. A finished checkpoint can still be read.
     package static func make(
-        at hash: MemberHash, of timeline: String, in directory: String, disk: any Disk
+        at hash: MemberHash, of timeline: String, in directory: String, disk: any Disk, job: IOJob = IOJob(.background)
     ) async -> ReplicaCheckpoint? {
         await BlockingQueue(named: "checkpoint").run { () -> ReplicaCheckpoint? in
-            guard let path = try? ReplicaFiles(directory, disk: disk).writeSnapshot(of: timeline, at: hash) else {
-                return nil
-            }
+            guard let path = try? ReplicaFiles(directory, disk: disk.paced(for: job)).writeSnapshot(of: timeline, at: hash)
+            else { return nil }
             defer { try? disk.remove(path) }
-            return try? ReplicaCheckpoint(try disk.open(path, .read), hash: hash)
+            return try? ReplicaCheckpoint(try disk.paced(for: IOJob(.background)).open(path, .read), hash: hash)
         }
     }
 

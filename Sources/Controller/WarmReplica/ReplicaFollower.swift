@@ -3,13 +3,14 @@ internal import EtcdWire
 internal import Platform
 internal import Recovery
 internal import Resources
+internal import Synchronization
 internal import WALArchive
 
 /// Keeps one replica at the end of a backup store. Every call blocks.
 ///
 /// A step normally requests only the archive's next piece. The archive is listed, and the planner asked whether it still
 /// continues the replica, only at the start, after an error, and when the source has changed.
-// Unchecked: all calls are made on its worker's queue.
+// Unchecked: all calls are made on its worker's queue, except those that say otherwise.
 final class ReplicaFollower: @unchecked Sendable {
     /// How long the archive must have been quiet before the store is searched for a successor.
     private static let quietInterval = Duration.seconds(10)
@@ -17,13 +18,23 @@ final class ReplicaFollower: @unchecked Sendable {
     private static let maxBatches = 64
     /// How many times longer than the hashing of a compaction the pause after it is.
     private static let hashRest = 50
+    /// As many as etcd keeps.
+    private static let maxCompactionHashes = 10
 
     private(set) var progress = ReplicaProgress()
     private let directory: String
     private let disk: any Disk
     private let clock: any WallClock
     private let cancellation: Cancellation
+    private let scans: ReplicaScans
+    private let job = IOJob(.background)
+    private let demand = Mutex(Demand())
+    private let isChanging = Atomic(false)
     private var database: ReplicaDatabase?
+    /// The preview that is using the database.
+    private var loan: ReplicaHandover?
+    /// What the database had before each of the last compactions that were hashed, oldest first.
+    private var compactionHashes: [MemberHash] = []
     /// Nil if a new plan is needed.
     private var session: Session?
     /// Hashes whose revision has not been replayed yet.
@@ -47,6 +58,14 @@ final class ReplicaFollower: @unchecked Sendable {
     /// When it last got further than a plan reached.
     private var settledAt: Duration
 
+    /// Why its I/O may not be paced.
+    private struct Demand {
+        /// How many restores wait for the database.
+        var waiters = 0
+        /// Whether a restore has the database, whose files still belong to the follower's job.
+        var isHandedOver = false
+    }
+
     /// The following of one plan.
     private struct Session {
         var identity: [String?]
@@ -65,7 +84,8 @@ final class ReplicaFollower: @unchecked Sendable {
         var isLive = false
     }
 
-    init(directory: String, disk: any Disk, clock: any WallClock, cancellation: Cancellation) {
+    init(directory: String, disk: any Disk, clock: any WallClock, cancellation: Cancellation, isInline: Bool) {
+        self.scans = ReplicaScans(isInline: isInline)
         self.directory = directory
         self.disk = disk
         self.clock = clock
@@ -76,7 +96,13 @@ final class ReplicaFollower: @unchecked Sendable {
     /// - Parameter onBuild: Is called before a rebuild, which can take minutes.
     /// - Returns: The pause before the next step.
     func step(_ source: ReplicaSource, expecting hash: ExpectedHash?, onBuild: (ReplicaProgress) -> Void) -> Duration {
+        guard self.reclaimDatabase() else { return .milliseconds(200) }
+        self.changeDemand { $0.isHandedOver = false }
         var source = source
+        source.open = { [open = source.open, job] in
+            let (files, disk) = try open()
+            return (files, disk.paced(for: job))
+        }
         source.backups.results.damagedSnapshots.merge(self.damagedSnapshots) { known, _ in known }
         let snapshots = source.usableSnapshots
         guard let newest = snapshots.last else {
@@ -90,12 +116,16 @@ final class ReplicaFollower: @unchecked Sendable {
             if try self.needsPlan(source, newest) { try self.plan(source, onBuild) }
             self.database?.keepHistory(for: source.spec.history, at: self.clock.now())
             let isAtEnd = try self.readArchive()
-            try self.takeUsers(from: snapshots, source)
+            if !self.isAwaited { try self.checkSnapshot(among: snapshots, source) }
             self.report(source)
-            try self.compare()
-            try? self.database?.checkIfDue(at: self.clock.now())
+            try self.scans.complete()
+            if !self.isAwaited {
+                try self.compare()
+                try? self.checkPagesIfDue()
+            }
             guard isAtEnd else { return .zero }
-            self.failures = 0
+            // A download that keeps failing must be repeated less and less often.
+            if !self.scans.isRunning(.snapshotCheck) { self.failures = 0 }
             self.stuckAt = nil
             return self.session.map { self.clock.uptime() - $0.readAt > Self.quietInterval } == true ? .seconds(3) : .seconds(1)
         } catch {
@@ -104,15 +134,62 @@ final class ReplicaFollower: @unchecked Sendable {
         }
     }
 
-    func handOver(to handover: ReplicaHandover) {
-        if let database = self.database.take() { handover.offer(database) }
-        self.close()
+    func close() {
+        self.closeDatabase()
+        self.session = nil
     }
 
-    func close() {
-        self.database?.close()
+    private func closeDatabase() {
+        self.scans.cancel()
+        self.compactionHashes = []
+        if self.loan.take()?.giveUpLoan() != true { self.database?.close() }
         self.database = nil
-        self.session = nil
+    }
+
+    // MARK: Handing over
+
+    /// Whether it is loading or changing the database, which a restore would otherwise have to do itself. For any thread.
+    var isBusy: Bool { self.isChanging.load(ordering: .relaxed) }
+    /// For any thread.
+    var isAwaited: Bool { self.demand.withLock { $0.waiters > 0 } }
+
+    /// Has it end its step as soon as it can, while `body` runs. For any thread.
+    func hurrying(_ body: () async -> Void) async {
+        self.changeDemand { $0.waiters += 1 }
+        await body()
+        self.changeDemand { $0.waiters -= 1 }
+    }
+
+    private func changeDemand(_ change: (inout Demand) -> Void) {
+        self.demand.withLock { demand in
+            change(&demand)
+            self.job.priority = demand.waiters > 0 || demand.isHandedOver ? .prompt : .background
+        }
+    }
+
+    /// - Returns: False if an earlier preview still has the database.
+    func handOver(to handover: ReplicaHandover) -> Bool {
+        guard self.reclaimDatabase() else { return false }
+        guard let database else { return true }
+        // A step that has failed may have left entries uncommitted.
+        guard (try? self.changingDatabase { try database.commit() }) != nil, handover.offer(database) else { return true }
+        if handover.isLoan {
+            self.loan = handover
+        } else {
+            self.changeDemand { $0.isHandedOver = true }
+            self.database = nil
+            self.close()
+        }
+        return true
+    }
+
+    /// - Returns: False while it is lent.
+    private func reclaimDatabase() -> Bool {
+        guard let loan else { return true }
+        guard loan.isClosed else { return false }
+        self.loan = nil
+        if self.database?.isClosed == true { self.close() }
+        return true
     }
 
     // MARK: Planning
@@ -161,7 +238,7 @@ final class ReplicaFollower: @unchecked Sendable {
             let reading = try source.open().disk
             let replica = ReplicaFiles(self.directory, disk: disk)
             try replica.requireSpace(for: plan.path.snapshot?.sizeBytes ?? 0, in: parentDirectory(of: self.directory))
-            try ReplicaDatabase.build(replica, from: source.backups, disk: reading, self.cancellation)
+            try ReplicaDatabase.build(replica, from: source.backups, disk: reading, self.cancellation, clock: self.clock)
             try self.open(source)
             self.rejected = nil
             self.progress.status.sourceTime = plan.path.snapshotTime
@@ -177,13 +254,18 @@ final class ReplicaFollower: @unchecked Sendable {
     }
 
     private func open(_ source: ReplicaSource) throws {
-        self.database?.close()
-        self.database = nil
+        self.closeDatabase()
         self.etcdVersion = source.backups.snapshots.last?.labels.etcdVersion
         let releases = [self.etcdVersion].compactMap(\.self)
         // Writes through this disk leave the volume's reserve free.
         let files = ReplicaFiles(self.directory, disk: try source.open().disk)
-        self.database = try ReplicaDatabase.open(files, releases: releases, now: self.clock.now())
+        self.database = try self.whileBusy { try ReplicaDatabase.open(files, releases: releases, now: self.clock.now()) }
+    }
+
+    private func whileBusy<Value>(_ body: () throws -> Value) rethrows -> Value {
+        self.isChanging.store(true, ordering: .relaxed)
+        defer { self.isChanging.store(false, ordering: .relaxed) }
+        return try body()
     }
 
     private func discard() {
@@ -202,7 +284,12 @@ final class ReplicaFollower: @unchecked Sendable {
     private func readArchive() throws -> Bool {
         guard let database, let session else { return true }
         var (count, time) = (0, self.progress.status.sourceTime)
-        while count < Self.maxBatches, let batch = try session.tail?.next() {
+        var isAtEnd = false
+        while count < Self.maxBatches, !self.isAwaited {
+            guard let batch = try session.tail?.next() else {
+                isAtEnd = true
+                break
+            }
             try self.cancellation.check()
             try self.hashCompactionIfDue(in: batch.entries, of: database)
             try self.changingDatabase { try database.apply(batch.entries) }
@@ -218,7 +305,7 @@ final class ReplicaFollower: @unchecked Sendable {
             self.session?.isLive = true
             self.settledAt = self.clock.uptime()
         }
-        guard count < Self.maxBatches else { return false }
+        guard isAtEnd else { return false }
         self.session?.hasReachedEnd = true
         guard database.lastEntry < session.plannedEntry else { return true }
         guard database.lastEntry > session.firstEntry else {
@@ -229,40 +316,66 @@ final class ReplicaFollower: @unchecked Sendable {
         return false
     }
 
-    private func takeUsers(from snapshots: [SnapshotManifest], _ source: ReplicaSource) throws {
+    /// Downloads the next snapshot whose users the replica lacks, and then takes them.
+    private func checkSnapshot(among snapshots: [SnapshotManifest], _ source: ReplicaSource) throws {
         let known = snapshots.lastIndex { $0.name == self.database?.snapshot }
-        for snapshot in snapshots.dropFirst(known.map { $0 + 1 } ?? 0) {
+        for snapshot in snapshots.dropFirst(known.map { $0 + 1 } ?? 0) where !self.scans.isRunning(.snapshotCheck) {
             guard let database, database.needsUsers(of: snapshot), !self.skippedSnapshots.contains(snapshot.name) else {
                 continue
             }
             let disk = try source.open().disk
-            do { try ReplicaDatabase.check(snapshot, disk: disk) } catch {
-                if error.isStoreAway { throw error }
-                if snapshot.labels.unit == .raftEntries {
-                    self.skippedSnapshots.insert(snapshot.name)
-                } else if error.code == .damaged {
-                    self.damagedSnapshots[snapshot.name] = error.description
-                } else {
-                    // Without an open database, the pauses between downloads grow longer.
-                    self.close()
-                    throw error
-                }
-                continue
+            // The manifest of a large snapshot has no hash. Its revision may be compacted by the time it is downloaded.
+            let comparesKeys =
+                snapshot.labels.memberHash == nil && snapshot.sizeBytes > HashScan.maxBytes
+                && database.compactRevision < snapshot.contents.reached
+            let state = comparesKeys ? try self.changingDatabase { try database.freeze() } : nil
+            try self.scans.start(.snapshotCheck) { job in
+                try ReplicaDatabase.check(snapshot, disk: disk.paced(for: job))
+            } completion: { result in
+                if case .failure(let error) = result { return try self.reject(snapshot, Self.recoveryError(error) ?? error) }
+                try self.takeUsers(from: snapshot, into: database, disk: disk)
+                if let state { try self.compareKeys(of: snapshot, with: state, disk: disk) }
             }
-            self.expectKeys(of: snapshot, in: database, disk: disk)
-            do {
-                try self.changingDatabase { try database.takeUsers(from: snapshot, disk: disk) }
-            } catch let error as RecoveryError where error.code == .damaged {
-                self.damagedSnapshots[snapshot.name] = error.description
-                throw error
-            }
-            try self.open(source)
+        }
+    }
+
+    private func reject(_ snapshot: SnapshotManifest, _ error: any Error) throws {
+        guard let known = error as? RecoveryError, !known.isStoreAway else { throw error }
+        if snapshot.labels.unit == .raftEntries {
+            self.skippedSnapshots.insert(snapshot.name)
+        } else if known.code == .damaged {
+            self.damagedSnapshots[snapshot.name] = known.description
+        } else {
+            // Without an open database, the pauses between downloads grow longer.
+            self.close()
+            throw error
+        }
+    }
+
+    private func takeUsers(from snapshot: SnapshotManifest, into database: ReplicaDatabase, disk: any Disk) throws {
+        // The history since the snapshot may have been trimmed during the download.
+        guard database.needsUsers(of: snapshot) else { return }
+        do {
+            try self.changingDatabase { try database.takeUsers(from: snapshot, disk: disk) }
+        } catch let error as RecoveryError where error.code == .damaged {
+            self.damagedSnapshots[snapshot.name] = error.description
+            throw error
+        }
+    }
+
+    private func checkPagesIfDue() throws {
+        let now = self.clock.now()
+        guard self.scans.isEmpty, let database, let state = try database.beginCheckIfDue(at: now) else { return }
+        try self.scans.start(.pageCheck) { job in
+            try state.requireNoDamage(for: job)
+        } completion: { result in
+            try? database.endCheck(begunAt: now, hasPassed: (try? result.get()) != nil)
         }
     }
 
     /// After an error the database is opened again. It is removed if it may be the cause, or takes space that has run out.
     private func changingDatabase<Value>(_ body: () throws -> Value) throws -> Value {
-        do { return try body() } catch {
+        do { return try self.whileBusy(body) } catch {
             let known = Self.recoveryError(error)
             if known?.isStoreAway == true {
                 self.close()
@@ -337,35 +450,62 @@ final class ReplicaFollower: @unchecked Sendable {
         let start = self.clock.uptime()
         // The members no longer have the hashes of the compactions that a replica passes while it catches up.
         guard let dueAt = self.compactionHashDueAt, start >= dueAt, self.session?.hasReachedEnd == true,
-            try self.changingDatabase({ try database.hashBeforeCompaction(in: entries) })
+            !self.scans.isRunning(.compactionHash),
+            let (state, revision) = try self.changingDatabase({ try database.applyUntilCompaction(in: entries) })
         else { return }
-        self.compactionHashDueAt = start + (self.clock.uptime() - start) * Self.hashRest
+        try self.scans.start(.compactionHash) { job in
+            try state.hash(compactingTo: revision, for: job)
+        } completion: { result in
+            if let hash = try self.changingDatabase({ try result.get() }) {
+                self.compactionHashes = self.compactionHashes.suffix(Self.maxCompactionHashes - 1) + [hash]
+            }
+            guard self.compactionHashDueAt != nil else { return }
+            self.compactionHashDueAt = start + (self.clock.uptime() - start) * Self.hashRest
+        }
     }
 
-    /// The manifest of a large snapshot has no hash, so its keys are hashed here, where it has been downloaded anyway.
-    private func expectKeys(of snapshot: SnapshotManifest, in database: ReplicaDatabase, disk: any Disk) {
-        let revision = snapshot.contents.reached
-        guard snapshot.labels.memberHash == nil, snapshot.sizeBytes > HashScan.maxBytes, database.compactRevision < revision,
-            let hash = try? KeyHash.ofLiveKeys(snapshot.path, at: revision, disk: disk)
-        else { return }
-        self.pending.append(ExpectedHash(hash, timeline: snapshot.labels.clusterID, time: snapshot.labels.takenAt))
+    /// Hashes the keys of a snapshot that has been downloaded anyway.
+    private func compareKeys(of snapshot: SnapshotManifest, with state: ReplicaSnapshot, disk: any Disk) throws {
+        guard !self.scans.isRunning(.snapshotComparison) else { return }
+        try self.scans.start(.snapshotComparison) { job -> (hash: MemberHash, isEqual: Bool?)? in
+            guard let hash = try? KeyHash.ofLiveKeys(snapshot.path, at: snapshot.contents.reached, disk: disk.paced(for: job))
+            else { return nil }
+            return (hash, try state.matches(hash, for: job))
+        } completion: { result in
+            guard let (hash, isEqual) = try self.changingDatabase({ try result.get() }) else { return }
+            self.record(isEqual, ExpectedHash(hash, timeline: snapshot.labels.clusterID, time: snapshot.labels.takenAt))
+        }
     }
 
     private func compare() throws {
-        guard let database, self.progress.status.phase == .following else { return }
+        guard let database, self.progress.status.phase == .following, !self.scans.isRunning(.comparison),
+            !self.scans.isRunning(.compactionHash)
+        else { return }
         self.pending.removeAll { $0.timeline != database.timeline }
         let due = self.pending.filter { $0.hash.revision <= database.revision || $0.entry ?? .max <= database.lastEntry }
         self.pending.removeAll(where: due.contains)
         guard let expected = due.max(by: { ($0.hash.revision, $0.time) < ($1.hash.revision, $1.time) }),
-            expected.hash.revision >= self.progress.match?.hash.revision ?? 0
+            case let hash = expected.hash, hash.revision >= self.progress.match?.hash.revision ?? 0
         else { return }
+        guard hash.revision <= database.revision else { return self.record(false, expected) }
+        let stored = self.compactionHashes.first { $0.revision == hash.revision && $0.compactRevision == hash.compactRevision }
+        if let stored { return self.record(stored.hash == hash.hash, expected) }
+        let state = try self.changingDatabase { try database.freeze() }
+        try self.scans.start(.comparison) { job in
+            try state.matches(hash, for: job)
+        } completion: { result in
+            self.record(try self.changingDatabase { try result.get() }, expected)
+        }
+    }
+
+    /// - Parameter isEqual: Nil if the replica could not be compared with the hash.
+    private func record(_ isEqual: Bool?, _ expected: ExpectedHash) {
         let revision = expected.hash.revision
-        let isEqual = revision > database.revision ? false : try self.changingDatabase { try database.matches(expected.hash) }
-        if isEqual == true {
+        if isEqual == true, revision >= self.progress.match?.hash.revision ?? 0 {
             self.progress.match = expected
             self.progress.status.lastMatch = .init(revision: revision, time: expected.time)
         } else if isEqual == false {
-            self.rejected = (database.timeline, revision)
+            self.rejected = (expected.timeline, revision)
             self.discard()
             self.progress.status.lastMismatch = .init(revision: revision, time: Timestamp(seconds: self.clock.now().seconds))
             self.setPhase(.building, "it differed from the cluster at revision \(revision), and waits for a new snapshot")

@@ -1,4 +1,4 @@
-internal import Backups
+package import Backups
 package import ControllerRuntime
 package import Platform
 package import Recovery
@@ -13,6 +13,7 @@ package final class ReplicaWorker: Sendable {
     private let disk: any Disk
     private let workers: WorkerGroup
     private let current = Mutex<RunningFollower?>(nil)
+    private let checkpointJob = Mutex<IOJob?>(nil)
 
     package init(disk: any Disk, workers: WorkerGroup) {
         self.disk = disk
@@ -32,7 +33,7 @@ package final class ReplicaWorker: Sendable {
     /// - Parameter source: Nil while the store cannot be listed. The last one is then used.
     package func follow(_ source: ReplicaSource?, in directory: String) async {
         let known = self.current.withLock { $0?.directory == directory ? $0 : nil }
-        let follower = known ?? RunningFollower(directory, disk: self.disk, clock: self.workers.clock)
+        let follower = known ?? RunningFollower(directory, disk: self.disk, workers: self.workers)
         if let source { follower.state.withLock { $0.source = source } }
         if known == nil {
             await self.stop()
@@ -51,15 +52,58 @@ package final class ReplicaWorker: Sendable {
         }
     }
 
-    /// Has the follower hand its database over to a restore. This waits for the step that is running.
-    ///
-    /// A rebuild would compete with the restore for the disk, and be of the timeline that is ending. So the follower pauses
-    /// until ``resume()``, until the store has a snapshot of another timeline, or for a minute.
-    package func suspend(for handover: ReplicaHandover) async {
-        await self.current.withLock { $0 }?.suspend(until: self.workers.clock.uptime() + .seconds(60), for: handover)
+    /// The job for copying a checkpoint out of the replica. That locks the replica, so ``handOver(to:)`` cancels it.
+    package func beginCheckpoint() -> IOJob {
+        let job = IOJob(.background)
+        self.checkpointJob.withLock { $0 = job }
+        return job
     }
 
-    package func resume() { self.current.withLock { $0 }?.state.withLock { $0.suspension = nil } }
+    /// Has the follower offer its database to a restore or a preview. This waits while the follower loads or changes the
+    /// database, but only briefly while it waits for the store or rebuilds.
+    ///
+    /// Unless it is a loan, the follower then pauses until ``resume(after:hasTaken:)``.
+    package func handOver(to handover: ReplicaHandover) async {
+        self.checkpointJob.withLock { $0.take() }?.cancel()
+        guard let running = self.current.withLock({ $0 }) else { return }
+        let size = running.state.withLock { state in
+            if !handover.isLoan { state.suspension = .init(handover: handover, timeline: state.newestTimeline) }
+            return state.progress.status.sizeBytes
+        }
+        guard !self.workers.isInline else { return await running.handOver(to: handover) }
+        // The alternative is a copy of the database, so a larger one is worth a longer wait.
+        let (timeout, clock) = (Duration.milliseconds(500 + min(10_000, size >> 19)), self.workers.clock)
+        let offer = Offer()
+        await running.follower.hurrying {
+            await self.workers.start {
+                await running.handOver(to: handover)
+                offer.isMade.store(true, ordering: .releasing)
+            }
+            var deadline = clock.uptime() + timeout
+            while !offer.isMade.load(ordering: .acquiring), clock.uptime() < deadline, !Task.isCancelled {
+                try? await clock.sleep(for: .milliseconds(10))
+                if running.follower.isBusy { deadline = clock.uptime() + timeout }
+            }
+        }
+    }
+
+    /// Lets the follower continue after a restore has built its data.
+    /// - Parameter hasTaken: Whether the restore used the replica. A rebuild would then compete with the new member for the
+    ///   disk, and be of the timeline that is ending. So it waits for a snapshot of another timeline, or as long as that takes.
+    package func resume(after handover: ReplicaHandover, hasTaken: Bool) {
+        self.current.withLock { $0 }?.state.withLock { state in
+            guard state.suspension?.handover === handover else { return }
+            let pause = hasTaken ? Duration.seconds(60 + state.progress.status.sizeBytes >> 23) : .zero
+            state.suspension?.until = self.workers.clock.uptime() + pause
+        }
+    }
+
+    /// Ends that pause, because the restore has not begun after all.
+    package func resume() {
+        self.current.withLock { $0 }?.state.withLock { state in
+            if state.suspension?.until != nil { state.suspension = nil }
+        }
+    }
 
     /// Stops the follower, if there is one, and deletes the replica.
     package func remove(_ directory: String) async throws {
@@ -79,8 +123,21 @@ package final class ReplicaWorker: Sendable {
     }
 }
 
+private final class Offer: Sendable {
+    let isMade = Atomic(false)
+}
+
 /// One follower, and what it exchanges with the reconciler.
 private final class RunningFollower: Sendable {
+    /// A pause for a restore.
+    struct Suspension {
+        let handover: ReplicaHandover
+        /// The timeline that is not followed.
+        let timeline: String?
+        /// The uptime at which it ends; nil while the restore builds its data.
+        var until: Duration?
+    }
+
     struct State {
         /// Nil before the first listing.
         var source: ReplicaSource?
@@ -89,8 +146,7 @@ private final class RunningFollower: Sendable {
         var progress = ReplicaProgress()
         /// What to delete at the end. A step that was waiting for the store may have created files after the removal.
         var removedFiles: ReplicaFiles?
-        /// The timeline that is not followed, and until which uptime.
-        var suspension: (timeline: String?, until: Duration)?
+        var suspension: Suspension?
 
         var newestTimeline: String? { self.source?.backups.snapshots.last?.labels.clusterID }
     }
@@ -98,16 +154,17 @@ private final class RunningFollower: Sendable {
     let state = Mutex(State())
     let directory: String
     private let queue = BlockingQueue(named: "replica")
-    private let follower: ReplicaFollower
+    let follower: ReplicaFollower
     private let cancellation: Cancellation
     private let clock: any WallClock
 
-    init(_ directory: String, disk: any Disk, clock: any WallClock) {
+    init(_ directory: String, disk: any Disk, workers: WorkerGroup) {
         let cancellation = Cancellation()
         self.directory = directory
-        self.clock = clock
+        self.clock = workers.clock
         self.cancellation = cancellation
-        self.follower = ReplicaFollower(directory: directory, disk: disk, clock: clock, cancellation: cancellation)
+        self.follower = ReplicaFollower(
+            directory: directory, disk: disk, clock: workers.clock, cancellation: cancellation, isInline: workers.isInline)
     }
 
     /// Follows until the task is cancelled.
@@ -126,25 +183,32 @@ private final class RunningFollower: Sendable {
             guard let source = self.state.withLock({ $0.source }), !self.isSuspended else { return Duration.milliseconds(500) }
             let pause = self.follower.step(source, expecting: self.state.withLock { $0.hash.take() }, onBuild: self.publish)
             self.publish(self.follower.progress)
-            return pause
+            // It reads nothing while a restore waits.
+            return self.follower.isAwaited ? max(pause, .milliseconds(50)) : pause
         }
     }
 
     private var isSuspended: Bool {
         let state = self.state.withLock { $0 }
-        return state.suspension.map { $0.timeline == state.newestTimeline && self.clock.uptime() < $0.until } ?? false
+        guard let suspension = state.suspension else { return false }
+        return suspension.until.map { suspension.timeline == state.newestTimeline && self.clock.uptime() < $0 } ?? true
     }
 
-    func suspend(until end: Duration, for handover: ReplicaHandover) async {
-        self.state.withLock { $0.suspension = ($0.newestTimeline, end) }
-        await self.queue.run {
-            guard self.isSuspended else { return }
-            self.follower.handOver(to: handover)
-            var progress = self.follower.progress
-            progress.status.phase = .building
-            progress.status.message = "a restore is using its database"
-            self.publish(progress)
+    func handOver(to handover: ReplicaHandover) async {
+        while !handover.isClosed, !Task.isCancelled, await !self.queue.run({ self.offer(to: handover) }) {
+            try? await self.clock.sleep(for: .milliseconds(50))
         }
+    }
+
+    /// - Returns: False if it must be tried again.
+    private func offer(to handover: ReplicaHandover) -> Bool {
+        guard self.follower.handOver(to: handover) else { return false }
+        guard !handover.isLoan, self.isSuspended else { return true }
+        var progress = self.follower.progress
+        progress.status.phase = .building
+        progress.status.message = "a restore is using its database"
+        self.publish(progress)
+        return true
     }
 
     private func publish(_ progress: ReplicaProgress) { self.state.withLock { $0.progress = progress } }

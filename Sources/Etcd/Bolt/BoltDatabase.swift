@@ -77,6 +77,9 @@ public final class BoltDatabase {
     /// The same without free pages: etcd's `dbSizeInUse`.
     public var inUseBytes: Int64 { self.sizeBytes - Int64(self.pages.free.count) * Int64(self.meta.pageSize) }
 
+    /// See ``DiskMapping/yieldMemory()``.
+    package func yieldMemory() { self.mapping.yieldMemory() }
+
     /// The number of the last committed transaction.
     public var transactionID: UInt64 { self.meta.transactionID }
 

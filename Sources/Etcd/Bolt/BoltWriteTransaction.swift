@@ -28,6 +28,8 @@ public final class BoltWriteTransaction {
     private(set) var taken: [PageRun] = []
     private(set) var placed: [PlacedPart] = []
     private(set) var highWaterMark: UInt64
+    /// Whether the commit writes the free pages down, also if nothing has changed. The next opening then needs no walk.
+    package var savesFreelist = false
     /// Why this cannot be committed.
     private var spoiled: BoltError?
 
@@ -113,7 +115,7 @@ public final class BoltWriteTransaction {
         do throws(BoltError) {
             try self.database.checkUsable()
             if let spoiled = self.spoiled { throw spoiled }
-            guard self.outermost?.isChanged == true else { return }
+            guard self.outermost?.isChanged == true || self.savesFreelist else { return }
             try self.write()
         } catch {
             self.database.takeBack(self.taken)
@@ -137,13 +139,13 @@ public final class BoltWriteTransaction {
     /// In the order in which a crash at any point leaves the older state or the newer one.
     private func write() throws(BoltError) {
         var meta = self.meta
-        meta.root = try self.root.spilledRoot()
+        if self.root.isChanged { meta.root = try self.root.spilledRoot() }
         meta.sequence = self.root.sequence
         meta.transactionID = self.transactionID
         if let freelist = meta.freelist { self.freed.append(try self.source.run(ofFreelist: freelist)) }
         try self.checkFreed()
         meta.freelist = nil
-        if self.database.options.syncFreelist { meta.freelist = try self.placeFreelist() }
+        if self.database.options.syncFreelist || self.savesFreelist { meta.freelist = try self.placeFreelist() }
         meta.highWaterMark = self.highWaterMark
         try self.database.write(self, meta)
     }

@@ -66,6 +66,24 @@ public final class BoltBackend: Backend {
         self.changedBytes = 0
     }
 
+    /// Forgets what was not committed. A store that has made those changes must not be used again.
+    package func rollback() throws(StoreError) {
+        if self.transaction.isOpen { self.transaction.rollback() }
+        do throws(BoltError) { self.transaction = try self.database.begin() } catch { throw .fatal(error.description) }
+        try self.openBuckets()
+        self.changes = 0
+        self.changedBytes = 0
+    }
+
+    /// Forgets what was not committed, and writes the free pages down; see ``BoltWriteTransaction/savesFreelist``.
+    package func saveFreelist() throws(StoreError) {
+        try self.rollback()
+        self.transaction.savesFreelist = true
+        try self.commit()
+    }
+
+    package func yieldMemory() { self.database.yieldMemory() }
+
     /// See ``BoltDatabase/beginSync()``.
     public func beginSync() -> BoltSync? { self.database.beginSync() }
     public func endSync() { self.database.endSync() }

@@ -5,9 +5,14 @@ extension Store {
     mutating func load(uptime: Duration) throws(StoreError) {
         self.appliedIndex = try self.number(Meta.consistentIndex, in: .meta) ?? 0
         self.appliedTerm = try self.number(Meta.term, in: .meta) ?? 0
-        try self.loadLeases()
         try self.loadRows()
         try self.loadCompaction()
+        try self.loadAllButKeys(uptime: uptime)
+    }
+
+    /// Reads the leases, alarms, users, roles and members, also again after their rows were changed in the backend.
+    package mutating func loadAllButKeys(uptime: Duration) throws(StoreError) {
+        try self.loadLeases()
         try self.loadAlarms()
         try self.loadAuth()
         try self.loadMembership()
@@ -34,9 +39,8 @@ extension Store {
         }
         self.index = index
         if let last { self.revision = max(1, last.main) }
-        index.forEach { name, history in
+        index.forEach { _, history in
             if history.current != nil { self.counts.keys += 1 }
-            if let lease = history.current?.lease, lease != 0 { self.leases.update(lease) { $0.keys.set(name, ()) } }
             return true
         }
     }
@@ -70,7 +74,15 @@ extension Store {
             leases.append(Lease(id: record.id, ttl: ttl, remainingTTL: max(0, min(record.remainingTTL, ttl)), deadline: 0))
             return true
         }
+        self.leases = SortedMap()
+        self.deadlines = SortedMap()
         for lease in leases { self.insert(lease) }
+        guard !leases.isEmpty else { return }
+        let index = self.index
+        index.forEach { name, history in
+            if let lease = history.current?.lease, lease != 0 { self.leases.update(lease) { $0.keys.set(name, ()) } }
+            return true
+        }
     }
 
     private mutating func loadAlarms() throws(StoreError) {

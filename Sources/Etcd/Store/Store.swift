@@ -79,6 +79,29 @@ public struct Store: ~Copyable {
         try self.load(uptime: uptime)
     }
 
+    /// A store in the same state, over the same backend. It shares the index until either changes a part of that. Only one of
+    /// them may apply entries, unless the backend is rolled back in between.
+    package init(copying other: borrowing Store) {
+        self.options = other.options
+        self.backend = other.backend
+        self.txnRules = other.txnRules
+        self.failure = other.failure
+        self.revision = other.revision
+        self.compactRevision = other.compactRevision
+        self.appliedIndex = other.appliedIndex
+        self.appliedTerm = other.appliedTerm
+        self.index = other.index
+        self.written = other.written
+        self.compaction = other.compaction
+        self.leases = other.leases
+        self.deadlines = other.deadlines
+        self.alarms = other.alarms
+        self.auth = other.auth
+        self.membership = other.membership
+        self.hub = other.hub
+        self.counts = other.counts
+    }
+
     /// The header of a response made now.
     public var header: ResponseHeader {
         ResponseHeader(

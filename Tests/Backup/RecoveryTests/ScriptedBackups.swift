@@ -16,7 +16,8 @@ final class ScriptedBackups {
     private(set) var index: UInt64 = 0
     var now = Timestamp(seconds: 1_800_000_000)
     private let disk: any Disk
-    private let logPath: String
+    /// The member's WAL.
+    let logPath: String
     private let log: WriteAheadLog
     private let archiver: LogArchiver
 
@@ -51,8 +52,9 @@ final class ScriptedBackups {
 
     /// Commits and archives a request, ten seconds after the one before.
     @discardableResult
-    func commit(_ operation: InternalRaftRequest.Operation) throws -> RaftEntry {
-        try self.append(.normal, InternalRaftRequest(operation: operation, header: RequestHeader(id: 7 << 48 | 1)).encoded())
+    func commit(_ operation: InternalRaftRequest.Operation, isArchived: Bool = true) throws -> RaftEntry {
+        let request = InternalRaftRequest(operation: operation, header: RequestHeader(id: 7 << 48 | 1))
+        return try self.append(.normal, request.encoded(), isArchived: isArchived)
     }
 
     func put(_ key: String, bytes: Int) throws {
@@ -67,12 +69,12 @@ final class ScriptedBackups {
         }
     }
 
-    private func append(_ kind: RaftEntry.Kind, _ data: [UInt8]) throws -> RaftEntry {
+    private func append(_ kind: RaftEntry.Kind, _ data: [UInt8], isArchived: Bool = true) throws -> RaftEntry {
         self.index += 1
         self.now = self.now + .seconds(10)
         let entry = RaftEntry(kind: kind, term: 2, index: self.index, data: data)
         try self.log.append([entry], HardState(term: 2, vote: 7, commit: self.index))
-        _ = try self.archiver.round(following: self.logPath, now: self.now)
+        if isArchived { _ = try self.archiver.round(following: self.logPath, now: self.now) }
         return entry
     }
 

@@ -87,6 +87,16 @@ struct MetricsPollerTests {
         #expect(watch.latest(of: members)["m1"]?.time == time.map { $0 + .seconds(3600) })
     }
 
+    @Test("Syncs have slowed down if they take twice as long as before, and over 10 ms")
+    func slowSyncs() {
+        func hasSlowedDown(from usual: Double, to recent: Double) -> Bool {
+            let before = Distribution(count: 1000, sum: 1000 * usual, buckets: [])
+            return Distribution(count: 1100, sum: before.sum + 100 * recent, buckets: []).hasSlowedDown(since: before)
+        }
+        #expect(hasSlowedDown(from: 0.002, to: 0.02))
+        #expect(!hasSlowedDown(from: 0.001, to: 0.005) && !hasSlowedDown(from: 0.03, to: 0.04))
+    }
+
     @Test("Members with TLS are shown what they accept")
     func credentials() async throws {
         let reader = ScriptedReader()

@@ -1,5 +1,6 @@
 import Platform
 import Resources
+import Runtimes
 import Testing
 
 @testable import ClusterModel

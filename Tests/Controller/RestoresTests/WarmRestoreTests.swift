@@ -72,16 +72,26 @@ struct WarmRestoreTests {
         let database = try ReplicaDatabase.open(files, releases: [], now: now)
         try #require(database.revision < latest - 1)
 
-        try database.checkIfDue(at: now)
+        func checkPages(meanwhile: () throws -> Void = {}) throws {
+            try #require(try database.beginCheckIfDue(at: now)).requireNoDamage(for: IOJob(.background))
+            try meanwhile()
+            try database.endCheck(begunAt: now, hasPassed: true)
+        }
+        func writeAsAnotherProgram() throws {
+            let file = try host.local.open(files.database, .readWrite)
+            try file.write(try file.read(at: 0, count: 1), at: 0)
+            try file.close()
+        }
+        try checkPages(meanwhile: writeAsAnotherProgram)
+        #expect(files.lastCheck == nil)
+        try checkPages()
         let check = try #require(files.lastCheck)
-        #expect(check.isRecent(at: now) && !check.isRecent(at: now + .seconds(901)))
-        let otherWriter = try host.local.open(files.database, .readWrite)
-        try otherWriter.write(try otherWriter.read(at: 0, count: 1), at: 0)
-        try otherWriter.close()
+        #expect(check.isRecent(at: now, size: 0) && !check.isRecent(at: now + .seconds(901), size: 0))
+        try writeAsAnotherProgram()
         #expect(files.lastCheck == nil)
         try database.apply { nil }
         #expect(files.lastCheck == nil)
-        try database.checkIfDue(at: now)
+        try checkPages()
         #expect(files.lastCheck != nil)
 
         let target = writesBack.map { RestoreTarget.revision(latest - $0) } ?? .latest
@@ -89,7 +99,7 @@ struct WarmRestoreTests {
         let cold = try Restore.materialize(request, disk: disk).report
         request.dataDirectory = "/warm"
         request.input.replicaDirectory = files.directory
-        request.input.mayTakeReplica = true
+        request.input.replicaUse = .take
         request.input.replicaHandover = ReplicaHandover()
         request.input.replicaHandover?.offer(database)
         let (file, warm) = try Restore.materialize(request, disk: disk)
@@ -179,9 +189,14 @@ struct WarmRestoreTests {
             var question = TargetQuery(asker: "r", target: .revision(revision), snapshots: snapshots, clusterID: "")
             question.stagesData = isApproved
             question.allowsDamagedLog = allowsDamage
-            let builder = RestoreBuilder(
+            var builder = RestoreBuilder(
                 places: paths, staged: StagedData(paths.cluster, disk: disk), disk: disk, progress: nil)
-            let resolved = try builder.build(question).resolved
+            // This is how a restore builds its data again if the staged database is lost.
+            if !isApproved { #expect(try builder.build(question).database != nil) }
+            builder.replicaUse = isApproved ? .take : .outline
+            let built = try builder.build(question)
+            let resolved = built.resolved
+            #expect((built.database != nil) == isApproved)
             #expect(resolved.revision == revision)
             #expect(resolved.usesReplica == !allowsDamage && resolved.isSnapshotRead == allowsDamage)
             let isTaken = try host.local.stat("\(paths.replicaDirectory)/db") == nil

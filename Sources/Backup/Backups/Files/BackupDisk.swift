@@ -12,7 +12,7 @@ public struct BackupDisk: Disk {
     /// The unit of downloads, in bytes.
     package static let blockSize = ScratchBlocks.size
 
-    private let disk: any Disk
+    private var disk: any Disk
     package private(set) var stores: any BackupStores
     private let fetched: FetchedFiles
     private var listings: Listings?
@@ -32,6 +32,16 @@ public struct BackupDisk: Disk {
         self.stores = stores
         self.fetched = FetchedFiles(ScratchBlocks(scratch, disk, reserve: reserve), keeps: keeps)
         self.listings = keeps == nil ? Listings() : nil
+    }
+
+    /// The disk of all paths that are not in a bucket.
+    var local: any Disk { self.disk }
+
+    /// The same buckets and downloads, with another disk for all other paths.
+    func over(_ local: any Disk) -> BackupDisk {
+        var copy = self
+        copy.disk = local
+        return copy
     }
 
     /// The same disk for one look at many files of a directory: that is listed once, and nothing else is asked about the files.
@@ -93,7 +103,7 @@ public struct BackupDisk: Disk {
         guard let file = found else { throw DiskError("open", path, ENOENT) }
         // No store has such files, and no place in one is past what can be counted.
         guard (0...1 << 60).contains(file.size) else { throw DiskError("open", path, EOVERFLOW) }
-        return StoredFile(path, self.fetched.open(file, of: files), self.fetched)
+        return StoredFile(path, self.fetched.open(file, of: files), self.fetched, job: (self.disk as? PacedDisk)?.job)
     }
 
     public func list(_ path: String) throws(DiskError) -> [String] {
@@ -217,10 +227,12 @@ private final class StoredFile: ReadOnlyFile {
     let path: String
     private let file: FetchedFile
     private let files: FetchedFiles
+    private let job: IOJob?
     private let isOpen = Atomic(true)
     private let order = Mutex(ReadOrder())
 
-    init(_ path: String, _ file: FetchedFile, _ files: FetchedFiles) {
+    init(_ path: String, _ file: FetchedFile, _ files: FetchedFiles, job: IOJob?) {
+        self.job = job
         self.path = path
         self.file = file
         self.files = files
@@ -245,6 +257,7 @@ private final class StoredFile: ReadOnlyFile {
 
     func read(at offset: Int64, count: Int) throws(DiskError) -> [UInt8] {
         try self.requireOpen("read")
+        guard self.job?.isCancelled != true else { throw DiskError("read", self.path, ECANCELED) }
         guard offset >= 0 else { throw DiskError("read", self.path, EINVAL) }
         var bytes: [UInt8] = []
         var (position, rest) = (offset, min(Int64(max(0, count)), max(0, self.file.size - offset)))

@@ -55,9 +55,15 @@ struct DeletionSearch {
         if let last = try log.lastCandidate(isLeased: trace.isLeased, after: head, before: .max) {
             try part.writer.begin()
             defer { try? part.writer.abandon() }
-            let copy = part.replicaCopy
-            guard replica.database(for: .index(head), along: backups.path, at: copy) != nil else { return nil }
-            _ = try Replay(database: copy, part: part).run(to: .index(last), watching: self.keys) { replayed in
+            var replay = Replay(database: part.replicaCopy, part: part)
+            if let open = part.input.replicaHandover?.database, open.timeline == backups.path.clusterID, open.lastEntry == head
+            {
+                replay.replica = open
+                replay.isDryRun = true
+            } else if replica.database(for: .index(head), along: backups.path, at: replay.database) == nil {
+                return nil
+            }
+            _ = try replay.run(to: .index(last), watching: self.keys) { replayed in
                 entries[replayed.revision] = replayed.index
                 for event in replayed.events { trace.add(HistoryReader.Change(event)) }
             }

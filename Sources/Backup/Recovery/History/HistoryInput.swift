@@ -37,14 +37,36 @@ package struct HistoryInput: Sendable, Hashable {
     /// The directory of a warm replica, which may be absent or in use by any process. If the replica has the target, a copy of
     /// it takes the place of the snapshot and of the WAL that it has replayed.
     package var replicaDirectory: String?
-    /// Whether the replica's database is renamed instead of copied, if no follower has it open. That removes the replica.
-    package var mayTakeReplica = false
-    /// Has the replica's open database, if its follower has given that up for this restore.
+    package var replicaUse = ReplicaUse.copy
+    /// Has the replica's open database, if its follower has offered that to this restore.
     package var replicaHandover: ReplicaHandover?
+    /// Where the replica ends for a target revision. Entries without a revision, such as a change of users, may have followed.
+    package var previewedEnd: PreviewedEnd?
     package var cancellation: Cancellation?
 
     package init(_ sources: [String] = [], backups: BackupSource? = nil) {
         self.sources = sources
         self.backups = backups
     }
+}
+
+/// The last entry of the state that a preview has shown.
+package struct PreviewedEnd: Sendable, Hashable {
+    let timeline: String
+    let entry: UInt64
+
+    package init(timeline: String, entry: UInt64) {
+        self.timeline = timeline
+        self.entry = entry
+    }
+}
+
+/// How a restore gets its database from the warm replica.
+package enum ReplicaUse: Sendable, Hashable {
+    case copy
+    /// Renames the file, which removes the replica. It is copied if a follower has it open and has not handed it over.
+    case take
+    /// For a preview, which needs only the report. The result is an outline: the database without its keys and leases. Entries
+    /// that the replica lacks are applied in the follower's memory, and discarded. Where that is not possible, it is copied.
+    case outline
 }

@@ -13,9 +13,26 @@ extension HistoryPart {
         case .preview(let database): return database
         case .replica(let files, _):
             try self.writer.begin()
-            try? self.input.replicaHandover?.advance(to: goal, in: self)
-            return files.database(for: goal, along: backups.path, at: self.replicaCopy, mayTake: self.input.mayTakeReplica)
+            let handover = self.input.replicaUse == .take ? self.input.replicaHandover : nil
+            let end = self.previewedEntry(along: backups.path)
+            let goal = end.map(ReplayGoal.index) ?? goal
+            let open = handover?.advance(to: goal, in: self)
+            var built = files.database(
+                for: goal, along: backups.path, at: self.replicaCopy, use: self.input.replicaUse, openIn: open)
+            if built?.matchesFollower != true { handover?.close() }
+            if let end, let path = built?.path, try DatabaseSummary.open(path, disk: self.disk).index == end {
+                built?.endsBeforeNextRevision = true
+            }
+            return built
         }
+    }
+
+    /// Nil unless a path can end where the preview did. Each entry of an external cluster is a revision anyway.
+    private func previewedEntry(along path: RecoveryPath) -> UInt64? {
+        guard let end = self.input.previewedEnd, end.timeline == path.clusterID, !self.evidence.hasRevisionRecords,
+            end.entry >= path.snapshot?.lastEntry ?? 0
+        else { return nil }
+        return end.entry
     }
 
     /// Adds a built database to the evidence, unless it is beyond the goal.

@@ -4,7 +4,7 @@ internal import Platform
 
 /// A part of a history, opened for replay: the files of one ``RecoveryPath``, members' files, or both.
 struct HistoryPart {
-    let input: HistoryInput
+    var input: HistoryInput
     let backups: ChosenBackups?
     var evidence: RestoreEvidence
     /// The WAL that Raft would choose among them; nil if there is none.

@@ -32,6 +32,8 @@ struct StateBuilder {
     private var time: TimeChoice.Choice?
     /// The entry that made the restored revision, or a later one.
     private var lastWrite: UInt64 = 0
+    /// Nil if nothing was replayed. The file of an outline does not show it.
+    private var isAuthEnabledAfterReplay: Bool?
 
     private var evidence: RestoreEvidence { self.part.evidence }
 
@@ -48,6 +50,18 @@ struct StateBuilder {
     /// Builds from the part's preview or replica alone.
     /// - Returns: Nil if that does not lead to the target, whose entry is known only once the WAL is open.
     static func buildWarm(_ target: RestoreTarget, from part: HistoryPart) throws(RecoveryError) -> BuiltState? {
+        do throws(RecoveryError) { return try Self.buildFromBuiltDatabase(target, part) } catch  where error.needsCopy {
+            var part = part
+            part.input.replicaUse = .copy
+            // The follower continues once the copy is made.
+            part.input.replicaHandover?.close()
+            return try Self.buildFromBuiltDatabase(target, part)
+        }
+    }
+
+    private static func buildFromBuiltDatabase(
+        _ target: RestoreTarget, _ part: HistoryPart
+    ) throws(RecoveryError) -> BuiltState? {
         try Self.withBuilder(target, part) { builder throws(RecoveryError) -> BuiltState? in
             guard let base = try builder.builtBase() else {
                 try? part.writer.abandon()
@@ -98,6 +112,11 @@ struct StateBuilder {
         let file = try self.part.writer.databaseFile()
         if self.report.usesBuiltDatabase {
             try self.summarize(file)
+            if let bytes = self.offered?.outlinedBytes {
+                self.report.isOutline = true
+                self.report.databaseBytes = bytes
+                self.report.isAuthEnabled = self.isAuthEnabledAfterReplay ?? self.report.isAuthEnabled
+            }
         } else if self.report.hashKV == nil {
             // Otherwise it is unchanged since it was checked.
             try self.survey(file)
@@ -337,7 +356,10 @@ struct StateBuilder {
         }
         var outcome = Replay.Outcome(revision: self.report.revision, first: last)
         if !self.isBuiltUpToGoal {
-            outcome = try Replay(database: self.part.writer.database, part: self.part).run(to: self.goal)
+            var replay = Replay(database: self.part.writer.database, part: self.part, replica: try self.openReplica())
+            replay.isDryRun = replay.replica != nil && self.offered?.outlinedBytes != nil
+            outcome = try replay.run(to: self.goal)
+            self.isAuthEnabledAfterReplay = outcome.isAuthEnabled
         }
         (self.report.hashKV, self.report.revision) = (nil, outcome.revision)
         if case .revision(let revision) = self.goal, outcome.isAtEndOfLog {
@@ -350,6 +372,20 @@ struct StateBuilder {
         self.describe(outcome, last, commit: log.commit)
         try self.describeTime(outcome.requestID, last: last)
         return true
+    }
+
+    /// The follower's database, if the replay can continue that.
+    private func openReplica() throws(RecoveryError) -> ReplicaDatabase? {
+        guard self.report.usesBuiltDatabase, let offered else { return nil }
+        if offered.matchesFollower, let replica = self.part.input.replicaHandover?.database,
+            replica.timeline == offered.timeline, replica.lastEntry == self.report.index
+        {
+            return replica
+        }
+        guard offered.outlinedBytes == nil else { throw .needingCopy("the replica's follower cannot apply the last writes") }
+        // It may have the file open.
+        self.part.input.replicaHandover?.close()
+        return nil
     }
 
     /// An external cluster's WAL archive is numbered by revision, and knows no Raft entries or terms.

@@ -6,16 +6,18 @@ internal import Platform
 ///
 /// The follower renews ``fileVersion`` after each of its own writes. A write by anything else therefore voids the record.
 struct ReplicaCheck: WireMessage {
-    /// Seconds between two checks, and for which readers rely on one.
-    static let interval: Int64 = 600
-    private static let lifetime: Int64 = 900
+    /// Seconds between two checks of a database with this many bytes: ten minutes, or a second for each 2 MiB.
+    static func interval(size: Int64) -> Int64 { max(600, size >> 21) }
 
     /// When the database was checked, in seconds since the epoch.
     var seconds: Int64 = 0
     /// See ``ReplicaFiles/fileVersion``.
     var fileVersion = ""
 
-    func isRecent(at now: Timestamp) -> Bool { (now.seconds - Self.lifetime...now.seconds).contains(self.seconds) }
+    /// Whether readers rely on it. The next check has half an interval to finish.
+    func isRecent(at now: Timestamp, size: Int64) -> Bool {
+        (now.seconds - Self.interval(size: size) * 3 / 2...now.seconds).contains(self.seconds)
+    }
 
     mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {

@@ -11,11 +11,6 @@ internal import WALArchive
 /// Every call blocks. After an error it must be released, and opened again.
 // Unchecked: it has one user at a time, the follower or the restore that it was handed to.
 package final class ReplicaDatabase: @unchecked Sendable {
-    /// How long a reader may take to copy the database.
-    private static let lockTimeout = Duration.seconds(600)
-    /// As many as etcd keeps.
-    private static let maxCompactionHashes = 10
-
     private let files: ReplicaFiles
     private let log: UndoLog
     private let replay: StoreReplay
@@ -26,13 +21,15 @@ package final class ReplicaDatabase: @unchecked Sendable {
     private var check: ReplicaCheck?
     /// When the last check ran, in seconds since the epoch, even if it failed.
     private var checkedSeconds: Int64?
-    /// What it had before each of the last compactions that were hashed, oldest first.
-    private var compactionHashes: [MemberHash] = []
+    /// See ``ReplicaFiles/fileVersion``: after its own last write.
+    private var ownVersion: String?
+    package private(set) var isClosed = false
 
     /// Replaces the replica with a restore of the latest point.
     /// - Parameter disk: Reads the backups.
     package static func build(
-        _ files: ReplicaFiles, from source: BackupSource, disk: any Disk, _ cancellation: Cancellation
+        _ files: ReplicaFiles, from source: BackupSource, disk: any Disk, _ cancellation: Cancellation,
+        clock: any WallClock = SystemClock()
     ) throws {
         try files.remove()
         try files.disk.makeDirectory(files.scratch)
@@ -53,6 +50,8 @@ package final class ReplicaDatabase: @unchecked Sendable {
         defer { log.close() }
         try log.commit()
         try BuiltDatabase(path: built.state.file.path).keep(at: files.database, disk: files.disk)
+        // The restore has read all pages and rows.
+        try? files.store(files.fileVersion.map { ReplicaCheck(seconds: clock.now().seconds, fileVersion: $0) })
         try files.disk.rename("\(files.scratch)/history", to: files.history)
         try files.disk.syncDirectory(files.directory)
     }
@@ -70,6 +69,7 @@ package final class ReplicaDatabase: @unchecked Sendable {
         replica.log.now = now
         replica.check = files.lastCheck
         replica.checkedSeconds = replica.check?.seconds
+        replica.ownVersion = replica.check?.fileVersion
         try replica.writing {
             try replica.log.resume(at: replica.lastEntry, revision: replica.revision)
             // Finishes a compaction that was interrupted.
@@ -99,6 +99,7 @@ package final class ReplicaDatabase: @unchecked Sendable {
 
     /// Discards what was not committed, and releases the files.
     package func close() {
+        self.isClosed = true
         try? self.replay.close()
         self.log.close()
     }
@@ -133,26 +134,33 @@ package final class ReplicaDatabase: @unchecked Sendable {
         try self.apply { rest.popFirst() }
     }
 
-    /// Applies the entries before the first compaction among them, and hashes the keys as etcd does during that compaction.
-    /// Afterwards they could not be compared with the members' stored hash any more.
-    /// - Returns: Whether there is such a compaction.
-    package func hashBeforeCompaction(in entries: [RaftEntry]) throws -> Bool {
+    /// Applies the entries before the first compaction among them. Afterwards the keys could not be compared with the hash that
+    /// the members store during that compaction any more.
+    /// - Returns: The state before it, and its revision; nil if there is no such compaction.
+    package func applyUntilCompaction(in entries: [RaftEntry]) throws -> (before: ReplicaSnapshot, revision: Int64)? {
         let compacted = max(0, self.replay.compactRevision)
         let compactions = entries.indices.lazy.filter { entries[$0].index > self.lastEntry }.compactMap { place in
             self.compactRevision(of: entries[place]).map { (place: place, revision: $0) }
         }
-        guard let (place, revision) = compactions.first(where: { $0.revision > compacted }) else { return false }
+        guard let (place, revision) = compactions.first(where: { $0.revision > compacted }) else { return nil }
         try self.apply(Array(entries[..<place]))
-        try self.commit()
-        guard revision <= self.revision else { return false }
-        let found = try KeyHash.totals(self.files.database, at: revision, compactedTo: compacted, disk: self.files.disk)
-        // Without a live key, etcd hashes whatever its last compaction has not removed yet.
-        if let hash = found.hash, found.live > 0 || compacted == 0 {
-            let new = MemberHash(revision: revision, compactRevision: compacted, hash: hash)
-            self.compactionHashes = self.compactionHashes.suffix(Self.maxCompactionHashes - 1) + [new]
-        }
-        return true
+        return revision <= self.revision ? (try self.freeze(), revision) : nil
     }
+
+    /// Commits, and returns that state.
+    package func freeze() throws -> ReplicaSnapshot {
+        try self.commit()
+        return try ReplicaSnapshot(self.files, pin: try self.replay.pin(), compactRevision: self.replay.compactRevision)
+    }
+
+    /// A replay from the last commit on, for a restore that has taken the file, or for a dry run.
+    func continuation(staleRevokes: StaleRevokes, disputed: DisputedTransactions, isDryRun: Bool) -> StoreReplay {
+        precondition(!self.hasChanges, "a replica is handed over between commits")
+        return StoreReplay(continuing: self.replay, staleRevokes: staleRevokes, disputed: disputed, isDryRun: isDryRun)
+    }
+
+    /// See ``StoreReplay/saveFreelist()``. Everything must be committed.
+    func saveFreelist() throws { try self.writing { try self.replay.saveFreelist() } }
 
     private func compactRevision(of entry: RaftEntry) -> Int64? {
         if self.replay.takesRevisionRecords { return (try? RevisionRecord(decoding: entry.data))?.compactRevision }
@@ -194,45 +202,42 @@ package final class ReplicaDatabase: @unchecked Sendable {
         self.hasChanges = false
     }
 
-    /// Checks all pages and rows, if that is due, so that a restore need not. After a failed check, each restore does its own.
-    package func checkIfDue(at now: Timestamp) throws {
-        if let checkedSeconds, (now.seconds - ReplicaCheck.interval...now.seconds).contains(checkedSeconds) { return }
+    /// Begins a check of all pages and rows if that is due, so that a restore need not make one.
+    /// - Returns: The state to check. ``endCheck(begunAt:hasPassed:)`` takes the result.
+    package func beginCheckIfDue(at now: Timestamp) throws -> ReplicaSnapshot? {
+        let interval = ReplicaCheck.interval(size: self.replay.sizeBytes)
+        if let checkedSeconds, (now.seconds - interval...now.seconds).contains(checkedSeconds) { return nil }
+        try self.writing {}
         self.checkedSeconds = now.seconds
-        self.check = self.files.fileVersion.map { ReplicaCheck(seconds: now.seconds, fileVersion: $0) }
-        do { try self.files.requireNoDamage(in: self.files.database) } catch { self.check = nil }
-        try self.files.withLock(timeout: Self.lockTimeout) { try self.files.store(self.check) }
+        return try self.freeze()
+    }
+
+    /// After a failed check, each restore does its own.
+    package func endCheck(begunAt time: Timestamp, hasPassed: Bool) throws {
+        try self.writing {
+            // Otherwise something else has written to the file meanwhile.
+            guard self.checkedSeconds == time.seconds else { return }
+            self.check = hasPassed ? self.ownVersion.map { ReplicaCheck(seconds: time.seconds, fileVersion: $0) } : nil
+            try self.files.store(self.check)
+        }
     }
 
     /// Keeps readers out while `body` writes, and carries the last check over to the changed file.
     private func writing(_ body: () throws -> Void) throws {
-        try self.files.withLock(timeout: Self.lockTimeout) {
+        // A reader may be copying the database.
+        try self.files.withLock(timeout: .seconds(600 + self.replay.sizeBytes >> 20)) {
             let before = self.files.fileVersion
-            if let check = self.check, check.fileVersion != before {
+            if before != self.ownVersion {
                 self.check = nil
                 self.checkedSeconds = nil
+                self.ownVersion = before
             }
             try body()
-            guard self.check != nil, let after = self.files.fileVersion, after != before else { return }
+            guard let after = self.files.fileVersion, after != before else { return }
+            self.ownVersion = after
             self.check?.fileVersion = after
-            try? self.files.store(self.check)
+            if self.check != nil { try? self.files.store(self.check) }
         }
-    }
-
-    /// Whether the committed file has a member's hash; nil if a compaction keeps them from being compared.
-    package func matches(_ expected: MemberHash) throws(RecoveryError) -> Bool? {
-        let stored = self.compactionHashes.first {
-            $0.revision == expected.revision && $0.compactRevision == expected.compactRevision
-        }
-        if let stored { return stored.hash == expected.hash }
-        // etcd versions disagree about the hash of the compacted revision itself.
-        guard self.replay.compactRevision <= expected.compactRevision, expected.compactRevision < expected.revision else {
-            return nil
-        }
-        let found = try KeyHash.totals(
-            self.files.database, at: expected.revision, compactedTo: expected.compactRevision, disk: self.files.disk)
-        if found.hash == expected.hash { return true }
-        // Without a live key, etcd hashes whatever its compaction has not removed yet.
-        return found.live > 0 || expected.compactRevision == 0 ? false : nil
     }
 
     // MARK: Users and leases
@@ -253,7 +258,7 @@ package final class ReplicaDatabase: @unchecked Sendable {
     }
 
     /// Takes from a snapshot what a watch does not report: users, roles, members, alarms and leases without keys. They count as
-    /// changed by the snapshot's last entry, as in a restore. The replica must be opened again afterwards.
+    /// changed by the snapshot's last entry, as in a restore.
     ///
     /// Of a managed cluster it takes users, roles and leases. HashKV does not cover them, so a fault in their replay would
     /// otherwise last as long as the replica, and be in all its checkpoints.
@@ -274,7 +279,7 @@ package final class ReplicaDatabase: @unchecked Sendable {
             }
         }
         try self.writing {
-            try self.replay.commit()
+            try self.replay.commitOverwrittenRows()
             self.log.metadata.snapshot = snapshot.name
             self.log.metadata.snapshotEntry = snapshot.lastEntry
             try self.log.commit()
@@ -283,7 +288,7 @@ package final class ReplicaDatabase: @unchecked Sendable {
 }
 
 extension DatabaseFile {
-    fileprivate func rows(of bucket: Bucket, on disk: any Disk) throws(RecoveryError) -> [[UInt8]: [UInt8]] {
+    func rows(of bucket: Bucket, on disk: any Disk) throws(RecoveryError) -> [[UInt8]: [UInt8]] {
         try self.read(on: disk) { file throws(BoltError) in
             var rows: [[UInt8]: [UInt8]] = [:]
             try file.forEach(in: bucket.rawValue) { rows[Array($0.key)] = Array($0.value) }

@@ -21,6 +21,8 @@ package struct ReplicaFiles: Sendable {
     var database: String { "\(self.directory)/db" }
     var history: String { "\(self.directory)/history" }
     var scratch: String { "\(self.directory)/scratch" }
+    /// Of the database; 0 if it is absent.
+    var sizeBytes: Int64 { (try? self.disk.stat(self.database))?.size ?? 0 }
     var exists: Bool { (try? self.disk.stat(self.history)) != nil }
 
     /// Removes the replica and its directory.
@@ -53,11 +55,15 @@ package struct ReplicaFiles: Sendable {
 
     /// Offers a restore a copy that ends within its planned files, so that the result is the one that they would give. After
     /// any error it offers nothing, and the restore starts from its snapshot.
-    func database(for goal: ReplayGoal, along plan: RecoveryPath, at path: String, mayTake: Bool = false) -> BuiltDatabase? {
+    /// - Parameter open: The follower's database, if the restore has it. It is closed unless it can be continued.
+    func database(
+        for goal: ReplayGoal, along plan: RecoveryPath, at path: String, use: ReplicaUse = .copy,
+        openIn open: ReplicaDatabase? = nil
+    ) -> BuiltDatabase? {
         guard !plan.isSnapshotAlone else { return nil }
         do {
-            let copy = try self.copy(goal, within: (plan.snapshot?.lastEntry ?? 0)...plan.lastEntry, to: path, mayTake: mayTake)
-            {
+            let entries = (plan.snapshot?.lastEntry ?? 0)...plan.lastEntry
+            let copy = try self.copy(goal, within: entries, to: path, use: use, openIn: open) {
                 try $0.agrees(with: plan, head: $1)
             }
             if copy?.isChecked == false { try self.requireNoDamage(in: path) }
@@ -121,7 +127,8 @@ package struct ReplicaFiles: Sendable {
     /// Reads the replica while the follower cannot write. The summary's index is the replica's last entry.
     private func read<Value>(_ body: (UndoReader, DatabaseSummary) throws -> Value?) throws -> Value? {
         guard self.exists else { return nil }
-        return try self.withLock(timeout: .seconds(10)) {
+        // The follower may be removing the rows of a compaction.
+        return try self.withLock(timeout: .seconds(10 + self.sizeBytes >> 24)) {
             let file = try self.disk.open(self.history, .read)
             defer { try? file.close() }
             let history = try UndoReader(try BoltFile(file))
@@ -153,8 +160,8 @@ package struct ReplicaFiles: Sendable {
     /// - Returns: Also whether the follower has checked it recently. Nil if the replica is absent, is not suitable, or has
     ///   no such state.
     private func copy(
-        _ goal: ReplayGoal, within entries: ClosedRange<UInt64>, to path: String, mayTake: Bool = false,
-        if isSuitable: (UndoReader, DatabaseSummary) throws -> Bool
+        _ goal: ReplayGoal, within entries: ClosedRange<UInt64>, to path: String, use: ReplicaUse = .copy,
+        openIn open: ReplicaDatabase? = nil, if isSuitable: (UndoReader, DatabaseSummary) throws -> Bool
     ) throws -> (database: BuiltDatabase, isChecked: Bool)? {
         try self.read { history, head in
             guard try isSuitable(history, head) else { return nil }
@@ -168,19 +175,33 @@ package struct ReplicaFiles: Sendable {
                 copy.endsBeforeNextRevision = target == next - 1
             }
             guard entries.contains(target), target >= min(last, history.metadata.oldestEntry) else { return nil }
-            let isChecked = self.lastCheck?.isRecent(at: SystemClock().now()) == true
-            if try !mayTake || !self.take(to: path) { try self.copyImage(head.file, to: path) }
+            let isChecked = self.lastCheck?.isRecent(at: SystemClock().now(), size: self.sizeBytes) == true
+            if use == .outline {
+                if !isChecked { try self.requireNoDamage(in: self.database) }
+                try history.writeOutline(of: head, at: target, to: path, disk: self.disk)
+                copy.outlinedBytes = try self.imageBytes(of: head.file)
+                copy.matchesFollower = target == last
+                return (copy, true)
+            }
+            let staysOpen = open != nil && target == last
+            if !staysOpen { open?.close() }
+            if use == .take, try self.take(to: path, isOpen: staysOpen) {
+                copy.matchesFollower = staysOpen
+            } else {
+                try self.copyImage(head.file, to: path)
+            }
             if target < last { try history.rewind(path, to: target, disk: self.disk) }
             return (copy, isChecked)
         }
     }
 
     /// Removes the replica, and renames its database.
+    /// - Parameter isOpen: Whether the caller has the database open, and thereby its lock.
     /// - Returns: False if the database is in use, or on another file system.
-    private func take(to path: String) throws(DiskError) -> Bool {
+    private func take(to path: String, isOpen: Bool) throws -> Bool {
         let file = try self.disk.open(self.database, .readWrite)
         defer { try? file.close() }
-        guard try file.tryFlock() else { return false }
+        guard try isOpen || file.tryFlock() else { return false }
         try self.disk.makeDirectory(parentDirectory(of: path))
         try self.disk.remove(self.history)
         try self.disk.syncDirectory(self.directory)
@@ -189,8 +210,12 @@ package struct ReplicaFiles: Sendable {
         return true
     }
 
+    private func imageBytes(of file: DatabaseFile) throws -> Int64 {
+        try file.read(on: self.disk) { Int64(clamping: $0.meta.highWaterMark &* UInt64($0.meta.pageSize)) }
+    }
+
     private func copyImage(_ source: DatabaseFile, to path: String) throws {
-        let size = try source.read(on: self.disk) { Int64(clamping: $0.meta.highWaterMark &* UInt64($0.meta.pageSize)) }
+        let size = try self.imageBytes(of: source)
         try self.disk.makeDirectory(parentDirectory(of: path))
         try self.disk.deleteTree(path)
         try self.requireSpace(for: size, in: parentDirectory(of: path))
@@ -201,100 +226,5 @@ package struct ReplicaFiles: Sendable {
             try file.write(bytes, at: offset)
             offset += Int64(bytes.count)
         }
-    }
-}
-
-/// Reads what an ``UndoLog`` has committed.
-private struct UndoReader {
-    let metadata: ReplicaMetadata
-    private let file: BoltFile
-
-    init(_ file: BoltFile) throws(BoltError) {
-        // The transaction before the last may lack records of entries that the database has.
-        if let problem = file.metaProblem { throw problem }
-        self.file = file
-        self.metadata = try .checked(
-            try file.root.bucket(ReplicaMetadata.name)?.entry(ReplicaMetadata.name)?.value, in: file.path)
-    }
-
-    private func chunk(_ number: UInt64) throws(BoltError) -> UndoChunk {
-        let row = try self.file.root.bucket(UndoChunk.bucket)?.entry(ClusterIdentity.bigEndian(number))
-        return try .checked(row?.value, in: self.file.path)
-    }
-
-    func entry(making revision: Int64) throws(BoltError) -> UInt64? {
-        var (low, high) = (self.metadata.firstChunk, self.metadata.nextChunk)
-        while low < high {
-            let middle = low + (high - low) / 2
-            if try self.chunk(middle).revision < revision { low = middle + 1 } else { high = middle }
-        }
-        guard low < self.metadata.nextChunk else { return nil }
-        return try self.chunk(low).records.first { $0.createdRevision == revision }?.entry
-    }
-
-    /// Whether the replica can stand in for the snapshot of a plan.
-    func agrees(with plan: RecoveryPath, head: DatabaseSummary) throws(BoltError) -> Bool {
-        guard self.metadata.timeline == plan.clusterID else { return false }
-        guard let snapshot = plan.snapshot else { return true }
-        guard self.metadata.divergenceSeconds >= [snapshot].lastDivergenceSeconds, !self.metadata.lacksUsers(of: snapshot),
-            head.index >= snapshot.lastEntry, head.revision >= plan.startRevision
-        else { return false }
-        // A replica that had another revision at the snapshot's entry has another history, even if no comparison has run yet.
-        let (last, next) = (try self.entry(making: plan.startRevision), try self.entry(making: plan.startRevision + 1))
-        return last ?? 0 <= snapshot.lastEntry && snapshot.lastEntry < next ?? .max
-    }
-
-    /// - Parameter entry: The database's last. It still has the rows that later entries removed.
-    func forEachCompactedVersion(in keys: KeyRange, through entry: UInt64, _ body: (WatchEvent) -> Void) throws {
-        for number in stride(from: self.metadata.firstChunk, to: self.metadata.nextChunk, by: 1) {
-            for record in try self.chunk(number).records where record.bucket == "key" && record.entry <= entry {
-                guard let value = record.value, case var stored = try KeyValue(decoding: value), keys.contains(stored.key)
-                else {
-                    continue
-                }
-                stored.modRevision = record.rowRevision
-                // A revision takes 17 bytes, and a tombstone has a marker after them.
-                body(WatchEvent(type: record.key.count > 17 ? .delete : .put, kv: stored))
-            }
-        }
-    }
-
-    /// Undoes every entry after `target` in a copy of the database.
-    func rewind(_ path: String, to target: UInt64, disk: any Disk) throws(BoltError) {
-        var options = BoltDatabase.Options.unsynced
-        // Otherwise the restore's next step would walk the whole tree again to find the free pages.
-        options.syncFreelist = true
-        let database = try BoltDatabase.open(path, disk: disk, options: options)
-        defer { try? database.close() }
-        var number = self.metadata.nextChunk
-        var isDone = false
-        while !isDone {
-            try database.write { transaction throws(BoltError) in
-                var bytes = 0
-                while bytes < 32 << 20 {
-                    guard number > self.metadata.firstChunk, case let chunk = try self.chunk(number - 1), chunk.entry > target
-                    else {
-                        isDone = true
-                        break
-                    }
-                    number -= 1
-                    for record in chunk.records.reversed() where record.entry > target {
-                        try transaction.set(record.key, to: record.value, in: record.bucket)
-                        // A changed row keeps its page in memory.
-                        bytes += 4096 + (record.value?.count ?? 0)
-                    }
-                }
-                // The index is written with each commit, not with each entry.
-                guard isDone, !self.metadata.hasRevisionRecords else { return }
-                try transaction.set(Array("consistent_index".utf8), to: ClusterIdentity.bigEndian(target), in: "meta")
-            }
-        }
-    }
-}
-
-extension BoltWriteTransaction {
-    /// - Parameter value: Nil to remove the row.
-    fileprivate func set(_ key: [UInt8], to value: [UInt8]?, in bucket: String) throws(BoltError) {
-        if let value { try self.put(key, value, in: Array(bucket.utf8)) } else { try self.remove(key, in: Array(bucket.utf8)) }
     }
 }

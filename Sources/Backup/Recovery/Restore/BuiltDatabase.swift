@@ -24,6 +24,10 @@ package struct BuiltDatabase: Sendable, Hashable {
     package var timeline: String?
     /// Whether it is known to have every entry before the next revision. A restore to its revision then need not load its keys.
     package var endsBeforeNextRevision = false
+    /// Nil for a whole database. Otherwise the file is an outline of one with this size; see ``ReplicaUse/outline``.
+    var outlinedBytes: Int64?
+    /// Whether it is the replica's own file, or its outline at the last entry, so that the follower's index of keys fits it.
+    var matchesFollower = false
 
     package init(path: String, timeline: String? = nil) {
         self.path = path

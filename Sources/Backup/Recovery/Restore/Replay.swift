@@ -35,6 +35,8 @@ struct Replay {
         var first: UInt64
         /// How entries were decided that etcd versions disagree about: a sentence each.
         var notes: [String] = []
+        /// Of the database afterwards.
+        var isAuthEnabled = false
     }
 
     /// The path of the database. It is created if it does not exist.
@@ -42,6 +44,10 @@ struct Replay {
     let part: HistoryPart
     /// How many bytes of rows a transaction holds in memory before it is committed.
     var batchBytes = 8 << 20
+    /// The replica, if it has the database open already, or the database is only its outline.
+    var replica: ReplicaDatabase?
+    /// Whether the entries are applied only in the memory of that replica, and discarded.
+    var isDryRun = false
 
     /// - Parameters:
     ///   - keys: The keys whose changes are reported; nil for none.
@@ -50,9 +56,16 @@ struct Replay {
         to goal: Goal, watching keys: KeyRange? = nil, onChange: (Change) -> Void = { _ in }
     ) throws(RecoveryError) -> Outcome {
         let (staleRevokes, disputed) = (StaleRevokes(self.part), DisputedTransactions(self.part))
-        let store = try StoreReplay(
-            self.database, disk: self.part.disk, staleRevokes: staleRevokes, disputed: disputed, batchBytes: self.batchBytes,
-            options: .unsynced)
+        let store =
+            if let replica {
+                replica.continuation(staleRevokes: staleRevokes, disputed: disputed, isDryRun: self.isDryRun)
+            } else {
+                try StoreReplay(
+                    self.database, disk: self.part.disk, staleRevokes: staleRevokes, disputed: disputed,
+                    batchBytes: self.batchBytes, options: .unsynced)
+            }
+        var isClosed = false
+        defer { if !isClosed, (try? store.close()) == nil { self.replica?.close() } }
         store.takesRevisionRecords = self.part.evidence.hasRevisionRecords
         if let keys { store.watch(keys) }
         var stream = EntryStream(self.part, after: store.appliedIndex)
@@ -85,7 +98,10 @@ struct Replay {
         }
         // Otherwise the store holds one entry too many, and everything before that entry is committed.
         if store.revision == outcome.revision { try store.commit() }
+        if self.replica != nil, !self.isDryRun { try store.saveFreelist() }
+        outcome.isAuthEnabled = store.isAuthEnabled
         try store.close()
+        isClosed = true
         outcome.notes = staleRevokes.notes + disputed.notes
         if store.takesRevisionRecords {
             outcome.notes.append("users and roles are those of the snapshot, because a watch does not report their changes")

@@ -77,6 +77,8 @@ public struct RestoreReport: Sendable, Hashable {
     package var databaseBytes: Int64 = 0
     /// Whether the restore continued the database of ``HistoryInput/base``. It then does not compute `hashKV`.
     package var usesBuiltDatabase = false
+    /// Whether the result has no keys, and serves only for this report; see ``ReplicaUse/outline``.
+    package var isOutline = false
     /// The last entry applied.
     public var index: UInt64 = 0
     public var term: UInt64 = 0

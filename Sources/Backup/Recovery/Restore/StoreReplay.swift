@@ -8,6 +8,8 @@ internal import WALArchive
 final class StoreReplay {
     /// How many rows a compaction removes before the size of the batch is checked again.
     private static let compactionStep = 16
+    /// How many bytes of rows a dry run may hold in memory.
+    private static let maxDryRunBytes = 256 << 20
 
     private let path: String
     private let backend: BatchBackend
@@ -15,6 +17,8 @@ final class StoreReplay {
     private let disputed: DisputedTransactions
     private let batchBytes: Int
     private var store: Store
+    /// Whether it borrows the database of another replay, and commits nothing.
+    private var isDryRun = false
     /// Whether entries are ``RevisionRecord``s, whose index is their revision.
     var takesRevisionRecords = false
 
@@ -40,7 +44,21 @@ final class StoreReplay {
         }
     }
 
+    /// Continues from where another replay has committed everything, without loading the keys again.
+    /// - Parameter isDryRun: Whether the other one can be used again after ``close()``. Otherwise this takes its place.
+    init(continuing other: StoreReplay, staleRevokes: StaleRevokes, disputed: DisputedTransactions, isDryRun: Bool) {
+        self.path = other.path
+        self.staleRevokes = staleRevokes
+        self.disputed = disputed
+        self.batchBytes = other.batchBytes
+        self.backend = other.backend
+        self.store = Store(copying: other.store)
+        self.isDryRun = isDryRun
+        self.backend.recordsUndo = false
+    }
+
     var revision: Int64 { self.store.revision }
+    var isAuthEnabled: Bool { self.store.isAuthEnabled }
     var appliedIndex: UInt64 { self.takesRevisionRecords ? UInt64(clamping: self.revision) : self.store.appliedIndex }
     /// Whether it is time to commit.
     var isBatchFull: Bool { self.backend.pendingBytes >= self.batchBytes }
@@ -51,7 +69,24 @@ final class StoreReplay {
     /// Records how to undo every change from now on.
     func record(in log: UndoLog) { self.backend.undoLog = log }
 
-    /// Changes or removes a row without an undo record. The store does not learn of it, so no entry may follow.
+    /// Keeps the committed pages from being overwritten until the result is released.
+    func pin() throws(StoreError) -> BoltReadTransaction { try self.backend.bolt.snapshot() }
+
+    /// Discards what was applied since the last commit, and lets the next opening skip its walk over all pages.
+    func saveFreelist() throws(RecoveryError) {
+        do throws(StoreError) { try self.backend.bolt.saveFreelist() } catch {
+            throw RecoveryError(.disk, self.path, error.message)
+        }
+    }
+
+    /// Commits the rows that were overwritten, and has the store read them.
+    func commitOverwrittenRows() throws {
+        try self.commit()
+        try self.store.loadAllButKeys(uptime: .zero)
+        try self.commit()
+    }
+
+    /// Changes or removes a row outside the bucket `key`, without an undo record. ``commitOverwrittenRows()`` must follow.
     func overwrite(_ key: [UInt8], with value: [UInt8]?, in bucket: Bucket) throws(StoreError) {
         if let value {
             try self.backend.bolt.put(key, value, in: bucket)
@@ -122,6 +157,10 @@ final class StoreReplay {
 
     /// Finishes any compaction, and commits everything. A large compaction takes several transactions.
     func commit() throws(RecoveryError) {
+        guard !self.isDryRun else {
+            guard self.backend.pendingBytes > Self.maxDryRunBytes else { return }
+            throw RecoveryError.needingCopy("the replica lacks too many writes")
+        }
         while self.store.isCompacting {
             do throws(StoreError) { try self.store.compactionStep(limit: Self.compactionStep) } catch {
                 throw RecoveryError(.damaged, self.path, error.message)
@@ -143,7 +182,19 @@ final class StoreReplay {
 
     /// Discards what was applied since the last commit.
     func close() throws(RecoveryError) {
-        do throws(StoreError) { try self.backend.bolt.close() } catch { throw RecoveryError(.disk, self.path, error.message) }
+        do throws(StoreError) {
+            if self.isDryRun { try self.backend.endDryRun() } else { try self.backend.bolt.close() }
+        } catch {
+            throw RecoveryError(.disk, self.path, error.message)
+        }
+    }
+}
+
+extension RecoveryError {
+    static func needingCopy(_ reason: String) -> RecoveryError {
+        var error = RecoveryError(.refused, "", reason)
+        error.needsCopy = true
+        return error
     }
 }
 
@@ -151,9 +202,12 @@ final class StoreReplay {
 private final class BatchBackend: Backend {
     /// Bytes that a changed row takes besides its key and value.
     private static let rowOverhead = 128
+    /// Bytes of rows after which a scan gives back the memory of the pages that it has read.
+    private static let scanStretch = 64 << 20
 
     let bolt: BoltBackend
     var undoLog: UndoLog?
+    var recordsUndo = true
     private(set) var pendingBytes = 0
 
     init(_ bolt: BoltBackend) {
@@ -161,9 +215,15 @@ private final class BatchBackend: Backend {
     }
 
     func commit() throws(StoreError) {
-        do { try self.undoLog?.commit() } catch { throw .fatal(error.description) }
+        do { if self.recordsUndo { try self.undoLog?.commit() } } catch { throw .fatal(error.description) }
         try self.bolt.commit()
         self.pendingBytes = 0
+    }
+
+    func endDryRun() throws(StoreError) {
+        self.recordsUndo = true
+        self.pendingBytes = 0
+        try self.bolt.rollback()
     }
 
     func put(_ key: [UInt8], _ value: [UInt8], in bucket: Bucket) throws(StoreError) {
@@ -187,7 +247,7 @@ private final class BatchBackend: Backend {
     }
 
     private func recordUndo(of key: [UInt8], in bucket: Bucket, isNew: Bool) throws(StoreError) {
-        guard let undoLog else { return }
+        guard self.recordsUndo, let undoLog else { return }
         let old = isNew ? nil : try self.bolt.value(key, in: bucket)
         guard isNew || old != nil || bucket != .key else { return }
         undoLog.add(UndoRecord(entry: undoLog.entry, bucket: bucket.rawValue, key: key, value: old))
@@ -199,6 +259,14 @@ private final class BatchBackend: Backend {
         in bucket: Bucket, from start: [UInt8], to end: [UInt8]?,
         _ body: (_ key: RawSpan, _ value: RawSpan) throws(StoreError) -> Bool
     ) throws(StoreError) {
-        try self.bolt.forEach(in: bucket, from: start, to: end, body)
+        var bytes = 0
+        try self.bolt.forEach(in: bucket, from: start, to: end) { (key, value) throws(StoreError) in
+            bytes += value.byteCount
+            if bytes >= Self.scanStretch {
+                bytes = 0
+                self.bolt.yieldMemory()
+            }
+            return try body(key, value)
+        }
     }
 }

@@ -23,6 +23,13 @@ void quorate_unlock(int descriptor);
 /// Reserves the first `size` bytes of an open file, which grows to it. Returns 0, or an error number.
 int quorate_allocate(int descriptor, int64_t size);
 
+/// Waits for the file's pages that are being written to the disk, and starts to write its other dirty pages. Waits for those
+/// too unless `waits` is 0. Nothing becomes durable. Returns 0, or an error number.
+int quorate_write_back(int descriptor, int waits);
+
+/// The free and the total memory of the host, in bytes. The page cache does not count as free. Returns 0, or an error number.
+int quorate_memory(uint64_t *free, uint64_t *total);
+
 /// Tells the processor that an address will be read soon. Any address will do: nothing is read.
 static inline void quorate_prefetch(const void *address) {
     __builtin_prefetch(address);

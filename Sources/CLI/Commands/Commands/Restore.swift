@@ -13,8 +13,9 @@ struct Restore: ControllerCommand {
             Without a target, a cluster that has quorum is restored from its newest snapshot alone; --to-end adds the WAL \
             archive. After a quorum loss, everything that remains is restored.
 
-            Without --approve, the controller tests the restore on a copy. The command prints the plan, its name and how to \
-            approve it, and exits with code 3. A preview changes and blocks nothing; --cancel withdraws it.
+            Without --approve, the controller tests the restore on a copy or on the warm replica. The command prints the plan, \
+            its name and how to approve it, and exits with code 3. A preview changes and blocks nothing; --cancel \
+            withdraws it.
 
             --approve --plan ID runs that plan, or shows a new one if anything has changed since. --approve alone runs the \
             same restore's waiting plan, or a new restore. The command shows each phase, and prints a report. Repeating a request \

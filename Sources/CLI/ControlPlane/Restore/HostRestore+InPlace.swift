@@ -141,7 +141,8 @@ extension HostRestore {
         let host = situation.host
         let request = MemberBuild(
             selection: selection, name: host.name, peerURLs: host.peerURLs, dataDirectory: host.dataDirectory,
-            isStaged: self.options.isApproved, etcd: host.etcd, lastSeen: situation.live.revision)
+            isStaged: self.options.isApproved, etcd: host.etcd, lastSeen: situation.live.revision,
+            isServing: situation.live.hasQuorum)
         if alone, !situation.live.hasQuorum, selection.target == .latest, selection.snapshot == nil,
             !self.options.allowsOtherCluster,
             let member = try host.lastUsedData(), let id = self.io.clusterID(of: member),
@@ -369,7 +370,8 @@ extension HostRestore {
     }
 
     private func waitUntilServing(_ host: KubeadmHost) throws {
-        let deadline = self.io.now + Self.startTimeout
+        let size = (try? self.io.system.disk.stat("\(host.dataDirectory)/member/snap/db"))?.size ?? 0
+        let deadline = self.io.now + Self.startTimeout + DatabaseAllowance(bytes: size).start
         func wait(for what: String, remedy: String, until isDone: () -> Bool) throws {
             self.io.note("Waiting for \(what)")
             while !isDone() {

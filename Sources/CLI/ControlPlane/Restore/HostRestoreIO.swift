@@ -101,6 +101,8 @@ package struct MemberBuild: Sendable {
     package var etcd: StaticPod?
     /// The highest revision that a running member reports.
     package var lastSeen: Int64 = 0
+    /// Whether a cluster with quorum shares the disk.
+    package var isServing = false
     /// The `member` directory to read a copy of, instead of the backups. Its cluster must have no quorum.
     package var ownData: String?
 

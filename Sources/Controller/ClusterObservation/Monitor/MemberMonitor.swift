@@ -1,23 +1,28 @@
 package import Backups
 package import ClusterState
 package import ControllerRuntime
+internal import Domain
 package import MemberAccess
 package import Platform
 package import Resources
+internal import Runtimes
 
 /// The checks of members that run between turns: metrics, data comparisons and database sizes.
 package struct MemberMonitor: Sendable {
     private let members: MemberClient
     private let clock: any WallClock
     private let metrics: MetricsPoller
+    private let budget: IOBudget?
     /// Each is nil if its check is not made.
     private let dataWatch: DataWatch?
     private let migrationWatch: MigrationWatch?
     private let sizeRefresher: SizeRefresher?
 
     package init(
-        members: MemberClient, metrics: (any MetricsReader)?, workers: WorkerGroup, comparesData: Bool, refreshesSizes: Bool
+        members: MemberClient, metrics: (any MetricsReader)?, workers: WorkerGroup, comparesData: Bool, refreshesSizes: Bool,
+        budget: IOBudget?
     ) {
+        self.budget = budget
         self.members = members
         self.clock = workers.clock
         self.metrics = MetricsPoller(metrics, workers)
@@ -37,7 +42,10 @@ package struct MemberMonitor: Sendable {
         let (client, members) = (self.members, observed.members)
         // An external cluster has one client certificate for all of its URLs.
         let shared = cluster.spec.external == nil ? nil : members.first?.endpoint
-        await self.metrics.scrape(Self.targets(members, of: cluster)) { client.credentials[shared ?? $0] }
+        // Members on other hosts and in pods have disks of their own. Where an external one runs is not known.
+        let mayShareDisk = cluster.spec.external != nil || ClusterPaths(cluster).cluster.runtime == .processes
+        let budget = mayShareDisk ? self.budget : nil
+        await self.metrics.scrape(Self.targets(members, of: cluster), backingOff: budget) { client.credentials[shared ?? $0] }
         await self.sizeRefresher?.refresh(members.filter { work.refreshedSizes.contains($0.name) }) {
             client.connect([$0], timeout: SizeRefresher.timeout)
         }

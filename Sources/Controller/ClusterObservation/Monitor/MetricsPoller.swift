@@ -1,3 +1,4 @@
+internal import Backups
 internal import ClusterState
 internal import ControllerRuntime
 public import EtcdAPI
@@ -46,7 +47,11 @@ package final class MetricsPoller: Sendable {
     }
 
     /// Starts the scrapes that are due, and drops the metrics of other members.
-    func scrape(_ members: [ObservedMember], _ credentials: (_ endpoint: String) -> ClientCredentials?) async {
+    /// - Parameter budget: Is told when the WAL syncs of a member have become slow.
+    func scrape(
+        _ members: [ObservedMember], backingOff budget: IOBudget? = nil,
+        _ credentials: (_ endpoint: String) -> ClientCredentials?
+    ) async {
         let tasks = self.tasks.withLock { tasks in
             tasks = Dictionary(members.map { ($0.name, tasks[$0.name] ?? PeriodicTask(in: self.workers)) }) { $1 }
             return tasks
@@ -57,6 +62,9 @@ package final class MetricsPoller: Sendable {
             let credentials = credentials(member.endpoint)
             await tasks[member.name]?.startIfDue(for: NoInput()) { last in
                 let metrics = await self.metrics(of: member, as: credentials, at: now)
+                if let before = last??.metrics.logSyncs, metrics?.logSyncs?.hasSlowedDown(since: before) == true {
+                    budget?.backOff()
+                }
                 return (metrics.map { Sample(metrics: $0, origin: now - uptime) } ?? last ?? nil, .every(Self.interval))
             }
         }
@@ -85,5 +93,13 @@ package final class MetricsPoller: Sendable {
             defer { group.cancelAll() }
             return await group.next() ?? nil
         }
+    }
+}
+
+extension Distribution {
+    /// Whether the latest syncs took twice as long as the earlier ones on average, and over 10 ms, etcd's guideline.
+    func hasSlowedDown(since earlier: Distribution) -> Bool {
+        guard let recent = self.since(earlier)?.mean, let usual = earlier.mean else { return false }
+        return recent > max(0.01, 2 * usual)
     }
 }

@@ -40,8 +40,8 @@ private struct ExecutorCluster: RunningCluster {
 
     private var paths: ClusterPaths { ClusterPaths(self.resource) }
     var clock: any WallClock { self.supervisor.stores.clock }
-    var disk: any Disk { self.supervisor.stores.disk }
-    var backupDisk: any Disk { self.supervisor.stores.backupDisk(for: self.paths) }
+    var disk: any Disk { self.supervisor.stores.disk.paced(for: IOJob(.background)) }
+    var backupDisk: any Disk { self.supervisor.stores.backupDisk(for: self.paths).paced(for: IOJob(.background)) }
     var archives: LogArchives { self.supervisor.stores.archives }
     var key: String { self.resource.storeKey }
 

@@ -47,7 +47,7 @@ public struct LiveExecutor: ActionExecutor {
         freeBytes: @escaping @Sendable (_ path: String) -> Int64? = freeBytes(at:), metrics: (any MetricsReader)? = nil,
         boundsStoreWaits: Bool = true
     ) {
-        let stores = SnapshotStores(buckets: buckets, disk: disk, freeBytes: freeBytes)
+        let stores = SnapshotStores(buckets: buckets, disk: disk.paced(for: IOJob(.background)), freeBytes: freeBytes)
         self.init(
             ClusterSupervisor.Environment(
                 runtime: runtime, connector: connector, authorities: authorities,

@@ -93,7 +93,7 @@ extension ClusterSupervisor {
                 try await self.snapshots.verify(manifest, level, inCopy: order.copy, of: cluster, agreed: agreed, report))
         case .resolveTarget(let question):
             return try await self.stores.holdingBackups(of: places, and: question.from) {
-                .resolved(try await self.restorer.resolve(question, places, report))
+                .resolved(try await self.restorer.resolve(question, places, isServing: cluster.status.leader != nil, report))
             }
         case .restore(let member, let uri, let options):
             try await self.stores.holdingBackups(of: places, and: options.from) {

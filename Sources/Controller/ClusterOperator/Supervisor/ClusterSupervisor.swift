@@ -87,7 +87,7 @@ final class ClusterSupervisor: Sendable {
         self.records = RecordKeeper(runtime: runtime, authorities: authorities, stores: stores)
         self.monitor = MemberMonitor(
             members: members, metrics: environment.metrics, workers: workers, comparesData: environment.comparesData,
-            refreshesSizes: service != nil)
+            refreshesSizes: service != nil, budget: stores.disk.ioBudget)
         self.hasher = SnapshotHasher(members: members, stores: stores)
         self.comparesData = environment.comparesData
         self.restorer = Restorer(runtime: runtime, stores: stores, replica: self.replica.worker)

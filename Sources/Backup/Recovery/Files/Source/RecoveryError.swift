@@ -36,6 +36,8 @@ public struct RecoveryError: DiskFailure, Hashable, CustomStringConvertible {
     package var needsVerification = false
     /// Whether it arose from following key lists, so that a replay may still succeed.
     package var needsReplay = false
+    /// Whether a dry run cannot tell the result, so that it must be built on a copy of the replica.
+    var needsCopy = false
 
     public init(_ code: Code, _ file: String, at offset: Int64? = nil, _ what: String) {
         self.code = code

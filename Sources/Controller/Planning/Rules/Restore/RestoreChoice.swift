@@ -125,7 +125,8 @@ extension RuleContext {
         let action = Action.resolveTarget(question)
         let why =
             question.stagesData
-            ? "The restored data is built in full before any member is stopped." : "A preview runs the restore on a copy."
+            ? "The restored data is built in full before any member is stopped."
+            : "A preview tests the restore, and changes nothing."
         guard let answer = self.memory.resolved[question.asker], answer.question == action.id else {
             if self.jobs[.restore]?.action.id == action.id { return .ask(action, why: why) }
             let failure = self.memory.failures[action.retryID].flatMap { $0.isFinal(at: self.now) ? $0 : nil }

@@ -1,0 +1,132 @@
+import Backups
+import Domain
+import EtcdWire
+import Platform
+import Testing
+
+@testable import Recovery
+
+/// The replica has followed to revision 8. The archive goes on to 12, with a compaction, and the member's WAL to 14.
+@Suite("Previews and restores continue the replica's open database")
+struct ReplicaHandoverTests {
+    private let disk = SimulatedDisk(seed: 1)
+    private let backups: ScriptedBackups
+    private let files: ReplicaFiles
+    private let replica: ReplicaDatabase
+    /// The archived entries that the replica lacks.
+    private let later: [RaftEntry]
+
+    init() async throws {
+        let backups = try await ScriptedBackups(in: "/b", disk: self.disk, segmentBytes: 1 << 20)
+        func put(_ revisions: ClosedRange<Int>, isArchived: Bool = true) throws -> [RaftEntry] {
+            try revisions.map {
+                let put = PutRequest(key: [UInt8(1 + $0 % 3)], value: [UInt8](repeating: UInt8($0), count: 100_000))
+                return try backups.commit(.put(put), isArchived: isArchived)
+            }
+        }
+        _ = try put(3...4)
+        self.files = ReplicaFiles("/replica", disk: self.disk)
+        let source = try #require(try BackupSource(store: backups.path, disk: self.disk))
+        try ReplicaDatabase.build(self.files, from: source, disk: self.disk, Cancellation())
+        self.replica = try ReplicaDatabase.open(self.files, releases: [], now: SystemClock().now())
+        try self.replica.apply(try put(5...6) + [backups.commit(.compaction(CompactionRequest(revision: 5)))] + put(7...8))
+        try self.replica.commit()
+        self.later = try put(9...10) + [backups.commit(.compaction(CompactionRequest(revision: 9)))] + put(11...12)
+        _ = try put(13...14, isArchived: false)
+        self.backups = backups
+    }
+
+    private func request(_ target: RestoreTarget, hasSurvivor: Bool, use: ReplicaUse? = nil) -> RestoreRequest {
+        let sources = [self.backups.path] + (hasSurvivor ? [self.backups.logPath] : [])
+        var request = RestoreRequest(from: sources, to: use == nil ? "/cold" : "/warm", target: target)
+        guard let use else { return request }
+        request.replicaDirectory = self.files.directory
+        request.replicaUse = use
+        request.replicaHandover = ReplicaHandover(isLoan: use == .outline)
+        request.replicaHandover?.offer(self.replica)
+        return request
+    }
+
+    @Test("A preview reports what a cold restore does, copies nothing, and leaves the replica as it was")
+    func preview() throws {
+        let before = try self.disk.bytes(of: self.files.database)
+        let times = [75, 35].map { RestoreTarget.time(self.backups.now - .seconds($0)) }
+        for hasSurvivor in [false, true] {
+            for target in (4...12).map(RestoreTarget.revision) + times + [.latest] {
+                let cold = try Restore.resolve(self.request(target, hasSurvivor: hasSurvivor), disk: self.disk)
+                let request = self.request(target, hasSurvivor: hasSurvivor, use: .outline)
+                let (file, warm) = try Restore.materialize(request, disk: self.disk)
+                #expect(warm.isOutline && file.imageSize < 100_000 && warm.databaseBytes > 400_000, "\(target)")
+                #expect(warm.revision == cold.revision && warm.index == cold.index && warm.term == cold.term, "\(target)")
+                #expect(warm.highestRevision == cold.highestRevision && warm.hasMajority == cold.hasMajority, "\(target)")
+                #expect(request.replicaHandover?.isClosed == true && !self.replica.isClosed)
+            }
+        }
+        #expect(try self.disk.bytes(of: self.files.database) == before && self.replica.revision == 8)
+
+        // Its index of keys and its history have not seen those entries either.
+        try self.replica.apply(self.later)
+        try self.replica.commit()
+        var copy = self.request(.revision(9), hasSurvivor: false)
+        copy.replicaDirectory = self.files.directory
+        try self.expectSameData(copy, as: self.request(.revision(9), hasSurvivor: false))
+    }
+
+    @Test("Without the follower, a preview copies the replica only for writes that it lacks")
+    func previewWithoutFollower() throws {
+        for (revision, isOutline) in [(7, true), (11, false)] as [(Int64, Bool)] {
+            var request = self.request(.revision(revision), hasSurvivor: false, use: .outline)
+            request.replicaHandover = nil
+            let report = try Restore.materialize(request, disk: self.disk).report
+            #expect(report.revision == revision && report.usesBuiltDatabase && report.isOutline == isOutline)
+        }
+    }
+
+    @Test(
+        "A restore takes the replica, and applies the survivors' entries with its index", arguments: [nil, 7, 13] as [Int64?])
+    func restore(revision: Int64?) throws {
+        let target = revision.map(RestoreTarget.revision) ?? .latest
+        try self.expectSameData(
+            self.request(target, hasSurvivor: true, use: .take), as: self.request(target, hasSurvivor: true))
+        #expect(!self.files.exists && self.replica.isClosed)
+    }
+
+    @Test("An approval ends with the preview's last entry, although later ones made no revision")
+    func previewedEnd() throws {
+        let beforeCompaction = self.later[1].index
+        var request = self.request(.revision(10), hasSurvivor: false, use: .take)
+        request.previewedEnd = PreviewedEnd(timeline: "abc", entry: beforeCompaction)
+        let report = try Restore.materialize(request, disk: self.disk).report
+        #expect(report.usesBuiltDatabase && report.revision == 10)
+        #expect(report.index == beforeCompaction && report.compactRevision == 5)
+    }
+
+    private func expectSameData(_ request: RestoreRequest, as cold: RestoreRequest) throws {
+        let expected = try Restore.resolve(cold, disk: self.disk)
+        let (file, report) = try Restore.materialize(request, disk: self.disk)
+        let facts = try DatabaseSurvey.run(file, disk: self.disk)
+        try facts.findings.requireNoDamage()
+        #expect(report.usesBuiltDatabase && !report.isOutline && report.index == expected.index)
+        #expect(facts.revision == expected.revision && facts.hashKV == expected.hashKV)
+    }
+
+    @Test("A frozen state keeps its content while the follower compacts and reuses pages")
+    func frozenState() throws {
+        let (state, job) = (try self.replica.freeze(), IOJob(.background))
+        let hash = try #require(try state.hash(compactingTo: 8, for: job))
+        for entry in self.later {
+            try self.replica.apply([entry])
+            try self.replica.commit()
+        }
+        try state.requireNoDamage(for: job)
+        #expect(try state.matches(hash, for: job) == true)
+        #expect(try self.replica.freeze().matches(hash, for: job) == nil)
+    }
+
+    @Test("A build counts as a page check, which a larger database keeps for longer")
+    func checkInterval() throws {
+        let check = try #require(self.files.lastCheck)
+        let later = Timestamp(seconds: check.seconds + 3600)
+        #expect(!check.isRecent(at: later, size: 1 << 30) && check.isRecent(at: later, size: 8 << 30))
+    }
+}
