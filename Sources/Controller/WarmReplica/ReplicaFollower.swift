@@ -442,8 +442,8 @@ final class ReplicaFollower: @unchecked Sendable {
             self.pending.append(hash)
             self.compactionHashDueAt = hash.isOfCompaction ? self.compactionHashDueAt ?? .zero : nil
         }
-        // The oldest stays, so that a replica which lags is compared too.
-        while self.pending.count > 4 { self.pending.remove(at: 1) }
+        // The oldest stay, so that a replica which lags is compared too, and so is a compaction that is still being hashed.
+        while self.pending.count > 6 { self.pending.remove(at: 3) }
     }
 
     private func hashCompactionIfDue(in entries: [RaftEntry], of database: ReplicaDatabase) throws {
@@ -484,18 +484,25 @@ final class ReplicaFollower: @unchecked Sendable {
         self.pending.removeAll { $0.timeline != database.timeline }
         let due = self.pending.filter { $0.hash.revision <= database.revision || $0.entry ?? .max <= database.lastEntry }
         self.pending.removeAll(where: due.contains)
-        guard let expected = due.max(by: { ($0.hash.revision, $0.time) < ($1.hash.revision, $1.time) }),
+        // While a compaction was hashed, later ones may have become due, which cannot be compared.
+        let hashed = due.filter { self.storedHash(for: $0.hash) != nil }
+        guard
+            let expected = (hashed.isEmpty ? due : hashed).max(by: { ($0.hash.revision, $0.time) < ($1.hash.revision, $1.time) }
+            ),
             case let hash = expected.hash, hash.revision >= self.progress.match?.hash.revision ?? 0
         else { return }
         guard hash.revision <= database.revision else { return self.record(false, expected) }
-        let stored = self.compactionHashes.first { $0.revision == hash.revision && $0.compactRevision == hash.compactRevision }
-        if let stored { return self.record(stored.hash == hash.hash, expected) }
+        if let stored = self.storedHash(for: hash) { return self.record(stored == hash.hash, expected) }
         let state = try self.changingDatabase { try database.freeze() }
         try self.scans.start(.comparison) { job in
             try state.matches(hash, for: job)
         } completion: { result in
             self.record(try self.changingDatabase { try result.get() }, expected)
         }
+    }
+
+    private func storedHash(for hash: MemberHash) -> UInt32? {
+        self.compactionHashes.first { $0.revision == hash.revision && $0.compactRevision == hash.compactRevision }?.hash
     }
 
     /// - Parameter isEqual: Nil if the replica could not be compared with the hash.

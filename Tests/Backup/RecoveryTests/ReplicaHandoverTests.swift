@@ -17,7 +17,9 @@ struct ReplicaHandoverTests {
     private let later: [RaftEntry]
 
     init() async throws {
-        let backups = try await ScriptedBackups(in: "/b", disk: self.disk, segmentBytes: 1 << 20)
+        let backups = try await ScriptedBackups(
+            in: "/b", disk: self.disk, segmentBytes: 1 << 20,
+            initial: [.clusterVersionSet(ClusterVersionSetRequest(ver: "3.5.0"))])
         func put(_ revisions: ClosedRange<Int>, isArchived: Bool = true) throws -> [RaftEntry] {
             try revisions.map {
                 let put = PutRequest(key: [UInt8(1 + $0 % 3)], value: [UInt8](repeating: UInt8($0), count: 100_000))
