@@ -40,12 +40,13 @@ class Largest:
         environment.stop()
         self.keys = fill(environment, size)
         os.sync()
-        with (
-            limits.page_cache_of(size * 2 // 3 + 500 * MB),
-            contextlib.closing(Clients([self.endpoint], self.keys, RATE)) as self.clients,
-            self.compacting(),
-        ):
-            self.run_steps()
+        with contextlib.closing(Clients([self.endpoint], self.keys, RATE)) as self.clients, self.compacting():
+            with limits.page_cache_of(size * 2 // 3 + 500 * MB):
+                self.run_steps()
+            # The new members would have hosts of their own, so the three get all of this one's memory.
+            self.during(
+                "Two more members", partial(environment.run, environment.program, "scale", CLUSTER, "--replicas", "3", "--wait")
+            )
         self.rows["The controller's peak heap, MB"] = self.heap / MB
 
     def run_steps(self) -> None:
@@ -73,10 +74,7 @@ class Largest:
         self.apply(archive={})
         self.during("Snapshot after it", self.wait_for_snapshot)
         self.during("Cold preview", partial(environment.preview, "--to-end"))
-        began = time.monotonic()
         self.restore("Cold restore after its preview", "--to-end", is_warm=False)
-        environment.run(environment.program, "scale", CLUSTER, "--replicas", "3", "--wait")
-        self.record("From that approval until three members vote, s", time.monotonic() - began)
 
     def apply(self, **backup: object) -> None:
         spec: dict[str, object] = {"storage": {"quota": "12Gi"}}
@@ -132,6 +130,7 @@ class Largest:
         if count != self.keys:
             raise BenchmarkError(f"the restored cluster has {count} keys instead of {self.keys}")
         shutil.rmtree(environment.members / "removed")
+        os.sync()
         # The puts that the outage has delayed are not the next step's.
         time.sleep(2 * Clients.MAX_BACKLOG)
 

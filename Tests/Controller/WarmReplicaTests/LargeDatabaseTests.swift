@@ -55,6 +55,24 @@ struct LargeDatabaseTests {
         #expect(self.world.snapshotCount > 0 && scans == 0)
     }
 
+    @Test("The compaction that the replica has hashed is compared, although a later one has become due")
+    func overtakenHash() async throws {
+        defer { self.world.killController() }
+        _ = try await self.compact()
+        let (worker, timeline) = (try self.supervisor().replica.worker, try #require(self.world.status.currentTimeline))
+        var revisions: [Int64] = []
+        // Both compactions reach the replica in one batch, of which it hashes only the first.
+        for number: UInt8 in 1...2 {
+            for key: UInt8 in 1...2 { try self.world.source.write([key], [number]) }
+            let (hash, time) = (try self.world.source.compact(), self.world.clock.now() + .milliseconds(Int(number)))
+            worker.expect(ExpectedHash(hash, timeline: timeline, time: time, isOfCompaction: true))
+            await worker.follow(nil, in: ClusterPaths(self.world.stored.cluster).replicaDirectory)
+            revisions.append(hash.revision)
+        }
+        try await self.world.run(for: .seconds(45))
+        #expect(self.world.replicaStatus?.lastMatch?.revision == revisions[0] && self.world.replicaStatus?.lastMismatch == nil)
+    }
+
     @Test("A snapshot's hash of a revision is the same after later writes and compactions, and its file is removed")
     func snapshotHash() async throws {
         defer { self.world.killController() }
