@@ -92,7 +92,8 @@ SET_BY = {
     },
     **dict.fromkeys(["EtcdCluster.backup.supersedes", "EtcdCluster.external.clusterID"], "the printed remedies"),
     "EtcdSnapshot.clusterRef": "request-snapshot",
-    **dict.fromkeys([f"EtcdRestore.{name}" for name in ("clusterRef", "undo", "fenced", "approved", "requestID")], "restore"),
+    **dict.fromkeys([f"EtcdRestore.{name}" for name in ("clusterRef", "undo", "approved", "requestID")], "restore"),
+    **dict.fromkeys(["EtcdRestore.promote", "EtcdRestore.fenced"], "promote"),
     "EtcdCluster.bootstrap.restore.requestID": "recreate",
     **{
         f"{request}.{name}": "restore and recreate"

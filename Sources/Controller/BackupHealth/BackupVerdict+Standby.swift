@@ -11,17 +11,21 @@ extension BackupVerdict {
         guard let spec else {
             return finding(
                 .critical, "NoSource",
-                "spec.standby was removed, which does not promote a standby. Put it back, or approve a restore with "
-                    + "--fenced (in a spec: fenced: true).")
+                "spec.standby was removed, which does not promote a standby. Put it back, even if that store is lost: the "
+                    + "replica is promoted only with it. To restore other data, approve a restore with --fenced (in a spec: "
+                    + "fenced: true).")
         }
         guard let source = observed.site?.source else {
             return finding(.unknown, "SourceUnknown", "The store in spec.standby has not been read yet.")
         }
+        let revision = observed.replica?.revision ?? 0
+        let kept = revision > 0 ? " A promotion with --fenced can restore the replica, up to revision \(revision)." : ""
         if let failure = source.failure {
-            return finding(.critical, "SourceUnreadable", "The store in spec.standby cannot be read: \(failure).")
+            return finding(.critical, "SourceUnreadable", "The store in spec.standby cannot be read: \(failure).\(kept)")
         }
         if let refusal = source.refusal {
-            return finding(.critical, "RestoreRefused", "A promotion from \(source.path) would be refused: \(refusal).")
+            let message = "A promotion from \(source.path) would be refused: \(refusal).\(source.snapshots.isEmpty ? kept : "")"
+            return finding(.critical, "RestoreRefused", message)
         }
         if !source.missingIdentities.isEmpty {
             let ids = source.missingIdentities.joined(separator: ", ")

@@ -29,11 +29,12 @@ package final class ReplicaKeeper: Sendable {
         case .remove(let reason):
             await self.remove(of: cluster, paths, reason: reason)
         case .followSource(let spec):
-            guard let store = paths.standbySource else { return }
+            guard let store = paths.standbySource else { return await self.worker.hold(in: paths.replicaDirectory) }
             var source = paths
             source.backups = store
             let snapshots = observed.site?.source.flatMap { $0.failure == nil ? $0.snapshots : nil }
-            await self.follow(spec, source, snapshots: snapshots, timeline: nil)
+            await self.follow(
+                spec, source, snapshots: snapshots, timeline: nil, role: .standby(ownTimeline: cluster.status.clusterID))
         case .followOwnStore(let spec, let maxLag):
             if let comparison = observed.comparison, let hash = comparison.agreedHash, let timeline = comparison.timelineID,
                 let time = comparison.observedAt
@@ -65,13 +66,13 @@ package final class ReplicaKeeper: Sendable {
     ///   - timeline: Nil for the store's newest.
     private func follow(
         _ spec: ReplicaSpec, _ paths: ClusterPaths, snapshots: [SnapshotManifest]?, timeline: String?,
-        maxLag: Duration = .seconds(30), results: VerificationResults = VerificationResults()
+        role: ReplicaSource.Role = .cache, maxLag: Duration = .seconds(30), results: VerificationResults = VerificationResults()
     ) async {
         let source = snapshots.map { snapshots in
             var backups = paths.backupSource(snapshots, current: timeline)
             backups.archiveRoots = [paths.archives]
             backups.results = results
-            return ReplicaSource(backups, spec: spec, maxLag: maxLag) { [stores] in
+            return ReplicaSource(backups, spec: spec, maxLag: maxLag, role: role) { [stores] in
                 (try stores.files(of: paths.backups), stores.backupDisk(for: paths, job: IOJob(.background)))
             }
         }

@@ -24,6 +24,10 @@ public struct TargetQuery: Sendable, Hashable {
     package var options = RecoveryOptions()
     /// See ``RestoreBasis/sourceEnd``. Data that was built before it changed is not used.
     package var sourceEnd: String?
+    /// Whether this is a fenced promotion, which restores the standby's replica if `from` lacks writes of that.
+    package var mayUseReplicaAlone = false
+    /// Why `from` could not be read just now. Such a promotion then does not wait for it again.
+    package var sourceFailure: String?
     /// Member directories that a restore moved aside. If there are any, no backup is read.
     public var aside: [String] = []
     /// Whether the restore may end at damage in a log or at a gap in the archive.

@@ -121,6 +121,7 @@ extension EtcdRestore: OneTimeRequest {
         let source = self.spec.source
         var words = ["quorate restore \(self.spec.clusterRef)"]
         if source.isUndo { words.append("--undo") }
+        if source.isPromotion { words.append("--promote") }
         if source.isFenced { words.append("--fenced") }
         if let from = source.from { words.append("--from \(Self.quoted(from))") }
         return (words + Self.targetFlags(of: source)).joined(separator: " ")

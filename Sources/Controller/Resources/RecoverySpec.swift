@@ -94,6 +94,8 @@ public struct RestoreSource: Sendable, Hashable, Fielded {
     package var requestID: String?
     /// The user's confirmation that a standby's source accepts no more writes. Only an ``EtcdRestore`` has it.
     package var isFenced = false
+    /// Whether the request is refused unless the cluster is a standby. Only an ``EtcdRestore`` has it.
+    package var isPromotion = false
 
     public init(from: String? = nil, target: RestoreTarget = .latest) {
         self.from = from

@@ -16,6 +16,7 @@ extension RestoreSource {
         let all: [String: String?] = [
             "from": self.from, "target": target, "requestID": self.requestID,
             "undo": self.isUndo ? "true" : nil, "fenced": self.isFenced ? "true" : nil,
+            "promote": self.isPromotion ? "true" : nil,
         ]
         return all.compactMapValues { $0 }.merging(self.options.fields) { own, _ in own }
     }

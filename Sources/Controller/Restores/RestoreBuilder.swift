@@ -72,6 +72,7 @@ struct RestoreBuilder {
 
     /// - Parameter base: Is used instead of a snapshot, if it is on the path to the target.
     func build(_ question: TargetQuery, from base: BuiltDatabase? = nil) throws -> Built {
+        if base == nil, let built = try self.buildFromReplicaAlone(question) { return built }
         // Taken first, so that a write during the build counts as a change.
         let fingerprints = self.fingerprints(of: question.survivors)
         var sources = try self.sources(of: question)
@@ -177,11 +178,17 @@ struct RestoreBuilder {
         request.target == .latest ? "; to restore everything that was backed up, use \(advice)" : ""
     }
 
+    /// The cluster's backups at a path; nil if that is no backup store.
+    func store(at path: String) throws -> BackupSource? {
+        guard var store = try BackupSource(store: path, disk: self.disk) else { return nil }
+        if store.clusterNames.contains(self.places.cluster.name) { store.select(cluster: self.places.cluster.name) }
+        if path == self.places.backups.path { store.archiveRoots = self.places.archiveRoots }
+        return store
+    }
+
     private func sources(named path: String, _ request: RestoreRequest) throws -> Sources {
         var request = request
-        if var store = try BackupSource(store: path, disk: self.disk) {
-            if store.clusterNames.contains(self.places.cluster.name) { store.select(cluster: self.places.cluster.name) }
-            if path == self.places.backups.path { store.archiveRoots = self.places.archiveRoots }
+        if let store = try self.store(at: path) {
             request.backups = store
             return Sources(request: request, isWholeStore: true)
         }

@@ -52,6 +52,9 @@ final class ReplicaFollower: @unchecked Sendable {
     private var rejected: (timeline: String, revision: Int64)?
     /// The entry at which the last error stopped it. A later snapshot gets it past that.
     private var stuckAt: UInt64?
+    private var role = ReplicaSource.Role.cache
+    /// Whether the last error may have come from a standby's database, which the next plan then tries to replace.
+    private var isSuspect = false
     private var failures = 0
     /// By the clock's uptime, as are all durations here that stand for a time.
     private var retryAt = Duration.zero
@@ -98,6 +101,8 @@ final class ReplicaFollower: @unchecked Sendable {
     func step(_ source: ReplicaSource, expecting hash: ExpectedHash?, onBuild: (ReplicaProgress) -> Void) -> Duration {
         guard self.reclaimDatabase() else { return .milliseconds(200) }
         self.changeDemand { $0.isHandedOver = false }
+        self.role = source.role
+        self.reportStoredPosition()
         var source = source
         source.open = { [open = source.open, job] in
             let (files, disk) = try open()
@@ -133,6 +138,26 @@ final class ReplicaFollower: @unchecked Sendable {
             return .seconds(1)
         }
     }
+
+    /// The step while there is no store to follow.
+    func waitForSource() {
+        guard self.reclaimDatabase() else { return }
+        self.close()
+        self.reportStoredPosition()
+        self.setPhase(.building, "it waits for its backup store")
+    }
+
+    /// After a restart, shows what the replica has although its store cannot be read.
+    private func reportStoredPosition() {
+        guard self.database == nil, self.progress.status.timelineID == nil else { return }
+        try? self.files.resumeReplacement()
+        guard let position = try? self.files.position() else { return }
+        self.progress.status.timelineID = position.timeline
+        self.progress.status.revision = position.revision
+        self.progress.status.sourceTime = position.sourceTime
+    }
+
+    private var files: ReplicaFiles { ReplicaFiles(self.directory, disk: self.disk) }
 
     func close() {
         self.closeDatabase()
@@ -224,24 +249,15 @@ final class ReplicaFollower: @unchecked Sendable {
 
     private func plan(_ source: ReplicaSource, _ onBuild: (ReplicaProgress) -> Void) throws {
         self.session = nil
-        if self.database == nil, self.rejected == nil { try? self.open(source) }
-        if self.database?.predatesDivergence(in: source.backups.snapshots) == true { self.discard() }
+        let isSuspect = exchange(&self.isSuspect, with: false)
+        if self.database == nil, self.rejected == nil, !isSuspect { try? self.open(source) }
+        if self.database?.predatesDivergence(in: source.backups.snapshots) == true { self.giveUpDatabase() }
         let (files, disk) = try source.open()
         let archives = try Self.archives(in: files)
         let plan = try ReplicaPlan(source.backups, disk: disk)
         let isBypassed = self.stuckAt.map { plan.path.snapshot?.lastEntry ?? 0 > $0 } ?? false
         if isBypassed || self.database.map({ plan.continues($0.lastEntry, of: $0.timeline) }) != true {
-            self.discard()
-            if self.failures == 0 { self.setPhase(.building, "") }
-            onBuild(self.progress)
-            // A disk keeps the snapshot that it has decoded, so the tail must not share this one.
-            let reading = try source.open().disk
-            let replica = ReplicaFiles(self.directory, disk: disk)
-            try replica.requireSpace(for: plan.path.snapshot?.sizeBytes ?? 0, in: parentDirectory(of: self.directory))
-            try ReplicaDatabase.build(replica, from: source.backups, disk: reading, self.cancellation, clock: self.clock)
-            try self.open(source)
-            self.rejected = nil
-            self.progress.status.sourceTime = plan.path.snapshotTime
+            try self.rebuild(source, plan, on: disk, onBuild)
         }
         let (entry, now) = (self.database?.lastEntry ?? 0, self.clock.uptime())
         if entry >= plan.path.lastEntry, let time = plan.path.segments.last(where: { $0.times != nil })?.times?.upperBound {
@@ -251,6 +267,42 @@ final class ReplicaFollower: @unchecked Sendable {
             identity: source.identity, files: files, archives: archives,
             tail: plan.segment(after: entry).map { ArchiveTail(from: $0, files: files, disk: disk) }, firstEntry: entry,
             plannedEntry: plan.path.lastEntry, plannedAt: now, readAt: now, checkedAt: now)
+    }
+
+    /// A standby's replica stays until its replacement is complete, and is not replaced by one that lacks its writes.
+    private func rebuild(
+        _ source: ReplicaSource, _ plan: ReplicaPlan, on disk: any Disk, _ onBuild: (ReplicaProgress) -> Void
+    ) throws {
+        try self.files.resumeReplacement()
+        let old = self.role == .cache ? nil : try self.files.position()
+        if self.role == .cache || old.map({ self.role == .standby(ownTimeline: $0.timeline) }) == true {
+            self.discard()
+        } else if let old, !plan.supersedes(old) {
+            throw RecoveryError(
+                .refused, "",
+                "it is kept at revision \(old.revision) of cluster \(old.timeline), which the source's store lacks. A promotion "
+                    + "with --fenced restores it. To give it up and follow that store, delete this standby and apply it again")
+        }
+        self.close()
+        if self.failures == 0 { self.setPhase(.building, "") }
+        onBuild(self.progress)
+        // A disk keeps the snapshot that it has decoded, so the tail must not share this one.
+        let reading = try source.open().disk
+        let next = ReplicaFiles(self.directory, disk: disk).replacement
+        try next.requireSpace(for: plan.path.snapshot?.sizeBytes ?? 0, in: parentDirectory(of: self.directory))
+        try ReplicaDatabase.build(next, from: source.backups, disk: reading, self.cancellation, clock: self.clock)
+        // The store may have lost files since the plan.
+        if let old, let new = try next.position(), self.files.exists, new.timeline == old.timeline,
+            new.lastEntry < old.lastEntry,
+            plan.path.lastEntry >= old.lastEntry
+        {
+            throw RecoveryError(.unreachable, "", "the WAL archive has become shorter while a replacement was built")
+        }
+        try self.files.adoptReplacement()
+        self.resetProgress()
+        try self.open(source)
+        self.rejected = nil
+        self.progress.status.sourceTime = plan.path.snapshotTime
     }
 
     private func open(_ source: ReplicaSource) throws {
@@ -268,9 +320,18 @@ final class ReplicaFollower: @unchecked Sendable {
         return try body()
     }
 
+    /// Stops using a database that may be wrong. Only a cache is removed before it has a replacement.
+    private func giveUpDatabase() {
+        if self.role == .cache { self.discard() } else { self.close() }
+    }
+
     private func discard() {
         self.close()
-        try? ReplicaFiles(self.directory, disk: self.disk).remove()
+        try? self.files.remove()
+        self.resetProgress()
+    }
+
+    private func resetProgress() {
         self.stuckAt = nil
         let old = self.progress.status
         self.progress = ReplicaProgress()
@@ -295,6 +356,7 @@ final class ReplicaFollower: @unchecked Sendable {
             try self.changingDatabase { try database.apply(batch.entries) }
             if let mark = batch.lastMark, mark.index >= session.firstEntry, mark.index <= database.lastEntry {
                 time = mark.time
+                database.noteSourceTime(mark.time)
             }
             count += 1
         }
@@ -332,7 +394,9 @@ final class ReplicaFollower: @unchecked Sendable {
             try self.scans.start(.snapshotCheck) { job in
                 try ReplicaDatabase.check(snapshot, disk: disk.paced(for: job))
             } completion: { result in
-                if case .failure(let error) = result { return try self.reject(snapshot, Self.recoveryError(error) ?? error) }
+                if case .failure(let error) = result {
+                    return try self.reject(snapshot, RecoveryError(converting: error) ?? error)
+                }
                 try self.takeUsers(from: snapshot, into: database, disk: disk)
                 if let state { try self.compareKeys(of: snapshot, with: state, disk: disk) }
             }
@@ -373,35 +437,30 @@ final class ReplicaFollower: @unchecked Sendable {
         }
     }
 
-    /// After an error the database is opened again. It is removed if it may be the cause, or takes space that has run out.
+    /// After an error the database is opened again. It is replaced if it may be the cause, or takes space that has run out.
     private func changingDatabase<Value>(_ body: () throws -> Value) throws -> Value {
         do { return try self.whileBusy(body) } catch {
-            let known = Self.recoveryError(error)
+            let known = RecoveryError(converting: error)
             if known?.isStoreAway == true {
                 self.close()
             } else if [.refused, .unreachable, .needsIdentity].contains(known?.code) {
                 self.stuckAt = self.database?.lastEntry
                 self.close()
             } else {
-                self.discard()
+                self.isSuspect = self.role != .cache
+                self.giveUpDatabase()
             }
             throw error
         }
     }
 
-    private static func recoveryError(_ error: any Error) -> RecoveryError? {
-        if let error = error as? BackupError { return RecoveryError(error) }
-        if let error = error as? DiskError { return RecoveryError(error) }
-        return error as? RecoveryError
-    }
-
     private func fail(_ error: any Error) {
-        if Self.recoveryError(error)?.isStoreAway != true {
+        if RecoveryError(converting: error)?.isStoreAway != true {
             if self.session != nil { self.stuckAt = self.database?.lastEntry }
             self.session = nil
         }
         // Another attempt without a database may download a snapshot.
-        let limit = self.database == nil && Self.recoveryError(error)?.isStoreAway != true ? 1800 : 30
+        let limit = self.database == nil && RecoveryError(converting: error)?.isStoreAway != true ? 1800 : 30
         self.failures += 1
         self.retryAt = self.clock.uptime() + .seconds(min(limit, 1 << min(self.failures, 11)))
         // Reading can collide with retention or with a new writer, so one error is no failure yet.
@@ -513,9 +572,14 @@ final class ReplicaFollower: @unchecked Sendable {
             self.progress.status.lastMatch = .init(revision: revision, time: expected.time)
         } else if isEqual == false {
             self.rejected = (expected.timeline, revision)
-            self.discard()
+            self.giveUpDatabase()
+            let kept = self.role == .cache ? nil : try? self.files.withdraw()
+            self.resetProgress()
             self.progress.status.lastMismatch = .init(revision: revision, time: Timestamp(seconds: self.clock.now().seconds))
-            self.setPhase(.building, "it differed from the cluster at revision \(revision), and waits for a new snapshot")
+            self.setPhase(
+                .building,
+                "it differed from the cluster at revision \(revision), and waits for a new snapshot"
+                    + (kept.map { "; until then its data is in \($0)" } ?? ""))
         }
     }
 }

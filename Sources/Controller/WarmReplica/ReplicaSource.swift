@@ -8,14 +8,23 @@ package struct ReplicaSource: Sendable {
     /// Opens the store's files, and a new disk that decodes them. It may block.
     package typealias Opener = @Sendable () throws -> (files: any BackupFiles, disk: any Disk)
 
+    package enum Role: Sendable, Hashable {
+        /// The cluster has the data too, so the replica can be removed at any time.
+        case cache
+        /// The replica may be all that is left of the source. One of the timeline that this site ran itself is still a cache.
+        case standby(ownTimeline: String?)
+    }
+
     /// The snapshots as they were last listed, and the store's archive without any spool.
     var backups: BackupSource
     var spec: ReplicaSpec
     /// How long the archive may take to reach a new snapshot's last entry.
     var maxLag: Duration
+    var role: Role
     var open: Opener
 
-    package init(_ backups: BackupSource, spec: ReplicaSpec, maxLag: Duration, open: @escaping Opener) {
+    package init(_ backups: BackupSource, spec: ReplicaSpec, maxLag: Duration, role: Role = .cache, open: @escaping Opener) {
+        self.role = role
         self.backups = backups
         self.spec = spec
         self.maxLag = maxLag

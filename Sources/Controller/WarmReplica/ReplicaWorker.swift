@@ -43,6 +43,12 @@ package final class ReplicaWorker: Sendable {
         while self.workers.isInline, await follower.step() == .zero {}
     }
 
+    /// Keeps the replica as it is, and reads no store.
+    package func hold(in directory: String) async {
+        self.current.withLock { $0 }?.state.withLock { $0.source = nil }
+        await self.follow(nil, in: directory)
+    }
+
     /// Has the replica compared with a hash, once it has replayed that revision. Repeating the last call does nothing.
     package func expect(_ hash: ExpectedHash) {
         self.current.withLock { $0 }?.state.withLock { state in
@@ -180,7 +186,12 @@ private final class RunningFollower: Sendable {
     /// - Returns: The pause before the next step.
     func step() async -> Duration {
         await self.queue.run {
-            guard let source = self.state.withLock({ $0.source }), !self.isSuspended else { return Duration.milliseconds(500) }
+            guard !self.isSuspended else { return Duration.milliseconds(500) }
+            guard let source = self.state.withLock({ $0.source }) else {
+                self.follower.waitForSource()
+                self.publish(self.follower.progress)
+                return .milliseconds(500)
+            }
             let pause = self.follower.step(source, expecting: self.state.withLock { $0.hash.take() }, onBuild: self.publish)
             self.publish(self.follower.progress)
             // It reads nothing while a restore waits.

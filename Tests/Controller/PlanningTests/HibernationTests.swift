@@ -186,6 +186,29 @@ import WALArchive
         play.expect { $0.isSettled }
     }
 
+    @Test(arguments: [false, true], [false, true]) func aPromotionIsRefusedAtTheActiveSite(isFenced: Bool, isApproved: Bool) {
+        var play = self.play()
+        play.promote(isApproved: isApproved, isFenced: isFenced)
+        play.requests.restores[0].spec.source.isPromotion = !isFenced
+        #expect(play.step().restores.map(\.status.reason) == ["NotAStandby"])
+        play.step(for: .seconds(5))
+        #expect(play.actions.isEmpty)
+    }
+
+    @Test func aFencedPromotionDoesNotWaitForALostStore() throws {
+        var play = self.play(isStandby: true)
+        let time = play.now - .seconds(3)
+        play.sites?.source.failure = "timeout"
+        play.sites?.stuckSince = time
+        play.promote(isFenced: true)
+        play.expect { $0.status.operation?.type == .restore }
+        guard case .resolveTarget(let query)? = play.actions.first else {
+            Issue.record("unexpected actions: \(play.actions)")
+            return
+        }
+        #expect(query.mayUseReplicaAlone && query.sourceFailure == "timeout")
+    }
+
     @Test func aPromotionWaitsForTheSourcesCurrentState() {
         var play = self.play(isStandby: true)
         let time = play.now - .seconds(3)

@@ -117,6 +117,7 @@ struct OneTimeRequestTests {
             { $0.target = .beforeDelete("/a") }, { $0.isEndOfArchive = true }, { $0.from = "file:///other" },
             { $0.options.timeline = "1" }, { $0.allowsDamagedLog = true }, { $0.isUndo = true }, { $0.requestID = "2" },
             { $0.isFenced = true },
+            { $0.isPromotion = true },
         ]
         let fields = Mirror(reflecting: RestoreSource()).children.count { $0.label != "options" }
         #expect(edits.count == fields + Mirror(reflecting: RecoveryOptions()).children.count, "a new field belongs in specHash")

@@ -48,6 +48,7 @@ extension Maker {
         }
         restore.spec.source.requestID = self.maybe { $0.text() }
         restore.spec.source.isFenced = self.pick([true, false])
+        restore.spec.source.isPromotion = self.pick([true, false])
         restore.spec.approved = self.pick([true, false])
         restore.spec.expires = self.maybe { $0.time() }
         restore.status.reason = self.pick(["", "Outdated"])

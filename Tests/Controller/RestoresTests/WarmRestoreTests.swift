@@ -156,6 +156,39 @@ struct WarmRestoreTests {
         #expect(warm.database == nil, "no snapshot was replayed")
     }
 
+    @Test("A fenced promotion copies the replica alone if the source's store cannot restore its writes", arguments: 0...3)
+    func promotionWithoutStore(variant: Int) async throws {
+        let world = try BackupFaultWorld(seed: 0)
+        world.addReplica()
+        world.startController()
+        defer { world.killController() }
+        try await world.run(for: .seconds(120))
+        let replica = try #require(world.replicaStatus)
+        let (host, paths, disk) = try world.openStore()
+        try host.local.makeDirectory(paths.replicaDirectory)
+        for name in ["db", "history"] {
+            let bytes: [UInt8] = try world.host.local.contents(of: "\(world.replicaDirectory)/\(name)")
+            try host.local.replace("\(paths.replicaDirectory)/\(name)", with: bytes)
+        }
+        var question = TargetQuery(
+            asker: "r", target: .latest, snapshots: [], clusterID: "", from: variant == 1 ? "/lost" : paths.backups.path)
+        question.mayUseReplicaAlone = true
+        if variant == 2 { question.sourceFailure = "timeout" }
+        if variant == 3 { try world.host.volume.deleteTree(paths.archives) }
+        for use in [ReplicaUse.outline, .take] {
+            var builder = RestoreBuilder(
+                places: paths, staged: StagedData(paths.cluster, disk: disk), disk: disk, progress: nil)
+            builder.replicaUse = use
+            let built = try builder.build(question)
+            let isAlone = built.resolved.omitted.contains { $0.contains("only the replica is restored") }
+            #expect(isAlone == (variant > 0) && built.resolved.revision >= replica.revision, "\(built.resolved)")
+            #expect(built.resolved.snapshot?.labels.clusterID == replica.timelineID)
+            guard isAlone else { continue }
+            #expect(ReplicaFiles(paths.replicaDirectory, disk: disk).exists && (built.database != nil) == (use == .take))
+            if let path = built.database { #expect(try DatabaseSummary.open(path, disk: disk).revision == replica.revision) }
+        }
+    }
+
     @Test("The log names a snapshot only if the action reads it")
     func logLine() {
         var options = RestoreOptions(token: "t", sha256: nil)

@@ -112,11 +112,12 @@ def _latest(world: World, cluster: Cluster) -> Target:
     return Target(f"the newest snapshot, at revision {revisions}", accepts, [], {"target": {"latest": True}})
 
 
-def _promotion(world: World, cluster: Cluster, is_fenced: bool) -> Target:
-    flags, fields = (["--fenced"], {"fenced": True}) if is_fenced else ([], {})
+def _promotion(world: World, cluster: Cluster, flag: str | None) -> Target:
+    flags, fields = ([f"--{flag}"], {flag: True}) if flag else ([], {})
     stored = cluster.stored_object()
-    if not is_fenced or "standby" not in stored.get("status", {}):
-        kind = "fenced-at-active-site" if is_fenced else "promotion"
+    is_standby = "standby" in stored.get("status", {})
+    if flag != "fenced" or not is_standby:
+        kind = "promotion" if is_standby else f"{flag}-at-active-site"
         return Target(
             "a promotion that loses nothing", lambda change: change.is_lossless, flags, fields, kind, is_open_ended=True
         )
@@ -152,8 +153,10 @@ def choose_target(attempt: Attempt, kind: str) -> Target | None:
         earlier = [change for change in cluster.ledger.transitions if change.cluster == cluster.label]
         kept = [write for write in cluster.ledger.acknowledged(cluster.label) if earlier and write.sent_at < earlier[-1].time]
         return at_least(kept[-1] if kept else cluster.ledger.empty, "--undo", undo=True)
-    if kind == "fenced" or "standby" in stored.get("status", {}):
-        return _promotion(world, cluster, is_fenced=kind == "fenced")
+    if kind in ("promote", "fenced"):
+        return _promotion(world, cluster, kind)
+    if "standby" in stored.get("status", {}):
+        return _promotion(world, cluster, None)
     if kind == "latest":
         return _latest(world, cluster)
     return at_least(world.latest_write(cluster, stores.get("")), "--to-end", target={"endOfArchive": True})
@@ -229,11 +232,11 @@ def restore(attempt: Attempt) -> None:
     "promote",
     lambda layout: 9 if layout.standbys else 0,
     {"fenced": [False, True], "way": ["approve", "approve", "approve", "plan", "git"]},
-    ["restore --fenced"],
+    ["restore --promote", "restore --fenced"],
 )
 def promote(attempt: Attempt) -> None:
     attempt.world.is_disturbed = True
-    _restore(attempt, choose_target(attempt, "fenced" if attempt.arguments["fenced"] else "latest"))
+    _restore(attempt, choose_target(attempt, "fenced" if attempt.arguments["fenced"] else "promote"))
 
 
 @operation("recover-keys", managed(1), covers=["restore --prefix"])

@@ -46,6 +46,7 @@ package final class ReplicaDatabase: @unchecked Sendable {
         metadata.divergenceSeconds = source.snapshots.lastDivergenceSeconds
         metadata.oldestEntry = built.report.index
         metadata.oldestRevision = built.report.revision
+        metadata.sourceSeconds = built.report.writtenBy?.seconds ?? 0
         let log = try UndoLog("\(files.scratch)/history", disk: files.disk, metadata: metadata)
         defer { log.close() }
         try log.commit()
@@ -125,6 +126,9 @@ package final class ReplicaDatabase: @unchecked Sendable {
         self.log.now = now
         self.log.limit = (age, max(1 << 30, 2 * self.replay.sizeBytes))
     }
+
+    /// Records with the next commit until when it has the source's writes.
+    package func noteSourceTime(_ time: Timestamp) { self.log.metadata.sourceSeconds = time.seconds }
 
     /// Applies the entries that it does not have yet.
     /// - Throws: With the code `refused` if only a later snapshot can show what the members made of an entry.

@@ -28,8 +28,8 @@ package struct ReplicaFiles: Sendable {
     /// Removes the replica and its directory.
     package func remove() throws(DiskError) {
         guard try self.disk.stat(self.directory) != nil else { return }
-        try self.disk.deleteTree(self.history)
-        try self.disk.syncDirectory(self.directory)
+        try self.replacement.remove()
+        try self.withdraw()
         try self.disk.deleteTree(self.directory)
     }
 
@@ -125,7 +125,7 @@ package struct ReplicaFiles: Sendable {
     func entry(making revision: Int64) throws -> UInt64? { try self.read { history, _ in try history.entry(making: revision) } }
 
     /// Reads the replica while the follower cannot write. The summary's index is the replica's last entry.
-    private func read<Value>(_ body: (UndoReader, DatabaseSummary) throws -> Value?) throws -> Value? {
+    func read<Value>(_ body: (UndoReader, DatabaseSummary) throws -> Value?) throws -> Value? {
         guard self.exists else { return nil }
         // The follower may be removing the rows of a compaction.
         return try self.withLock(timeout: .seconds(10 + self.sizeBytes >> 24)) {
@@ -159,7 +159,7 @@ package struct ReplicaFiles: Sendable {
     /// - Parameter entries: The last entry of the copy must be among them.
     /// - Returns: Also whether the follower has checked it recently. Nil if the replica is absent, is not suitable, or has
     ///   no such state.
-    private func copy(
+    func copy(
         _ goal: ReplayGoal, within entries: ClosedRange<UInt64>, to path: String, use: ReplicaUse = .copy,
         openIn open: ReplicaDatabase? = nil, if isSuitable: (UndoReader, DatabaseSummary) throws -> Bool
     ) throws -> (database: BuiltDatabase, isChecked: Bool)? {

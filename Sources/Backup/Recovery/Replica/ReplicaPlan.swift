@@ -6,6 +6,8 @@ package import Platform
 package struct ReplicaPlan {
     package let path: RecoveryPath
     private let timeline: Timeline?
+    /// The store's snapshots up to the one that the path starts from.
+    private let snapshots: [SnapshotManifest]
 
     /// Lists the WAL archive. Blocks.
     /// - Throws: If that restore would be refused.
@@ -23,6 +25,8 @@ package struct ReplicaPlan {
             if let error = reader.missingIdentity(along: path) { throw error }
             self.path = path
             self.timeline = reader.catalog[path.clusterID]
+            let start = source.snapshots.lastIndex { $0.name == path.snapshot?.name }
+            self.snapshots = start.map { Array(source.snapshots[...$0]) } ?? []
         }
     }
 
@@ -32,6 +36,12 @@ package struct ReplicaPlan {
             timeline.snapshots.count(where: { $0.lastEntry > entry }) < 2
         else { return false }
         return entry == self.path.lastEntry || timeline.ranges.contains { $0.after <= entry && self.path.lastEntry <= $0.last }
+    }
+
+    /// Whether the latest point may take the place of a standby's replica; see ``ReplicaPosition/isSuperseded(by:)``.
+    package func supersedes(_ position: ReplicaPosition) -> Bool {
+        self.path.clusterID == position.timeline && self.path.lastEntry >= position.lastEntry
+            || position.isSuperseded(by: self.snapshots)
     }
 
     /// The segment from which to read the entries after this one; nil if the timeline has no archive yet.

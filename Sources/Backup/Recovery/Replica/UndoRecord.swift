@@ -83,6 +83,8 @@ struct ReplicaMetadata: WireMessage {
     /// The number of the first chunk, and the number that the next one gets.
     var firstChunk: UInt64 = 0
     var nextChunk: UInt64 = 0
+    /// See ``ReplicaPosition/sourceTime``: in seconds since the epoch, or 0.
+    var sourceSeconds: Int64 = 0
 
     mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
@@ -96,6 +98,7 @@ struct ReplicaMetadata: WireMessage {
         case 8: self.oldestRevision = try reader.int64()
         case 9: self.firstChunk = try reader.uint64()
         case 10: self.nextChunk = try reader.uint64()
+        case 11: self.sourceSeconds = try reader.int64()
         default: try reader.skip()
         }
     }
@@ -111,6 +114,7 @@ struct ReplicaMetadata: WireMessage {
         writer.int64(8, self.oldestRevision)
         writer.uint64(9, self.firstChunk)
         writer.uint64(10, self.nextChunk)
+        writer.int64(11, self.sourceSeconds)
     }
 
     /// Whether a restore from this snapshot could have other users or roles. An external cluster's archive has none.

@@ -28,7 +28,9 @@ struct Restore: ControllerCommand {
             With --prefix, only deleted keys are restored, into the running cluster. Nothing is stopped, and later writes are \
             not touched.
 
-            On a standby cluster, this is the promotion: it restores the latest point in the source's store.
+            On a standby cluster, any restore is a promotion. --promote and --fenced are refused on other clusters, so a \
+            command at the wrong site rolls nothing back. With --fenced, the standby's replica is promoted even if the \
+            source's store is lost.
 
             To restore without a controller, use `quorate restore-files`.
 
@@ -46,7 +48,8 @@ struct Restore: ControllerCommand {
               quorate restore orders \\
                 --from s3://backups@2026-11-22T14:03:22Z/default/orders
               quorate restore orders --undo
-              quorate restore orders --fenced
+              quorate restore orders --promote
+              quorate restore orders --promote --fenced
             """)
 
     @Argument(help: .cluster, completion: .names(.clusters), transform: clusterName)
@@ -79,6 +82,9 @@ struct Restore: ControllerCommand {
                 + "newest snapshot; with a target or after a quorum loss, its WAL is used too.",
             valueName: "uri"), completion: .file())
     var from: [String] = []
+
+    @Flag(name: .long, help: "Promote a standby. It is refused on any other cluster.")
+    var promote = false
 
     @Flag(name: .long, help: "To promote a standby whose source is not hibernated: confirm that no client can write to it.")
     var fenced = false
@@ -116,7 +122,9 @@ struct Restore: ControllerCommand {
             if self.keys.isGiven, let flag = self.moment.options.withoutTimeline.flags.first {
                 throw ValidationError("\(flag) and --prefix cannot be combined.")
             }
-            if self.keys.isGiven, self.fenced { throw ValidationError("--fenced and --prefix cannot be combined.") }
+            if self.keys.isGiven, self.fenced || self.promote {
+                throw ValidationError("\(self.fenced ? "--fenced" : "--promote") and --prefix cannot be combined.")
+            }
             if self.keys.isGiven, self.moment.timeline != nil {
                 throw ValidationError("--timeline and --prefix cannot be combined. Choose the timeline with --to-time.")
             }
@@ -133,7 +141,8 @@ struct Restore: ControllerCommand {
             }
             return
         }
-        guard self.name == nil, self.planOption == nil, !self.toEnd, !self.approve, !self.fenced, self.server.server == nil,
+        guard self.name == nil, self.planOption == nil, !self.toEnd, !self.approve, !self.fenced, !self.promote,
+            self.server.server == nil,
             !self.keys.isGiven, !self.takeBack.undo,
             !self.takeBack.cancel
         else {
@@ -233,6 +242,7 @@ struct Restore: ControllerCommand {
         source.isUndo = self.takeBack.undo
         source.isEndOfArchive = self.toEnd
         source.isFenced = self.fenced
+        source.isPromotion = self.promote
         source.options = self.moment.options
         return source
     }

@@ -12,7 +12,7 @@ package struct BackgroundWork: Sendable, Hashable {
         /// Removes the replica. The status says why one that the spec asks for cannot be kept.
         case remove(ReplicaStatus?)
         case followOwnStore(ReplicaSpec, maxLag: Duration)
-        /// Follows the store of `spec.standby`.
+        /// Follows the store of `spec.standby`. Without one, the replica is only kept.
         case followSource(ReplicaSpec)
     }
 
@@ -78,9 +78,9 @@ package struct BackgroundWork: Sendable, Hashable {
     }
 
     private static func replica(of cluster: EtcdCluster, _ paths: ClusterPaths) -> Replica {
-        if cluster.status.standby != nil, paths.standbySource != nil {
-            return .followSource(cluster.spec.backup?.replica ?? ReplicaSpec())
-        }
+        // A standby whose state was lost has its replica before it has its status again.
+        let isUndecided = paths.standbySource != nil && cluster.status.clusterID == nil && cluster.status.operation == nil
+        if cluster.status.standby != nil || isUndecided { return .followSource(cluster.spec.backup?.replica ?? ReplicaSpec()) }
         guard let spec = cluster.replicaSpec, let archive = cluster.spec.backup?.archive else { return .remove(nil) }
         if !paths.encoding.recipients.isEmpty, paths.identity == nil {
             return .remove(ReplicaStatus(.failed, "it cannot decrypt the backups: name an identity in spec.backup.encryption"))

@@ -42,8 +42,11 @@ extension EtcdRestoreSpec: Fielded {
             message: self.source.isUndo && self.source.options.timeline != nil ? "undo reads no backups: remove timeline" : nil)
         list.unsupported("mode", instead: "the cluster is restored in place; for a new one use spec.bootstrap.restore")
         list.field(
+            "promote", &self.source.isPromotion, .bool, "Promotes a standby. The request fails on any other cluster.",
+            isOmitted: !self.source.isPromotion)
+        list.field(
             "fenced", &self.source.isFenced, .bool,
-            "Confirms that no client can write to a standby's source. Required unless the source is hibernated.",
+            "Confirms that no client can write to a standby's source. Required unless the source is hibernated. Implies promote.",
             isOmitted: !self.source.isFenced)
         list.field("approved", &self.approved, .bool, "Nothing is restored until this is true.")
         list.field("expires", &self.expires, .timestamp, expiryNote)

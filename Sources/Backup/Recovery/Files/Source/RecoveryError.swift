@@ -61,6 +61,17 @@ extension RecoveryError {
         do throws(BackupError) { return try body() } catch { throw RecoveryError(error) }
     }
 
+    /// Nil unless it is an error of a disk, a database, a backup store or a recovery.
+    package init?(converting error: any Error) {
+        switch error {
+        case let error as RecoveryError: self = error
+        case let error as BackupError: self.init(error)
+        case let error as DiskError: self.init(error)
+        case let error as BoltError: self.init(error)
+        default: return nil
+        }
+    }
+
     /// - Parameter remedy: Follows the description of the damage.
     package init(_ damage: Finding, _ remedy: String = "") {
         self.init(.damaged, damage.file, at: damage.offset, damage.what + remedy)

@@ -54,14 +54,22 @@ extension RestoreRules {
     /// Whether a restore may go on. Every restore of a standby is a promotion, and needs a source that accepts no writes.
     /// Otherwise the request has failed, or waits for the source's store to be read.
     mutating func allowsPromotion(by restore: EtcdRestore) -> Bool {
-        guard self.status.standby != nil else { return true }
         let (name, source) = (restore.metadata.name, restore.spec.source)
+        guard self.status.standby != nil else {
+            guard source.isPromotion || source.isFenced else { return true }
+            self.refuse(
+                restore, reason: "NotAStandby",
+                "Nothing was restored: \(self.name) is not a standby here, so there is nothing to promote. Make this request "
+                    + "at the standby's site. To roll this cluster back instead, omit --promote and --fenced (in a spec: "
+                    + "promote and fenced).")
+            return false
+        }
         let isUnplanned = restore.spec.approved && restore.status.basis == nil
         // The source may have stopped just before the request, or started while the data was built.
         let due = [restore.metadata.creationTimestamp, self.memory.resolved[name]?.time].compactMap(\.self).max() ?? self.now
         let startedAt = self.sourceHead == nil ? nil : self.input.observed.site?.startedAt
         // A lost site's store must not delay a restore of other data.
-        let isIndependent = source.isFenced && (source.from != nil || source.isUndo)
+        let isIndependent = source.isFenced && (source.from != nil || source.isUndo || self.sourceHead?.failure != nil)
         let isFresh = startedAt.map { isIndependent || $0 >= due } ?? (isIndependent && !isUnplanned)
         if self.spec.standby != nil, !isFresh { return self.awaitSource() }
         let own = self.input.observed.snapshots.map { $0.snapshots + $0.others } ?? []
@@ -167,6 +175,13 @@ extension RuleContext {
     func isOpenEndedPromotion(_ restore: EtcdRestore) -> Bool {
         self.status.standby != nil && restore.spec.source.target == .latest && !restore.spec.source.isUndo
             && !self.isSwitchover(restore)
+    }
+
+    /// Whether a request is for all that is left of a lost site, of which the replica may have more than that site's store.
+    func mayPromoteReplicaAlone(_ restore: EtcdRestore) -> Bool {
+        let source = restore.spec.source
+        return self.isOpenEndedPromotion(restore) && source.isFenced && source.from == nil
+            && source.options == RecoveryOptions()
     }
 
     /// Counts the source's revisions among those that a promotion may lose, and must continue above.

@@ -70,6 +70,8 @@ extension RuleContext {
             from: source.from)
         question.options = source.options
         question.sourceEnd = self.sourceEnd
+        question.mayUseReplicaAlone = restore.map(self.mayPromoteReplicaAlone) ?? false
+        if question.mayUseReplicaAlone { question.sourceFailure = self.sourceHead?.failure }
         if source.from == nil, !source.isUndo { question.releases = self.status.members.map(\.version).filter { !$0.isEmpty } }
         question.stagesData = restore?.spec.approved ?? true
         question.includesLaterWrites = restore.map(self.bringsBackAll) ?? false

@@ -74,12 +74,16 @@ extension RestoreRules {
     }
 
     mutating func refuse(_ restore: EtcdRestore, _ refusal: OneTimeRequests.Refusal, _ message: String) {
+        self.refuse(restore, reason: refusal.rawValue, message)
+    }
+
+    mutating func refuse(_ restore: EtcdRestore, reason: String, _ message: String) {
         var restore = restore
         // The report would describe another spec than the one above it.
         if restore.hasStalePlan, !self.hasBegun(restore) { restore.status.report = nil }
         restore.status.phase = .failed
         restore.status.completedAt = self.now
-        restore.status.reason = refusal.rawValue
+        restore.status.reason = reason
         restore.status.message = message
         self.write(restore)
         // That nobody wanted what a plan showed is no news.
