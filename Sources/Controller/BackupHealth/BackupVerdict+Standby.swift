@@ -4,7 +4,10 @@ package import Resources
 
 extension BackupVerdict {
     /// Why a standby cluster could not be promoted with recent data. It writes no backups, so it has no other findings.
-    package static func findings(ofStandby spec: StandbySpec?, _ observed: ObservedCluster, now: Timestamp) -> [BackupFinding] {
+    /// - Parameter ownTimeline: The cluster that this site last ran itself.
+    package static func findings(
+        ofStandby spec: StandbySpec?, _ observed: ObservedCluster, ownTimeline: String? = nil, now: Timestamp
+    ) -> [BackupFinding] {
         func finding(_ severity: BackupFinding.Severity, _ reason: String, _ message: String) -> [BackupFinding] {
             [BackupFinding(severity, reason, message, condition: .standbyReady)]
         }
@@ -18,7 +21,7 @@ extension BackupVerdict {
         guard let source = observed.site?.source else {
             return finding(.unknown, "SourceUnknown", "The store in spec.standby has not been read yet.")
         }
-        let revision = observed.replica?.revision ?? 0
+        let revision = observed.replica.flatMap { $0.timelineID == ownTimeline ? nil : $0.revision } ?? 0
         let kept = revision > 0 ? " A promotion with --fenced can restore the replica, up to revision \(revision)." : ""
         if let failure = source.failure {
             return finding(.critical, "SourceUnreadable", "The store in spec.standby cannot be read: \(failure).\(kept)")

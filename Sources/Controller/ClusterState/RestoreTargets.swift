@@ -26,6 +26,8 @@ public struct TargetQuery: Sendable, Hashable {
     package var sourceEnd: String?
     /// Whether this is a fenced promotion, which restores the standby's replica if `from` lacks writes of that.
     package var mayUseReplicaAlone = false
+    /// Whether the replica may be the only copy of its data, so that the restore copies it instead of taking its file.
+    package var keepsReplica = false
     /// Why `from` could not be read just now. Such a promotion then does not wait for it again.
     package var sourceFailure: String?
     /// Member directories that a restore moved aside. If there are any, no backup is read.

@@ -25,6 +25,9 @@ extension RestoreBuilder {
         resolved.sources = ["\(files.directory): revisions up to \(reached.revision)"]
         let until = reached.sourceTime.map { ", which has the source's writes until \($0)" } ?? ""
         resolved.omitted = ["the source's store \(cause), so only the replica is restored\(until)"]
+        if reached.isSuspect {
+            resolved.omitted.append("a member of the source was found to differ, and the replica may have that member's data")
+        }
         resolved.isAuthEnabled = copy.isAuthEnabled
         resolved.sizeBytes = copy.sizeBytes
         resolved.usesReplica = true
@@ -47,7 +50,9 @@ extension RestoreBuilder {
                 ? "ends earlier" : "has the backups of another cluster, \(plan.path.clusterID)"
         } catch {
             // Later writes are there, and the restore's own error says how to get them.
-            if (error as? RecoveryError)?.code == .needsIdentity || position.isSuperseded(by: snapshots) { return nil }
+            let code = (error as? RecoveryError)?.code
+            let continues = snapshots.last?.labels.clusterID == position.timeline
+            if code != .notFound && position.isSuperseded(by: snapshots) || code == .needsIdentity && continues { return nil }
             return "cannot be restored (\(error))"
         }
     }

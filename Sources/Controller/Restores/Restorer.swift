@@ -57,7 +57,7 @@ package struct Restorer: Sendable {
             if question.stagesData {
                 try await blocking { try staged.keep(try built.requireDatabase(), as: name, survivors: built.survivors) }
                 resolved.staged = name
-                hasTakenReplica = resolved.usesReplica
+                hasTakenReplica = resolved.usesReplica && !question.keepsReplica
             } else {
                 let kept = try await blocking {
                     defer { try? staged.removeWork() }
@@ -88,10 +88,12 @@ package struct Restorer: Sendable {
                 // Another preview may need the downloads again. A restore needs their space for the first member's data.
                 let downloads = question.stagesData ? self.stores.disk as? BackupDisk : nil
                 defer { downloads?.discardDownloads() }
+                let use: ReplicaUse = !question.stagesData ? .outline : question.keepsReplica ? .copy : .take
+                if use == .copy { handover.close() }
                 let builder = RestoreBuilder(
                     places: places, staged: staged, disk: disk, progress: ActionProgress.progress(report),
                     cancellation: cancellation,
-                    handover: handover, replicaUse: question.stagesData ? .take : .outline)
+                    handover: handover, replicaUse: use)
                 if let built = try builder.continuePreview(of: question) { return built }
                 // This build needs the space.
                 try staged.removePreviews()
@@ -216,7 +218,14 @@ package struct Restorer: Sendable {
         _ uri: String?, _ options: inout RestoreOptions, _ builder: RestoreBuilder
     ) throws -> RestoreBuilder.Built {
         do {
-            let built = try builder.build(try options.question(uri, builder.disk))
+            let isReplicaAlone = uri == SnapshotLocation(path: builder.places.replicaDirectory).uri
+            var question = try options.question(isReplicaAlone ? nil : uri, builder.disk)
+            if isReplicaAlone {
+                question.clusterID = ""
+                question.mayUseReplicaAlone = true
+                question.sourceFailure = "as when the promotion was approved"
+            }
+            let built = try builder.build(question)
             let resolved = built.resolved
             if let expected = options.sha256, let found = resolved.snapshot, options.from == nil, found.sha256 != expected {
                 throw RecoveryError(

@@ -251,7 +251,10 @@ final class ReplicaFollower: @unchecked Sendable {
         self.session = nil
         let isSuspect = exchange(&self.isSuspect, with: false)
         if self.database == nil, self.rejected == nil, !isSuspect { try? self.open(source) }
-        if self.database?.predatesDivergence(in: source.backups.snapshots) == true { self.giveUpDatabase() }
+        if self.database?.predatesDivergence(in: source.backups.snapshots) == true {
+            try? self.database?.markAsSuspect()
+            self.giveUpDatabase()
+        }
         let (files, disk) = try source.open()
         let archives = try Self.archives(in: files)
         let plan = try ReplicaPlan(source.backups, disk: disk)
@@ -284,6 +287,7 @@ final class ReplicaFollower: @unchecked Sendable {
                     + "with --fenced restores it. To give it up and follow that store, delete this standby and apply it again")
         }
         self.close()
+        if old == nil { try self.files.moveAside() }
         if self.failures == 0 { self.setPhase(.building, "") }
         onBuild(self.progress)
         // A disk keeps the snapshot that it has decoded, so the tail must not share this one.
@@ -356,7 +360,7 @@ final class ReplicaFollower: @unchecked Sendable {
             try self.changingDatabase { try database.apply(batch.entries) }
             if let mark = batch.lastMark, mark.index >= session.firstEntry, mark.index <= database.lastEntry {
                 time = mark.time
-                database.noteSourceTime(mark.time)
+                database.noteSourceTime(mark.time, after: mark.index)
             }
             count += 1
         }
@@ -573,13 +577,13 @@ final class ReplicaFollower: @unchecked Sendable {
         } else if isEqual == false {
             self.rejected = (expected.timeline, revision)
             self.giveUpDatabase()
-            let kept = self.role == .cache ? nil : try? self.files.withdraw()
+            let kept = self.role == .cache ? nil : try? self.files.moveAside()
             self.resetProgress()
             self.progress.status.lastMismatch = .init(revision: revision, time: Timestamp(seconds: self.clock.now().seconds))
             self.setPhase(
                 .building,
                 "it differed from the cluster at revision \(revision), and waits for a new snapshot"
-                    + (kept.map { "; until then its data is in \($0)" } ?? ""))
+                    + (kept.map { "; its data is in \($0)" } ?? ""))
         }
     }
 }

@@ -84,6 +84,28 @@ struct StandbyReplicaTests {
             try self.storedPosition(on: self.disk)?.timeline == expected && status?.timelineID == expected, "\(status as Any)")
     }
 
+    @Test("A cluster that was created again, empty, does not supersede it, although the old snapshots remain")
+    func recreatedSource() throws {
+        defer { self.world.killController() }
+        let path = ClusterPaths(self.world.stored.cluster).backups.path
+        let old = try #require(try BackupSource(store: path, disk: ProcessDisk(self.world.host))?.snapshots.first)
+        var (restored, recreated) = (old, old)
+        restored.labels.clusterID = "abc"
+        recreated.labels = SnapshotLabels(
+            cluster: old.labels.cluster, uid: "another", clusterID: "abc", member: "", takenAt: old.labels.takenAt)
+        #expect(self.position.isSuperseded(by: [old, restored]) && !self.position.isSuperseded(by: [old, recreated]))
+    }
+
+    @Test("Its database is moved aside, not replaced, if its history is damaged")
+    func damagedHistory() async throws {
+        defer { self.world.killController() }
+        let directory = self.world.replicaDirectory
+        let size = try self.disk.stat("\(directory)/db")?.size
+        try self.disk.remove("\(directory)/history")
+        #expect(try await self.follow(on: self.disk)?.phase == .following)
+        #expect(try self.disk.stat("\(directory)/rejected.db")?.size == size && size != nil)
+    }
+
     @Test("A crash at any step of its replacement leaves the old or the new one")
     func killedDuringReplacement() async throws {
         defer { self.world.killController() }

@@ -128,7 +128,17 @@ package final class ReplicaDatabase: @unchecked Sendable {
     }
 
     /// Records with the next commit until when it has the source's writes.
-    package func noteSourceTime(_ time: Timestamp) { self.log.metadata.sourceSeconds = time.seconds }
+    package func noteSourceTime(_ time: Timestamp, after entry: UInt64) {
+        self.log.metadata.sourceSeconds = time.seconds
+        self.log.metadata.sourceEntry = entry
+    }
+
+    /// See ``ReplicaPosition/isSuspect``.
+    package func markAsSuspect() throws {
+        guard !self.log.metadata.isSuspect else { return }
+        self.log.metadata.isSuspect = true
+        try self.log.commit()
+    }
 
     /// Applies the entries that it does not have yet.
     /// - Throws: With the code `refused` if only a later snapshot can show what the members made of an entry.

@@ -7,13 +7,22 @@ extension ReplicaFiles {
     /// Where the next replica is built.
     package var replacement: ReplicaFiles { ReplicaFiles("\(self.directory)/next", disk: self.disk) }
 
-    /// Keeps restores from using the replica. Its database stays until a replacement is complete.
-    /// - Returns: The database's path.
-    @discardableResult
-    package func withdraw() throws(DiskError) -> String {
+    /// Keeps restores from using the replica.
+    func withdraw() throws(DiskError) {
         try self.disk.deleteTree(self.history)
         try self.disk.syncDirectory(self.directory)
-        return self.database
+    }
+
+    /// Withdraws a replica that is wrong or damaged, and keeps its database beside any replacement.
+    /// - Returns: The database's new path; nil if there is none.
+    @discardableResult
+    package func moveAside() throws(DiskError) -> String? {
+        guard try self.disk.stat(self.database)?.size ?? 0 > 0 else { return nil }
+        let path = "\(self.directory)/rejected.db"
+        try self.withdraw()
+        try self.disk.rename(self.database, to: path)
+        try self.disk.syncDirectory(self.directory)
+        return path
     }
 
     /// Makes the complete replacement the replica.

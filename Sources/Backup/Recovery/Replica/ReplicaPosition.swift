@@ -7,15 +7,20 @@ package struct ReplicaPosition: Sendable, Hashable {
     /// Of an external cluster, the revision.
     package let lastEntry: UInt64
     package let revision: Int64
-    /// Until when it has the source's writes, by the source's clock. Nil for a replica that an earlier version has written.
+    /// Until when it has the source's writes, by the source's clock. Nil if that is not known.
     package let sourceTime: Timestamp?
+    /// Whether a member of the source was found to differ after it was built, so that it may have that member's data.
+    package let isSuspect: Bool
     private let divergenceSeconds: Int64
 
     init(_ metadata: ReplicaMetadata, _ head: DatabaseSummary) {
         self.timeline = metadata.timeline
         self.lastEntry = head.index
         self.revision = head.revision
-        self.sourceTime = metadata.sourceSeconds > 0 ? Timestamp(seconds: metadata.sourceSeconds) : nil
+        // The history is committed before the database.
+        let hasTime = metadata.sourceSeconds > 0 && metadata.sourceEntry <= head.index
+        self.sourceTime = hasTime ? Timestamp(seconds: metadata.sourceSeconds) : nil
+        self.isSuspect = metadata.isSuspect
         self.divergenceSeconds = metadata.divergenceSeconds
     }
 
@@ -27,9 +32,10 @@ package struct ReplicaPosition: Sendable, Hashable {
         if newest.labels.clusterID == self.timeline {
             return newest.lastEntry >= self.lastEntry || snapshots.lastDivergenceSeconds > self.divergenceSeconds
         }
-        return snapshots.contains {
-            $0.labels.clusterID == self.timeline || $0.labels.ancestorClusterIDs.contains(self.timeline)
-        }
+        if newest.labels.ancestorClusterIDs.contains(self.timeline) { return true }
+        // A cluster that is restored to an earlier timeline keeps its UID. One that is created again, empty, does not.
+        let uid = newest.labels.originUID
+        return !uid.isEmpty && snapshots.contains { $0.labels.clusterID == self.timeline && $0.labels.originUID == uid }
     }
 }
 
@@ -61,7 +67,11 @@ extension ReplicaFiles {
             return true
         }
         guard let copy, let position else { throw RecoveryError(.notFound, self.directory, "there is no replica") }
-        if !isOutline { try self.requireNoDamage(in: path) }
+        if isOutline {
+            try self.requireSpace(for: copy.database.outlinedBytes ?? 0, in: parentDirectory(of: path))
+        } else {
+            try self.requireNoDamage(in: path)
+        }
         let auth = try DatabaseSummary.open(path, disk: self.disk).file.rows(of: .auth, on: self.disk)
         return ReplicaCopy(
             position: position, isAuthEnabled: auth[Array("authEnabled".utf8)]?.first == 1,

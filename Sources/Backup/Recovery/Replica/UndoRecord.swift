@@ -85,6 +85,10 @@ struct ReplicaMetadata: WireMessage {
     var nextChunk: UInt64 = 0
     /// See ``ReplicaPosition/sourceTime``: in seconds since the epoch, or 0.
     var sourceSeconds: Int64 = 0
+    /// The last entry before that time.
+    var sourceEntry: UInt64 = 0
+    /// See ``ReplicaPosition/isSuspect``.
+    var isSuspect = false
 
     mutating func decode(field: Int, from reader: inout ProtoReader) throws(WireError) {
         switch field {
@@ -99,6 +103,8 @@ struct ReplicaMetadata: WireMessage {
         case 9: self.firstChunk = try reader.uint64()
         case 10: self.nextChunk = try reader.uint64()
         case 11: self.sourceSeconds = try reader.int64()
+        case 12: self.sourceEntry = try reader.uint64()
+        case 13: self.isSuspect = try reader.bool()
         default: try reader.skip()
         }
     }
@@ -115,6 +121,8 @@ struct ReplicaMetadata: WireMessage {
         writer.uint64(9, self.firstChunk)
         writer.uint64(10, self.nextChunk)
         writer.int64(11, self.sourceSeconds)
+        writer.uint64(12, self.sourceEntry)
+        writer.bool(13, self.isSuspect)
     }
 
     /// Whether a restore from this snapshot could have other users or roles. An external cluster's archive has none.

@@ -13,7 +13,8 @@ extension DecisionBuilder {
         if status.isDormant, status.standby != nil {
             // A plan does not read the source.
             if self.input.isPlan, self.cluster.status.standby != nil { return self.cluster.status.backup.findings }
-            return BackupVerdict.findings(ofStandby: self.spec.standby, self.input.observed, now: self.now)
+            return BackupVerdict.findings(
+                ofStandby: self.spec.standby, self.input.observed, ownTimeline: status.clusterID, now: self.now)
         }
         if status.isDormant, status.clusterID == nil { return [] }
         var writer = BackupWriterState(self.cluster, status, self.input.observed, now: self.now)

@@ -69,7 +69,9 @@ extension RestoreRules {
         let due = [restore.metadata.creationTimestamp, self.memory.resolved[name]?.time].compactMap(\.self).max() ?? self.now
         let startedAt = self.sourceHead == nil ? nil : self.input.observed.site?.startedAt
         // A lost site's store must not delay a restore of other data.
-        let isIndependent = source.isFenced && (source.from != nil || source.isUndo || self.sourceHead?.failure != nil)
+        let isLost =
+            self.sourceHead?.failure != nil && startedAt.map { $0 >= restore.metadata.creationTimestamp ?? due } == true
+        let isIndependent = source.isFenced && (source.from != nil || source.isUndo || isLost)
         let isFresh = startedAt.map { isIndependent || $0 >= due } ?? (isIndependent && !isUnplanned)
         if self.spec.standby != nil, !isFresh { return self.awaitSource() }
         let own = self.input.observed.snapshots.map { $0.snapshots + $0.others } ?? []
