@@ -1,5 +1,6 @@
 import Backups
 import ControllerRuntime
+import Domain
 import FakeBackupStore
 import Platform
 import Recovery

@@ -23,7 +23,7 @@ package struct ReplicaFiles: Sendable {
     var scratch: String { "\(self.directory)/scratch" }
     /// Of the database; 0 if it is absent.
     var sizeBytes: Int64 { (try? self.disk.stat(self.database))?.size ?? 0 }
-    var exists: Bool { (try? self.disk.stat(self.history)) != nil }
+    package var exists: Bool { (try? self.disk.stat(self.history)) != nil }
 
     /// Removes the replica and its directory.
     package func remove() throws(DiskError) {

@@ -1,5 +1,6 @@
 package import Backups
 package import Platform
+internal import Store
 
 /// The latest point of a replica. A standby's replica may be the only copy of it.
 package struct ReplicaPosition: Sendable, Hashable {
