@@ -109,7 +109,7 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module(
             "BackupJobs",
             "BackupAccess Backups ClusterState Codecs ControllerRuntime EtcdAPI EtcdWire ExternalBackups MemberAccess",
-            "ObjectRecovery PlanningCore Platform Recovery Resources Runtimes StateStore WALArchive WarmReplica"),
+            "ObjectRecovery PlanningCore Platform Recovery Resources Runtimes StateStore WALArchive WarmReplica YAML"),
         Module("AdmissionRules", "BackupAccess Backups ClusterState Codecs Domain Planning Platform Resources Runtimes"),
         Module(
             "Restores",

@@ -26,6 +26,12 @@ extension BackupVerdict {
         if let failure = source.failure {
             return finding(.critical, "SourceUnreadable", "The store in spec.standby cannot be read: \(failure).\(kept)")
         }
+        if source.site?.role == .standby, !source.snapshots.isEmpty {
+            return finding(
+                .critical, "SourceIsStandby",
+                "The site that writes \(source.path) is a standby too. Name the active site's store in spec.standby. If no site "
+                    + "is active, promote the one with the newest data, with --fenced.")
+        }
         if let refusal = source.refusal {
             let message = "A promotion from \(source.path) would be refused: \(refusal).\(source.snapshots.isEmpty ? kept : "")"
             return finding(.critical, "RestoreRefused", message)

@@ -13,9 +13,10 @@ package struct SiteWorker: Sendable {
     private struct Input: Equatable {
         var work: BackgroundWork.Sites
         var source: BackupLocation?
+        var stores: [String]
     }
 
-    private let stores: StoreAccess
+    let stores: StoreAccess
     private let task: PeriodicTask<Input, SiteObservation>
 
     package init(stores: StoreAccess) {
@@ -25,7 +26,10 @@ package struct SiteWorker: Sendable {
 
     /// The result of the last round.
     package func observation(of cluster: EtcdCluster, _ paths: ClusterPaths) -> SiteObservation? {
-        guard cluster.status.hibernation != nil || paths.standbySource != nil, var site = self.task.output else { return nil }
+        guard cluster.status.hibernation != nil || paths.standbySource != nil || cluster.status.site != nil,
+            var site = self.task.output
+        else { return nil }
+        if site.stored?.paths.first != paths.backups.path { site.stored = nil }
         if site.source?.path != paths.standbySource?.path { site.source = nil }
         return site
     }
@@ -38,10 +42,18 @@ package struct SiteWorker: Sendable {
     ) async {
         let (status, hibernation) = (cluster.status, work.hibernation)
         await self.task.startIfDue(
-            for: Input(work: work, source: paths.standbySource), using: WorkerFiles("hibernation/\(cluster.metadata.uid)"),
+            for: Input(work: work, source: paths.standbySource, stores: paths.storePaths), using: WorkerFiles("hibernation/\(cluster.metadata.uid)"),
             waitingAtMost: self.task.turnTimeout
-        ) { _ in
+        ) { last in
             var site = SiteObservation(for: hibernation, startedAt: self.stores.clock.now())
+            if cluster.spec.backup != nil, paths.standbySource != nil || status.site != nil {
+                let stored = await self.storeRecord(of: cluster, paths, after: last?.stored, isAwaited: work.interval <= .seconds(1))
+                site.stored = stored
+                // A standby that reads one of these stores needs both records.
+                if let hibernation, hibernation.step == .archiving {
+                    site.obstacles += hibernation.stores.compactMap { stored.failures[$0] }
+                }
+            }
             if hibernation?.step != .hibernated { await self.advanceHibernation(of: cluster, paths, observed, &site) }
             if let hibernation, hibernation.isArchived, status.standby == nil, cluster.spec.backup?.archive != nil,
                 let index = hibernation.raftIndex, let clusterID = status.clusterID
@@ -55,10 +67,15 @@ package struct SiteWorker: Sendable {
                 }
             }
             if let source = paths.standbySource {
-                site.source = await self.readHead(of: source, paths, identityIDs: observed.identityIDs ?? []).head
+                site.source = await self.readSource(source, of: cluster, paths, observed, after: last?.source)
             }
             return (site, .every(work.interval))
         }
+    }
+
+    /// The first store, and then the copies.
+    static func ownStores(_ paths: ClusterPaths) -> [(BackupLocation, SnapshotOwner)] {
+        [(paths.backups, paths.snapshotOwner)] + paths.copies.map { ($0.store, paths.snapshotOwner(in: $0)) }
     }
 
     private func advanceHibernation(
@@ -66,8 +83,7 @@ package struct SiteWorker: Sendable {
     ) async {
         guard let hibernation = site.hibernation, let backup = cluster.spec.backup else { return }
         let (name, clusterID) = (cluster.metadata.name, cluster.status.clusterID)
-        let stores = [(paths.backups, paths.snapshotOwner)] + paths.copies.map { ($0.store, paths.snapshotOwner(in: $0)) }
-        for (store, owner) in stores {
+        for (store, owner) in Self.ownStores(paths) {
             let isListed = hibernation.stores.contains(store.path)
             do {
                 if hibernation.step == .archiving, let index = hibernation.raftIndex, let clusterID {
@@ -132,7 +148,7 @@ package struct SiteWorker: Sendable {
 
     /// Changes nothing in the store, and decrypts nothing.
     /// - Returns: Also the files of the latest point, unless its restore would be refused.
-    private func readHead(
+    func readHead(
         of store: BackupLocation, _ paths: ClusterPaths, identityIDs: Set<String>
     ) async -> (head: StoreHead, latest: RecoveryPath?) {
         do {

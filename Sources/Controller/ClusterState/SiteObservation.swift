@@ -16,11 +16,36 @@ package struct SiteObservation: Sendable, Hashable {
     package var obstacles: [String] = []
     /// The store of `spec.standby`, which is read after the cluster's own records were withdrawn.
     package var source: StoreHead?
+    /// Nil for a cluster that never had `spec.standby`.
+    package var stored: StoredSiteRecord?
 
     package init(for hibernation: HibernationStatus?, startedAt: Timestamp) {
         self.hibernation = hibernation
         self.startedAt = startedAt
     }
+}
+
+/// The site's own record in its stores.
+package struct StoredSiteRecord: Sendable, Hashable {
+    /// The status's record, and the stores, that this is the result for.
+    package var wanted: SiteRecord?
+    package var paths: [String]
+    package var checkedAt: Timestamp
+    /// What the first store has; nil if it has none, or has failed.
+    package var record: SiteRecord?
+    /// By the store's path.
+    package var failures: [String: String] = [:]
+
+    package init(wanted: SiteRecord?, paths: [String], checkedAt: Timestamp) {
+        self.wanted = wanted
+        self.paths = paths
+        self.checkedAt = checkedAt
+    }
+
+    /// Why the first store could not be read or written.
+    package var failure: String? { self.paths.first.flatMap { self.failures[$0] } }
+    package var isRead: Bool { self.failure == nil }
+    package var isWritten: Bool { self.wanted != nil && self.record == self.wanted }
 }
 
 /// The latest point of a backup store, by its listing and time marks.
@@ -41,6 +66,12 @@ package struct StoreHead: Sendable, Hashable {
     package var newTimelineID: String?
     /// Set only if the latest point is the one that it names.
     package var record: HibernationRecord?
+    /// The other site's record, and its file name. An active site reads nothing else of a standby's store.
+    package var site: SiteRecord?
+    package var siteFile: String?
+    /// When the latest point was last seen to advance while this site ran as `ownClusterID`, by this site's clock.
+    package var advancedAt: Timestamp?
+    package var ownClusterID: String?
 
     package init(path: String) {
         self.path = path

@@ -105,10 +105,8 @@ package struct Restoration: Hashable {
     package var recovery = RecoveryOptions()
     /// Whether it promotes a standby that has every write of its hibernated source.
     package var isLossless = false
-    /// For a promotion that relies on its source being hibernated: see ``RestoreBasis/sourceEnd``.
+    /// For a promotion that relies on its source's handover: see ``RestoreBasis/sourceEnd``.
     package var sourceEnd: String?
-    /// Since when the restored member waits for the source's store to be read again.
-    package var sourceCheckSince: Timestamp?
     /// The database that was built before the restore began, and its size in bytes. Earlier versions built none.
     package var staged: String?
     package var sizeBytes: Int64 = 0
@@ -222,7 +220,6 @@ extension Restoration {
         self.since = Int64(details["since"] ?? "") ?? 0
         self.from = details["from"]
         self.sourceEnd = details["sourceEnd"]
-        self.sourceCheckSince = Int64(details["sourceCheckSince"] ?? "").map { Timestamp(nanoseconds: $0) }
         self.isLossless = details["lossless"] == "true"
         self.recovery = RecoveryOptions(fields: details)
         self.staged = details["staged"]
@@ -258,7 +255,6 @@ extension Restoration {
         if self.since > 0 { details["since"] = String(self.since) }
         details["from"] = self.from
         details["sourceEnd"] = self.sourceEnd
-        details["sourceCheckSince"] = self.sourceCheckSince.map { String($0.nanoseconds) }
         if self.isLossless { details["lossless"] = "true" }
         details.merge(self.recovery.fields) { own, _ in own }
         details["staged"] = self.staged

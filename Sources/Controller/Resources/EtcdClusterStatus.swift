@@ -60,6 +60,8 @@ public struct EtcdClusterStatus: Sendable, Hashable {
     @Indirect package var hibernation: HibernationStatus?
     /// Nil unless this is a standby cluster.
     @Indirect package var standby: StandbyStatus?
+    /// Nil for a cluster that never had `spec.standby`, and until its own store has been read.
+    @Indirect package var site: SiteRecord?
     /// Why nothing is happening.
     public var blocked: [BlockedAction] = []
     public var conditions: [Condition] = []

@@ -213,10 +213,19 @@ struct ModelSites {
     var source = StoreHead(path: "/other")
     /// While set, no round has started since.
     var stuckSince: Timestamp?
+    /// What the site's own store has while the status has no record, and why that store fails.
+    var storedRecord: SiteRecord?
+    var storeFailure: String?
 
     func observe(_ cluster: EtcdCluster, now: Timestamp) -> SiteObservation {
         var site = SiteObservation(for: cluster.status.hibernation, startedAt: self.stuckSince ?? now)
         site.source = cluster.spec.standby.map { _ in self.source }
+        if cluster.spec.standby != nil || cluster.status.site != nil {
+            let paths = ClusterPaths(cluster)
+            site.stored = StoredSiteRecord(wanted: cluster.status.site, paths: paths.storePaths, checkedAt: now)
+            site.stored?.failures[paths.backups.path] = self.storeFailure
+            site.stored?.record = self.storeFailure == nil ? cluster.status.site ?? self.storedRecord : nil
+        }
         site.obstacles = [self.obstacle].compactMap(\.self)
         guard site.hibernation?.step == .archiving, self.obstacle == nil else { return site }
         if site.hibernation?.raftIndex == nil {

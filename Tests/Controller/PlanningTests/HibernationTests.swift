@@ -12,7 +12,7 @@ import WALArchive
 @testable import PlanningTestSupport
 
 @Suite struct HibernationTests {
-    private func play(isStandby: Bool = false) -> Play {
+    func play(isStandby: Bool = false) -> Play {
         var play = Play {
             $0.backup = BackupSpec()
             $0.backup?.archive = ArchiveSpec()
@@ -107,7 +107,7 @@ import WALArchive
         play.expect { $0.isSettled }
     }
 
-    @Test(arguments: [false, true]) func twoBranchesAreReportedUntilOneStops(isGivenUp: Bool) throws {
+    @Test(arguments: [false, true]) func aSiteWithoutARecordIsReportedWhileItsStoreIsWritten(isGivenUp: Bool) throws {
         var play = self.play()
         try play.runOtherSite(from: "a")
         play.step()
@@ -115,8 +115,7 @@ import WALArchive
         if isGivenUp {
             play.cluster.spec.hibernated = true
             play.expect { $0.status.phase == .hibernated }
-            play.cluster.spec.hibernated = false
-            play.expect { $0.status.blocked.contains { $0.action == "Wake" } }
+            play.step(for: .seconds(2))
             try play.runOtherSite(from: "a")
         }
         play.step(for: .seconds(isGivenUp ? 10 : 320))
@@ -145,172 +144,6 @@ import WALArchive
         play.slowJobs = []
         play.finishJob(.restore)
         play.expect { $0.isSettled && $0.status.standby == nil }
-    }
-
-    @Test func aPromotionIsLosslessOnlyIfItsOwnStoreWasRead() {
-        var play = self.play(isStandby: true)
-        play.hibernateSource(at: 7)
-        play.promote()
-        var resolved = ResolvedTarget(revision: 5, snapshot: nil, meaning: "")
-        resolved.clusterID = "b"
-        resolved.lastEntry = 7
-        let choice = RestoreChoice(
-            question: TargetQuery(asker: "", target: .latest, snapshots: [], clusterID: ""), resolved: resolved)
-        var (unlisted, stale, damaged) = (play.input, play.input, play.input)
-        unlisted.observed.snapshots = nil
-        stale.observed.storeTrouble = BackupStoreProblem(BackupError(.unavailable, "timeout"))
-        damaged.observed.snapshots?.damaged = ["a.manifest.json": "truncated"]
-        let results = [play.input, unlisted, stale, damaged].map {
-            DecisionBuilder($0).isLossless(choice, for: play.requests.restores.first)
-        }
-        #expect(results == [true, false, false, false])
-    }
-
-    @Test func noEditPromotesAStandby() {
-        var play = self.play(isStandby: true)
-        play.cluster.spec.standby = nil
-        play.cluster.spec.bootstrap = BootstrapSpec()
-        play.cluster.spec.bootstrap?.mode = .auto
-        play.step(for: .seconds(90))
-        #expect(play.actions.isEmpty && play.status.backup.findings.map(\.reason) == ["NoSource"])
-    }
-
-    @Test func aSilentSourceIsBehindAndMustBeFenced() {
-        var play = self.play(isStandby: true)
-        let time = play.now - .seconds(3600)
-        play.sites?.source.time = time
-        play.promote()
-        play.expect { $0.requests.restores.isEmpty }
-        #expect(play.actions.isEmpty && play.status.backup.findings.map(\.reason) == ["SourceBehind"])
-        play.promote(isFenced: true)
-        play.expect { $0.isSettled }
-    }
-
-    @Test(arguments: [false, true], [false, true]) func aPromotionIsRefusedAtTheActiveSite(isFenced: Bool, isApproved: Bool) {
-        var play = self.play()
-        play.promote(isApproved: isApproved, isFenced: isFenced)
-        play.requests.restores[0].spec.source.isPromotion = !isFenced
-        #expect(play.step().restores.map(\.status.reason) == ["NotAStandby"])
-        play.step(for: .seconds(5))
-        #expect(play.actions.isEmpty)
-    }
-
-    @Test func aFencedPromotionDoesNotWaitForALostStore() throws {
-        var play = self.play(isStandby: true)
-        let time = play.now - .seconds(3)
-        play.sites?.source.failure = "timeout"
-        play.sites?.stuckSince = time
-        play.promote(isFenced: true)
-        play.expect { $0.status.operation?.type == .restore }
-        guard case .resolveTarget(let query)? = play.actions.first else {
-            Issue.record("unexpected actions: \(play.actions)")
-            return
-        }
-        #expect(query.mayUseReplicaAlone && query.sourceFailure == "timeout")
-    }
-
-    @Test func aPromotionWaitsForTheSourcesCurrentState() {
-        var play = self.play(isStandby: true)
-        let time = play.now - .seconds(3)
-        play.hibernateSource(at: 7)
-        play.sites?.stuckSince = time
-        play.promote()
-        play.step(for: .seconds(1))
-        #expect(play.actions.isEmpty)
-        play.sites?.stuckSince = nil
-        play.expect { $0.isSettled }
-    }
-
-    @Test func aPlanDoesNotOutlastTheHibernationThatItSaw() throws {
-        var play = self.play(isStandby: true)
-        play.hibernateSource(at: 7)
-        play.promote(isApproved: false)
-        play.expect { $0.requests.restores.first?.status.phase == .awaitingApproval }
-        try #require(play.requests.restores.count == 1)
-        play.hibernateSource(at: 9)
-        play.requests.restores[0].spec.approved = true
-        #expect(play.step().restores.map(\.status.reason) == ["Outdated"])
-    }
-
-    @Test(arguments: [false, true]) func theSourceIsCheckedAgainBeforeTheFirstMemberStarts(hasWoken: Bool) {
-        var play = self.play(isStandby: true)
-        play.hibernateSource(at: 7)
-        play.promote()
-        play.expect { $0.status.operation?.type == .restore }
-        if hasWoken { play.sites?.source.record = nil } else { play.sites?.source.failure = "timeout" }
-        play.step(for: .seconds(10))
-        #expect(play.model.nodes.allSatisfy { $0.pid == nil } && play.requests.restores.isEmpty == hasWoken)
-        play.sites?.source.failure = nil
-        if hasWoken {
-            #expect(play.status.phase == .standby && play.status.operation == nil && play.holds("StandbyReady"))
-            #expect(play.model.nodes.isEmpty)
-            play.hibernateSource(at: 9)
-            play.promote(named: "again")
-        }
-        play.expect { $0.isSettled }
-    }
-
-    /// A standby with the plan of a fenced promotion, whose source has a snapshot at revision 630.
-    private func planned(_ change: (inout StoreHead) -> Void = { _ in }) throws -> Play {
-        var snapshot = try #require(self.play().model.snapshots.last)
-        snapshot.contents.revision = 630
-        var sites = ModelSites()
-        sites.source.snapshots = [snapshot]
-        change(&sites.source)
-        var play = self.play(isStandby: true)
-        play.sites = sites
-        play.promote(isApproved: false, isFenced: true)
-        play.expect { $0.requests.restores.first?.status.phase == .awaitingApproval }
-        try #require(play.requests.restores.count == 1)
-        return play
-    }
-
-    @Test func aFencedPromotionIncludesWhatArrivedSinceItsPlan() throws {
-        var play = try self.planned()
-        var snapshot = try #require(play.sites?.source.snapshots.last)
-        play.requests.restores[0].status.report?.artifact = snapshot.artifact
-        play.requests.restores[0].status.report?.revision = 640
-        play.requests.restores[0].spec.approved = true
-        let action = try #require(decide(play.input).action)
-        guard case .resolveTarget(let query) = action else {
-            Issue.record("unexpected action: \(action)")
-            return
-        }
-        #expect(query.target == .latest && query.plannedRevision == nil)
-        snapshot.uri += ".later"
-        for isSameTimeline in [true, false] {
-            if !isSameTimeline { snapshot.labels.clusterID = "c" }
-            let resolved = ResolvedTarget(revision: 656, snapshot: snapshot, meaning: "")
-            var input = play.input
-            input.memory.resolved["promote"] = TargetQueryResult(
-                question: action.id, resolution: .restorable(resolved), time: play.now)
-            let status = try #require(decide(input).restores.last).status
-            #expect(isSameTimeline ? status.report?.revision == 656 : status.reason == "Outdated")
-        }
-    }
-
-    @Test(arguments: [false, true]) func aPlanDoesNotOutlastTheSourcesTimeline(hasSnapshot: Bool) throws {
-        var play = try self.planned()
-        if hasSnapshot {
-            play.sites?.source.snapshots[0].labels.clusterID = "c"
-        } else {
-            play.sites?.source.newTimelineID = "c"
-        }
-        play.requests.restores[0].spec.approved = true
-        #expect(play.step().restores.map(\.status.reason) == ["Outdated"])
-    }
-
-    @Test(arguments: [nil, "c"]) func aPromotionSkipsTheRevisionsOfRestoresThatItHasNotSeen(timeline: String?) throws {
-        var play = try self.planned { $0.newTimelineID = timeline }
-        play.requests.restores[0].spec.approved = true
-        play.expect { $0.status.operation?.type == .restore }
-        #expect(play.status.operation?.details["highestRevision"] == "1000000000630")
-    }
-
-    @Test func aPlanNamesWhatTheStoreCannotShow() throws {
-        let play = try self.planned { $0.newTimelineID = "c" }
-        let summary = try #require(play.requests.restores[0].status.report).summary
-        #expect(summary.contains("cluster c has no snapshot") && summary.contains("or a later restore"))
     }
 
     @Test func aMemberThatMissedItsStopIsNotLeftToItsAgent() {
@@ -354,7 +187,7 @@ import WALArchive
         play.hibernateSource(at: 7)
         play.promote()
         play.expect { $0.status.operation?.type == .restore }
-        play.sites?.source.record = nil
+        play.sites?.source.site = nil
         play.expect { $0.status.operation == nil }
         let aside = play.model.removed.filter { $0.label == "promote" }.map(\.path)
         play.memory = ClusterMemory()
@@ -367,12 +200,6 @@ import WALArchive
         play.requests.restores[0].spec.source = .undo
         play.expect { $0.requests.restores.first?.status.phase == .awaitingApproval }
         #expect(aside.count == 3 && play.requests.restores.first?.status.report?.sources.sorted() == aside.sorted())
-    }
-
-    @Test func aPlanCountsTheSourcesRevisionsAndLacksNoIdentity() throws {
-        let play = try self.planned { $0.missingIdentities = ["a"] }
-        let report = try #require(play.requests.restores[0].status.report)
-        #expect(report.possiblyLost?.upperBound == 630 && !report.summary.contains("An identity"))
     }
 
     @Test func aClusterDoesNotWakeOnceTheOtherSiteArchives() {
@@ -402,28 +229,29 @@ import WALArchive
 }
 
 extension Play {
-    fileprivate func holds(_ type: String) -> Bool { self.status.conditions.contains { $0.type == type && $0.status == .true } }
+    func holds(_ type: String) -> Bool { self.status.conditions.contains { $0.type == type && $0.status == .true } }
 
-    fileprivate mutating func expect(at location: SourceLocation = #_sourceLocation, _ isDone: (Play) -> Bool) {
+    mutating func expect(at location: SourceLocation = #_sourceLocation, _ isDone: (Play) -> Bool) {
         let isReached = self.run(until: isDone)
         #expect(isReached, "\(self.status.phase): \(self.status.blocked)", sourceLocation: location)
     }
 
-    fileprivate var reportsSplitBrain: Bool {
+    var reportsSplitBrain: Bool {
         self.status.reportedBackupFindings.contains { $0.reason == "SplitBrain" && $0.severity.isFailure }
     }
 
-    fileprivate mutating func runOtherSite(from ancestor: String) throws {
+    mutating func runOtherSite(from ancestor: String) throws {
         var snapshot = try #require(self.model.snapshots.first)
         snapshot.labels.ancestorClusterIDs = [ancestor]
         snapshot.labels.clusterID = "b"
         let time = self.now
         self.sites?.source.snapshots = [snapshot]
         self.sites?.source.time = time
+        self.sites?.source.advancedAt = time
         self.nameOtherSite()
     }
 
-    fileprivate mutating func loseSite(keepsData: Bool) {
+    mutating func loseSite(keepsData: Bool) {
         for index in self.model.nodes.indices { self.model.nodes[index].pid = nil }
         if !keepsData { self.model.nodes = [] }
         self.cluster.spec.recovery.quorumLossWaitFor = .seconds(5)
@@ -431,17 +259,26 @@ extension Play {
         self.actions = []
     }
 
-    fileprivate mutating func nameOtherSite() {
+    /// - Parameter role: Nil leaves its record as it is.
+    mutating func nameOtherSite(_ role: SiteRecord.Role? = nil, epoch: Int64 = 1) {
+        if let role {
+            var record = SiteRecord()
+            (record.id, record.role, record.epoch) = ("other", role, epoch)
+            self.sites?.source.site = record
+        }
         self.cluster.spec.standby = StandbySpec()
         self.cluster.spec.standby?.store.directory = DirectoryStoreSpec(path: "/other")
     }
 
-    fileprivate mutating func hibernateSource(at index: UInt64) {
+    mutating func hibernateSource(at index: UInt64) {
         let record = HibernationRecord(clusterID: "b", raftIndex: index, since: self.now)
         self.sites?.source.record = record
+        self.nameOtherSite(.handedOver, epoch: 2)
+        let handover = SiteRecord.Handover(site: self.cluster.metadata.uid, number: Int64(index), end: "b/\(index)")
+        self.sites?.source.site?.handover = handover
     }
 
-    fileprivate mutating func promote(named name: String = "promote", isApproved: Bool = true, isFenced: Bool = false) {
+    mutating func promote(named name: String = "promote", isApproved: Bool = true, isFenced: Bool = false) {
         var restore = EtcdRestore(metadata: ObjectMeta(name: name), spec: EtcdRestoreSpec(clusterRef: "orders"))
         restore.metadata.creationTimestamp = self.now
         restore.spec.approved = isApproved

@@ -35,6 +35,23 @@ extension Maker {
         return status
     }
 
+    mutating func site() -> SiteRecord {
+        var record = SiteRecord()
+        record.id = self.text()
+        record.sequence = self.int()
+        record.role = self.pick(SiteRecord.Role.allCases)
+        record.epoch = self.int()
+        record.handover = self.maybe { $0.handover() }
+        record.accepting = self.maybe { $0.handover() }
+        record.accepted = self.list { $0.handover() }
+        record.released = self.list { $0.handover() }
+        return record
+    }
+
+    private mutating func handover() -> SiteRecord.Handover {
+        SiteRecord.Handover(site: self.text(), number: self.int(), end: self.maybe { $0.text() })
+    }
+
     mutating func restore() -> EtcdRestore {
         var restore = EtcdRestore(
             metadata: self.metadata(), spec: EtcdRestoreSpec(clusterRef: self.label()))

@@ -445,6 +445,7 @@ struct Maker {
         status.moveAttempts = self.int()
         status.hibernation = self.maybe { $0.hibernation() }
         status.standby = self.maybe { $0.standby() }
+        status.site = self.maybe { $0.site() }
         status.acceptedRequests = self.maybe { $0.list { $0.text() } }
         status.alarms = self.list { $0.pick(ClusterAlarm.allCases) }
         status.jobs = self.list { $0.job() }

@@ -86,7 +86,7 @@ struct Restore: ControllerCommand {
     @Flag(name: .long, help: "Promote a standby. It is refused on any other cluster.")
     var promote = false
 
-    @Flag(name: .long, help: "To promote a standby whose source is not hibernated: confirm that no client can write to it.")
+    @Flag(name: .long, help: "To promote a standby whose source has not handed over: confirm that no client can write to it.")
     var fenced = false
 
     @Flag(name: .approveOrYes, help: "Run the restore.")

@@ -16,10 +16,11 @@ package struct BackgroundWork: Sendable, Hashable {
         case followSource(ReplicaSpec)
     }
 
-    /// Makes the hibernation records match the status, and reads the store of `spec.standby`.
+    /// Makes the hibernation records and the site's record match the status, and reads the store of `spec.standby`.
     package struct Sites: Sendable, Hashable {
         /// Nil while the cluster is paused: no record is withdrawn then, so the result must not count after a resume.
         package var hibernation: HibernationStatus?
+        package var site: SiteRecord?
         package var interval: Duration
     }
 
@@ -61,7 +62,7 @@ package struct BackgroundWork: Sendable, Hashable {
         self.archive = ArchiveWork(spec, status, observed, isRestoreRequested: isRestoreRequested)
         self.copies = status.isPassive ? [] : paths.copies
         self.replica = Self.replica(of: cluster, paths)
-        self.sites = Self.sites(of: cluster, paths, awaitsSource: awaitsSource)
+        self.sites = Self.sites(of: cluster, paths, observed, awaitsSource: awaitsSource)
         // On Kubernetes, everything of a cluster is in Kubernetes. A deleted one is not to be taken over.
         if cluster.metadata.deletionTimestamp == nil, paths.cluster.pods == nil,
             !observed.processes.isEmpty || observed.runtimeFailure != nil
@@ -79,7 +80,8 @@ package struct BackgroundWork: Sendable, Hashable {
 
     private static func replica(of cluster: EtcdCluster, _ paths: ClusterPaths) -> Replica {
         // A standby whose state was lost has its replica before it has its status again.
-        let isUndecided = paths.standbySource != nil && cluster.status.clusterID == nil && cluster.status.operation == nil
+        let isUncreated = cluster.status.clusterID == nil && cluster.status.operation == nil
+        let isUndecided = paths.standbySource != nil && isUncreated && cluster.status.site?.role != .active
         if cluster.status.standby != nil || isUndecided { return .followSource(cluster.spec.backup?.replica ?? ReplicaSpec()) }
         guard let spec = cluster.replicaSpec, let archive = cluster.spec.backup?.archive else { return .remove(nil) }
         if !paths.encoding.recipients.isEmpty, paths.identity == nil {
@@ -92,15 +94,19 @@ package struct BackgroundWork: Sendable, Hashable {
         return .followOwnStore(spec, maxLag: archive.maxLag)
     }
 
-    private static func sites(of cluster: EtcdCluster, _ paths: ClusterPaths, awaitsSource: Bool) -> Sites? {
+    private static func sites(
+        of cluster: EtcdCluster, _ paths: ClusterPaths, _ observed: ObservedCluster, awaitsSource: Bool
+    ) -> Sites? {
         let status = cluster.status
-        guard status.hibernation != nil || paths.standbySource != nil else { return nil }
+        guard status.hibernation != nil || paths.standbySource != nil || status.site != nil else { return nil }
         let isChanging = status.hibernation.map { $0.step != .hibernated } ?? false
         // An automatic restore must not miss a recent promotion.
-        let activeSeconds = status.phase == .quorumLost ? 2 : 60
+        // A standby's record costs one request, and a later promotion is to end soon. A lost site's store is listed for good.
+        let isWatched = observed.site?.source?.site.map { $0.role == .standby || $0.epoch >= status.site?.epoch ?? 0 } ?? false
+        let activeSeconds = status.phase == .quorumLost ? 2 : isWatched ? 10 : 60
         let steadySeconds = !status.isDormant ? activeSeconds : paths.standbySource == nil ? 30 : 5
         return Sites(
-            hibernation: cluster.spec.paused ? nil : status.hibernation,
+            hibernation: cluster.spec.paused ? nil : status.hibernation, site: status.site,
             interval: awaitsSource ? .milliseconds(200) : .seconds(isChanging ? 1 : steadySeconds))
     }
 

@@ -21,6 +21,7 @@ package struct MembershipState: AreaState {
     package var adoption: AdoptionStatus?
     package var hibernation: HibernationStatus?
     package var standby: StandbyStatus?
+    package var site: SiteRecord?
     var highestRevision: Int64
     package var restarts: [String: ClusterMemory.Attempt]
     package var caughtUp: [String: Int]
@@ -46,6 +47,7 @@ package struct MembershipState: AreaState {
         self.adoption = all.status.adoption
         self.hibernation = all.status.hibernation
         self.standby = all.status.standby
+        self.site = all.status.site
         self.highestRevision = all.memory.revision
         self.restarts = all.memory.restarts
         self.caughtUp = all.memory.caughtUp
@@ -72,6 +74,7 @@ package struct MembershipState: AreaState {
         all.status.adoption = self.adoption
         all.status.hibernation = self.hibernation
         all.status.standby = self.standby
+        all.status.site = self.site
         all.memory.revision = self.highestRevision
         all.memory.restarts = self.restarts
         all.memory.caughtUp = self.caughtUp

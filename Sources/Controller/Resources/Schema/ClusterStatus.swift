@@ -55,6 +55,7 @@ extension EtcdClusterStatus: DefaultFielded {
             "adoption", &self.adoption, .object, "The progress of an adoption, if any.")
         list.field("hibernation", &self.hibernation, .object, "The progress of a hibernation, if any.")
         list.field("standby", &self.standby, .object, "The source and the lag of a standby cluster.")
+        list.field("site", &self.site, .object, "The role of this site, as it is recorded in its backup store.")
         list.field("blocked", &self.blocked, .list(of: .object), "Actions that are due but blocked, and why.")
         list.field("conditions", &self.conditions, .list(of: .object), "The conditions of the cluster.")
     }

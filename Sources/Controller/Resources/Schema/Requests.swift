@@ -46,7 +46,7 @@ extension EtcdRestoreSpec: Fielded {
             isOmitted: !self.source.isPromotion)
         list.field(
             "fenced", &self.source.isFenced, .bool,
-            "Confirms that no client can write to a standby's source. Required unless the source is hibernated. Implies promote.",
+            "Confirms that no client can write to a standby's source. Required unless it has handed over. Implies promote.",
             isOmitted: !self.source.isFenced)
         list.field("approved", &self.approved, .bool, "Nothing is restored until this is true.")
         list.field("expires", &self.expires, .timestamp, expiryNote)

@@ -26,6 +26,8 @@ extension MembershipRules {
         let isUncreated =
             self.status.clusterID == nil && self.operation == nil && !self.view.members.contains(where: \.isRunning)
         guard self.spec.hibernated else {
+            // The status may have been lost after a handover.
+            if self.status.site?.openHandover != nil { return HibernationStatus(.hibernated, since: self.now) }
             // The object of a hibernated cluster may have been deleted and created again.
             let isRecorded = self.input.observed.snapshots?.hibernatedClusters.contains(self.name) == true
             let mayBeSuperseded = self.spec.standby != nil && self.status.standby == nil && !self.retainedMembers.isEmpty
@@ -66,7 +68,8 @@ extension MembershipRules {
 
     /// The result of the background work for exactly this state.
     private func progress(of hibernation: HibernationStatus) -> SiteObservation? {
-        self.input.observed.site.flatMap { $0.hibernation == hibernation ? $0 : nil }
+        self.input.observed.site.flatMap { site in
+ site.hibernation == hibernation && site.stored.map { $0.wanted == self.status.site } != false ? site : nil }
     }
 
     /// Stops the members that run, and those that exited by themselves, as in a reboot. Without a controller, an agent restarts
@@ -148,7 +151,7 @@ extension MembershipRules {
         if self.status.clusterID == nil { hibernation.stores = stores }
         hibernation.step = .waking
         let checksSource = self.spec.standby != nil && self.status.standby == nil
-        if checksSource || !hibernation.stores.isEmpty && !self.input.isPlan {
+        if checksSource || self.status.site?.openHandover != nil || !hibernation.stores.isEmpty && !self.input.isPlan {
             let why = "Before any member starts, the hibernation record is withdrawn, and any other site is checked."
             guard let progress = self.progress(of: hibernation), progress.source != nil || !checksSource else {
                 return self.wait(why)
@@ -163,22 +166,21 @@ extension MembershipRules {
                     until: "that store can be written, or the spec no longer names it")
                 return self.wait(why, for: .seconds(1))
             }
-            if checksSource, let id = progress.source?.newTimelineID {
-                self.block(
-                    "Wake", "the standby was promoted: its store has the WAL of a new cluster, \(id)",
-                    until: "its first snapshot makes this site the standby; or, if that site is lost, spec.standby is removed")
-                return self.wait(why, for: .seconds(1))
-            }
-            if checksSource, let other = self.concurrentTimeline {
-                self.block(
-                    "Wake", "the other site may still run, as cluster \(other.id)",
-                    until: "its next upload makes this site the standby; or it is hibernated; or spec.standby is removed")
+            let fence = "or, if no client can reach the other site and nobody will promote it, spec.standby is removed"
+            if checksSource, let cause = self.laterPromotion {
+                self.block("Wake", cause, until: "its first snapshot makes this site the standby, or that fails; \(fence)")
                 return self.wait(why, for: .seconds(1))
             }
             if checksSource, let failure = progress.source?.failure {
                 self.block(
                     "Wake", "the standby may have been promoted, and its store cannot be read: \(failure)",
                     until: "it can be read; or, if you know that the other site does not run, spec.standby is removed")
+                return self.wait(why, for: .seconds(1))
+            }
+            if self.status.site?.openHandover != nil { return self.awaitRelease(progress, fence: fence) }
+            if checksSource, self.status.site == nil, self.status.clusterID == nil {
+                let failure = progress.stored?.failure.map { "this site's role cannot be read from its store: \($0)" }
+                if let failure { self.block("Wake", failure, until: "it can be read; \(fence)") }
                 return self.wait(why, for: .seconds(1))
             }
         }
@@ -190,6 +192,21 @@ extension MembershipRules {
         }
         if self.status.standby == nil, self.status.clusterID != nil { self.event("Waking", "The members are started again.") }
         return nil
+    }
+
+    private mutating func awaitRelease(_ progress: SiteObservation, fence: String) -> RuleResult {
+        let failures = progress.stored?.failures.values.sorted() ?? []
+        let isSuccessor = self.otherSite?.id == self.status.site?.handover?.site
+        let cause =
+            !failures.isEmpty
+            ? "the request for that cannot be written: \(failures.joined(separator: "; "))"
+            : isSuccessor ? "it has not answered yet" : "the store in spec.standby does not have its record"
+        let since = self.cluster.status.blocked.first { $0.action == "Wake" }?.since ?? self.now
+        self.block(
+            "Wake", "the cluster was handed over to the other site, which must release it, and \(cause)",
+            until: "that site's controller has read this site's store, and answered; \(fence)",
+            isTransient: self.now - since < .seconds(60))
+        return self.wait("Waiting for the other site to release the handover.", for: Self.busyInterval)
     }
 }
 

@@ -3,71 +3,56 @@ internal import ClusterState
 internal import Platform
 internal import Resources
 
+extension RuleContext {
+    /// The advice for a site that the other one has replaced.
+    fileprivate var waysOutOfConflict: String {
+        "spec.hibernated is true at the site whose writes you give up, which makes it the standby while the other one "
+            + "serves; or, if you know that the other site does not run, spec.standby is removed"
+    }
+
+    /// Why this site must not start by itself; nil unless the other site is known to have been promoted after it.
+    var laterPromotion: String? {
+        guard let other = self.otherSite, other.role != .standby else { return nil }
+        // Without a record of its own, this site cannot compare epochs.
+        guard self.status.site.map({ other.epoch > $0.epoch }) ?? other.id.isEmpty else { return nil }
+        return other.role == .promoting ? "the other site is being promoted" : "the other site was promoted"
+    }
+}
+
 extension MembershipRules {
     /// How long stopped members wait for the other site's store. An outage there must not keep this site down.
     private static var sourceTimeout: Duration { .seconds(15) }
 
-    /// The other site's timeline and its latest point, if it is written alongside this cluster's.
-    ///
-    /// Ancestry cannot tell: if both sites restore timeline 1, as 2 and 3, neither names the other, and the manifests stay
-    /// the same after one site has stopped.
-    var concurrentTimeline: (id: String, time: Timestamp)? {
-        guard let head = self.sourceHead, head.record == nil, let newest = head.snapshots.last?.labels,
-            let id = self.status.clusterID, newest.clusterID != id, self.operation?.type != .restore,
-            let maxLag = self.spec.standby?.maxLag, let own = self.input.observed.snapshots?.snapshots, let last = own.last
-        else { return nil }
-        let time = head.time ?? newest.takenAt
-        let first = own.first { $0.labels.clusterID == id } ?? (self.descends(from: newest.clusterID) ? nil : last)
-        guard let first, time > first.labels.takenAt else { return nil }
-        let ownEnd = max(last.labels.takenAt, self.status.backup.recoveryWindow?.latest ?? last.labels.takenAt)
-        return time > ownEnd || self.now - time <= maxLag + head.idleAllowance ? (newest.clusterID, time) : nil
-    }
-
-    private func descends(from id: String) -> Bool {
-        id == self.status.lastRestore?.sourceClusterID
-            || self.input.observed.snapshots?.snapshots.contains { $0.labels.ancestorClusterIDs.contains(id) } == true
-    }
-
-    /// Reports another active site.
-    /// - Returns: Why this site becomes the standby; nil if it does not.
-    mutating func resolveSplitBrain() -> String? {
-        if let successor = self.successor {
-            let cause = "the other site was promoted, and continues this cluster's data as cluster \(successor)"
-            // A site that was promoted as a test must not stop production.
-            if self.status.hibernation != nil { return cause }
-            self.block(
-                DecisionBuilder.splitBrainAction, "\(cause), so both sites may accept writes",
-                until: "spec.hibernated is true, which makes this site the standby; or spec.standby is removed")
-        } else if let other = self.concurrentTimeline {
-            let cause = "the other site has run as cluster \(other.id) since this cluster began"
-            // The other site may have just become the standby itself.
-            if let hibernation = self.status.hibernation { return other.time > hibernation.since ? cause : nil }
-            self.block(
-                DecisionBuilder.splitBrainAction, "\(cause), so both sites may accept writes",
-                until: "spec.hibernated is true at the site whose writes you give up, which makes it the standby "
-                    + "(allow spec.standby.maxLag for that to show here); or spec.standby is removed")
-        }
-        return nil
+    /// Reports another site that may be active beside this one.
+    mutating func reportSplitBrain() {
+        guard self.status.hibernation == nil, self.status.clusterID != nil, let head = self.sourceHead,
+            let maxLag = self.spec.standby?.maxLag
+        else { return }
+        // A site that was fenced and lost stays active by its record, so a lower epoch counts only while its store is written.
+        let isWritten = head.advancedAt.map { self.now - $0 <= maxLag + head.idleAllowance } ?? false
+        let isActive = head.site.map { $0.role == .active } ?? (head.record == nil)
+        let isLevel = head.site.map { $0.epoch == self.status.site?.epoch && $0.id != self.status.site?.id } ?? false
+        let cause = isActive && (isWritten || isLevel) ? "the other site is active too" : nil
+        guard let cause = self.laterPromotion ?? cause else { return }
+        self.block(DecisionBuilder.splitBrainAction, "\(cause), so both sites may accept writes", until: self.waysOutOfConflict)
     }
 
     /// Keeps a cluster without quorum from returning by itself after the other site's promotion.
-    /// - Parameter isRestore: Unlike a start, an automatic restore also waits while the other site's store is unreadable.
+    /// - Parameter isRestore: Unlike a start, a restore also waits while the other site's store is unreadable.
     /// - Returns: Nil if the cluster may return.
     mutating func yieldToOtherSite(isRestore: Bool) -> RuleResult? {
         guard self.spec.standby != nil, !self.view.isQuorate, !self.input.isPlan else { return nil }
         let action = isRestore ? "Restore" : "Start"
         let why = "Nothing is started or restored automatically while the other site may be active."
         let override = "or, if you know that the other site does not run, spec.standby is removed"
-        // The return of the site that this one replaced does not keep this one down.
-        let branch = self.concurrentTimeline.flatMap { self.descends(from: $0.id) ? nil : $0.id }
-        if let id = self.successor ?? branch ?? self.sourceHead?.newTimelineID {
-            self.block(
-                action, "the other site was promoted or restored, as cluster \(id)",
-                until: "spec.hibernated is true, which makes this site the standby; \(override)")
+        if let cause = self.laterPromotion {
+            self.block(action, cause, until: "spec.hibernated is true, which makes this site the standby; \(override)")
             return self.wait(why, for: .seconds(1))
         }
         let (observed, outage) = (self.input.observed, self.memory.absences.quorum ?? .zero)
-        let isFresh = observed.site.map { $0.source != nil && self.now - $0.startedAt <= outage + .seconds(2) } ?? false
+        // A cluster that is created again has had no quorum to lose.
+        let maxAge = self.status.clusterID == nil ? .seconds(15) : outage + .seconds(2)
+        let isFresh = observed.site.map { $0.source != nil && self.now - $0.startedAt <= maxAge } ?? false
         let isListed = observed.snapshots != nil || observed.storeTrouble != nil
         if !isFresh || !isListed, isRestore || outage < Self.sourceTimeout {
             self.awaitSource(

@@ -7,14 +7,14 @@ internal import Resources
 internal import Runtimes
 
 extension MembershipRules {
-    /// Makes a standby of a cluster that has no data, or is hibernated and superseded, and reports on its source.
+    /// Follows the site's role, and reports on a standby's source.
     mutating func followSource() {
+        guard self.status.standby != nil || self.input.observed.runtimeFailure == nil else { return }
+        self.followRole()
         if self.status.standby == nil {
-            guard self.spec.standby != nil, self.input.observed.runtimeFailure == nil else { return }
-            if self.status.clusterID != nil || self.operation != nil || !self.retainedMembers.isEmpty {
-                guard let cause = self.resolveSplitBrain() else { return }
-                self.event("Superseded", "\(self.name) is a standby now, and will not wake on its own data: \(cause).")
-            }
+            let isEmpty = self.status.clusterID == nil && self.operation == nil && self.retainedMembers.isEmpty
+            // A site without data is a standby until its store says otherwise.
+            guard self.status.site.map({ $0.role == .standby }) ?? isEmpty else { return self.reportSplitBrain() }
         }
         var standby = StandbyStatus()
         standby.source = self.input.paths.standbySource?.path ?? ""
@@ -23,27 +23,20 @@ extension MembershipRules {
         standby.lagSeconds = self.sourceHead?.lag(at: self.now)?.components.seconds
         standby.isSourceHibernated = self.sourceHead?.record != nil
         standby.missing =
-            (standby.isSourceHibernated ? [] : [self.missingWrites]) + self.missingIdentity + self.missingForPromotion
+            (self.sourceEnd != nil ? [] : [self.missingWrites]) + self.missingIdentity + self.missingForPromotion
         self.state.standby = standby
-    }
-
-    /// The other site's timeline, if it has replaced this cluster's.
-    var successor: String? {
-        guard let snapshots = self.sourceHead?.snapshots, let newest = snapshots.last?.labels else { return nil }
-        let own = self.input.observed.snapshots.flatMap { $0.snapshots.last ?? $0.others.last }?.labels
-        guard let id = self.status.clusterID ?? own?.clusterID, newest.clusterID != id, self.operation?.type != .restore,
-            newest.clusterID != self.status.lastRestore?.sourceClusterID
-        else { return nil }
-        // After further restores there, retention may have removed every snapshot that names this cluster.
-        let ranSince = self.status.hibernation.map { newest.takenAt > $0.since } ?? false
-        return ranSince || snapshots.contains { $0.labels.ancestorClusterIDs.contains(id) } ? newest.clusterID : nil
     }
 
     /// Keeps a standby from creating or starting members.
     mutating func awaitPromotion() -> RuleResult? {
-        guard self.status.standby != nil else { return nil }
+        guard self.status.standby != nil else {
+            // An active site that has lost everything is restored by its bootstrap.
+            let isLost = self.status.clusterID == nil && self.operation == nil && self.retainedMembers.isEmpty
+            return isLost ? self.yieldToOtherSite(isRestore: true) : nil
+        }
         // A host that was down when this site was superseded may return with its member.
-        if self.status.clusterID != nil, let result = self.keepStopped(why: "A standby runs no members.") { return result }
+        let hadMembers = self.status.clusterID != nil || !self.retainedMembers.isEmpty
+        if hadMembers, let result = self.keepStopped(why: "A standby runs no members.") { return result }
         return self.wait(
             "\(self.name) is a standby, and runs no members. To plan its promotion: \(self.cluster.howTo(.planRestore))",
             for: self.awaitsSource ? .milliseconds(25) : Self.steadyInterval)
@@ -82,16 +75,12 @@ extension RestoreRules {
             _ = self.outdate(restore, "this request has already run at one of the sites")
             return false
         }
-        guard source.isFenced || self.sourceHead?.record != nil || planted(.promotesWithoutFence) else {
+        guard source.isFenced || self.sourceEnd != nil || planted(.promotesWithoutFence) else {
             // Requests are dated in whole seconds.
             if let startedAt, startedAt < due + .seconds(1) { return self.awaitSource() }
-            let evidence =
-                self.sourceHead?.failure.map { " Its store cannot be read: \($0)." }
-                ?? self.sourceHead?.time.map { " Its last time mark is from \($0)." } ?? ""
             self.refuse(
                 restore, .sourceNotFenced,
-                "\(self.name) is a standby, and its source may still accept writes.\(evidence) Set spec.hibernated: true "
-                    + "there, and wait for the condition Hibernated. If that site is lost, make sure that no client can reach "
+                "\(self.name) is a standby, and \(self.missingHandover) If that site is lost, make sure that no client can reach "
                     + (self.cluster.isOperatedWithKubectl
                         ? "it, and confirm that in a new EtcdRestore with spec.fenced: true (--fenced)"
                         : "it, and confirm that (in a spec: fenced: true) with: \(restore.planCommand) --fenced"))
@@ -104,28 +93,25 @@ extension RestoreRules {
         return true
     }
 
-    /// Creating the first member can take minutes, during which the source cannot know of the promotion, and may wake.
+    /// A promotion without a fence starts its first member only when its store has the acceptance of the handover.
     /// - Returns: Nil if that member may start.
-    mutating func recheckSource(beforeStarting restoration: Restoration) -> RuleResult? {
-        guard let end = restoration.sourceEnd, self.spec.standby != nil else { return nil }
-        let due = min(restoration.sourceCheckSince ?? self.now, self.now)
-        self.state.running?.restoration.sourceCheckSince = due
-        let why = "The restored member starts if the source is still hibernated."
-        guard let site = self.input.observed.site, let source = site.source, site.startedAt >= due else {
-            _ = self.awaitSource()
-            return self.wait(why, for: .milliseconds(25))
-        }
-        if let failure = source.failure {
+    mutating func awaitAcceptance(beforeStarting restoration: Restoration) -> RuleResult? {
+        guard restoration.sourceEnd != nil, self.spec.standby != nil, self.status.standby != nil else { return nil }
+        let isAccepting = self.status.site?.role == .promoting
+        if isAccepting, self.isRoleStored { return nil }
+        let why = "The restored member starts once the acceptance of the handover is recorded."
+        let sourceFailure = isAccepting ? nil : self.sourceHead?.failure
+        if let failure = sourceFailure ?? self.input.observed.site?.stored?.failure {
             self.awaitSource(
-                "the source may have woken, and its store cannot be read: \(failure)",
-                until: "it can be read; or, if no client can reach the source, spec.standby is removed")
+                "the handover cannot be accepted: \(failure)",
+                until: "that store responds; or, if no client can reach the source, spec.standby is removed")
             return self.wait(why, for: .seconds(1))
         }
-        guard self.sourceEnd == end else {
-            return self.fail(restoration, because: "the source has left its hibernation since the promotion was approved")
+        guard isAccepting || self.status.site == nil || self.sourceHead == nil else {
+            return self.fail(restoration, because: "the source's handover has ended since the promotion was approved")
         }
-        self.state.running?.restoration.sourceCheckSince = nil
-        return nil
+        _ = self.awaitSource()
+        return self.wait(why, for: .milliseconds(25))
     }
 
     /// Ends a failed promotion. A standby creates no empty cluster, so the operation need not stay until another replaces it.
@@ -161,12 +147,41 @@ extension RestoreRules {
 extension RuleContext {
     var sourceHead: StoreHead? { self.input.observed.site?.source }
 
-    /// Identifies the last entry of a standby's source; nil unless that is hibernated.
+    /// The last entry of a standby's source; nil unless that has handed over to this site, and its store has the entry.
     var sourceEnd: String? {
-        self.status.standby == nil ? nil : self.sourceHead?.record.map { "\($0.clusterID)/\($0.raftIndex)" }
+        guard self.status.standby != nil, let other = self.otherSite, other.role == .handedOver,
+            self.status.site?.offer(from: other) != nil, let record = self.sourceHead?.record,
+            other.handover?.end == "\(record.clusterID)/\(record.raftIndex)"
+        else { return nil }
+        return other.handover?.end
     }
 
-    /// What a promotion's plan is valid for: the last entry of a hibernated source, or else the source's newest timeline.
+    /// Why a promotion needs a fence, and how to do without one: the rest of a sentence, and further ones.
+    fileprivate var missingHandover: String {
+        let (head, other) = (self.sourceHead, self.otherSite)
+        let wait = "wait for the condition Hibernated."
+        if let failure = self.input.observed.site?.stored?.failure, self.status.site == nil {
+            return "its role cannot be read from its own store: \(failure). Its source can hand over only to a recorded site."
+        }
+        if let handover = other?.openHandover, handover.site != self.status.site?.id {
+            return "its source has handed over to another site, which may accept writes by now. Promote that one."
+        }
+        if let other, other.role == .handedOver, self.status.site?.offer(from: other) != nil {
+            return other.handover?.end == nil
+                ? "its source does not know whether its backups have its last write, as without spec.backup.archive."
+                : "the store in spec.standby does not have the last write of its source yet. Repeat this when it has."
+        }
+        if other?.role == .standby { return "its source is a standby too, so a third site may accept writes." }
+        if head?.record != nil, other?.openHandover == nil {
+            return "its source was hibernated without a handover, and may have woken since. Add spec.standby there, naming "
+                + "this site's store, \(self.storePath)."
+        }
+        let evidence =
+            head?.failure.map { " Its store cannot be read: \($0)." } ?? head?.time.map { " Its last time mark is from \($0)." }
+        return "its source may still accept writes.\(evidence ?? "") Set spec.hibernated: true there, and \(wait)"
+    }
+
+    /// What a promotion's plan is valid for: the last entry that was handed over, or else the source's newest timeline.
     /// Nil if neither is known.
     var sourceState: String? {
         guard self.status.standby != nil else { return nil }
@@ -208,7 +223,7 @@ extension RuleContext {
         return source
     }
 
-    /// Whether a request asks for everything that a hibernated source has acknowledged.
+    /// Whether a request asks for everything that the source has handed over.
     func isSwitchover(_ restore: EtcdRestore?) -> Bool {
         guard self.sourceEnd != nil, let source = restore?.spec.source else { return false }
         return source.from == nil && source.target == .latest && source.options == RecoveryOptions() && !source.isUndo
@@ -239,6 +254,12 @@ extension RuleContext {
         return (own.snapshots + own.others).contains { $0.labels.ancestorClusterIDs.contains(id) }
     }
 
+    /// Whether this site has backups, and the other site has none that could continue them.
+    private var hasOnlyOwnBackups: Bool {
+        guard let head = self.sourceHead, head.failure == nil, head.snapshots.isEmpty else { return false }
+        return self.input.observed.snapshots.map { !($0.snapshots + $0.others).isEmpty } ?? false
+    }
+
     fileprivate var missingWrites: String {
         self.sourceHead?.time.map { "Any writes that the source acknowledged after \($0)." }
             ?? "The source's data: no backup of it has been read."
@@ -256,6 +277,8 @@ extension RuleContext {
         var missing: [String] = []
         if self.isSourceOutdated {
             missing.append("The writes since this site's earlier promotion, which are in \(self.storePath).")
+        } else if self.hasOnlyOwnBackups {
+            missing.append("The data from when this site was active, which is in \(self.storePath): restore it with --from.")
         } else if !self.isOwnStoreRead {
             missing.append("Any newer writes in \(self.storePath), which has not been read in full.")
         }
@@ -287,7 +310,9 @@ extension RuleContext {
     var promotionNote: String {
         guard self.status.standby != nil else { return "" }
         let missing = self.missingForPromotion
-        return " This promotes the standby, which then writes its backups to \(self.storePath)."
+        let isElsewhere = self.otherSite?.openHandover.map { $0.site != self.status.site?.id } ?? false
+        let third = isElsewhere ? " The source has handed over to another site, which your fence must cover too." : ""
+        return third + " This promotes the standby, which then writes its backups to \(self.storePath)."
             + (missing.isEmpty ? "" : " It lacks: \(missing.joined(separator: " "))")
     }
 }

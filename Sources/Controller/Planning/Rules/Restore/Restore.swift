@@ -380,7 +380,7 @@ extension RestoreRules {
         if !member.isRunning {
             if let turn = self.issueCertificates() { return turn }
             guard self.mayStart(name) else { return self.wait("Waiting to start \(name) again.") }
-            if let result = self.recheckSource(beforeStarting: restoration) { return result }
+            if let result = self.awaitAcceptance(beforeStarting: restoration) { return result }
             let only = [InitialMember(name: name, peerURL: process.place.peerURL)]
             let options = self.startOptions(.existing, cluster: only, security: self.wantedSecurity(of: name))
             return self.act(

@@ -136,7 +136,10 @@ extension Restoration {
         let revision = restored ?? self.revision
         let time = (revision == self.revision ? self.writtenBy : nil).map { ", written at or before \($0)" } ?? ""
         let point = "\(restored == nil ? "Restores" : "Restored") up to revision \(revision)\(time)"
-        if self.isLossless { return "\(point). The source is hibernated, so no acknowledged write is lost." }
+        if self.isLossless {
+            return "\(point). The source has handed over to this site, so no acknowledged write is lost, unless it was forced "
+                + "to wake by removing its spec.standby."
+        }
         let undone = self.undone.isEmpty ? "" : ", as the cluster was before the last restore"
         let known = self.lostRevisions(after: revision).map { lost in
             lost.count == 1

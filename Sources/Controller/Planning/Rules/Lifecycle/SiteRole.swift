@@ -1,0 +1,124 @@
+internal import Backups
+internal import ClusterState
+internal import Platform
+internal import Resources
+
+// Feeds `SiteProtocol` from the status and the observation. `SplitBrain.swift` has what the role keeps from starting.
+
+extension MembershipRules {
+    /// Moves `status.site` on. A new record is stored before the background work writes it to the backup store.
+    mutating func followRole() {
+        self.resumeRole()
+        guard let own = self.status.site,
+            let (record, transition) = SiteProtocol().next(after: own, self.situation, other: self.otherSite)
+        else { return }
+        self.state.site = record
+        switch transition {
+        case .yield:
+            self.event("Superseded", "\(self.name) is a standby now, and will not wake on its own data: the other site is active.")
+        case .handOver:
+            self.event("HandedOver", "The other site may be promoted now. \(self.name) wakes only if that site releases it.")
+        case .wakeFenced:
+            self.event(
+                "HandoverOverridden",
+                "spec.standby was removed, so \(self.name) wakes without a release. Do not promote the other site, which may "
+                    + "still see the handover.", .warning)
+        case .release: self.event("HandoverReleased", "The source wakes, so its handover can no longer be accepted.")
+        default: break
+        }
+    }
+
+    /// Takes the record from the site's own store if the status has none or an older one, and else makes the first.
+    private mutating func resumeRole() {
+        let observed = self.input.observed
+        guard self.spec.standby != nil || self.status.site != nil, let stored = observed.site?.stored,
+            observed.snapshots != nil || observed.storeTrouble != nil
+        else { return }
+        let hasCluster = self.status.standby == nil && (self.status.clusterID != nil || self.view.isQuorate)
+        if let record = stored.record {
+            if let own = self.status.site, own.id != record.id || own.sequence > record.sequence || own == record { return }
+            let remains: SiteProtocol.Remains = hasCluster ? .cluster : self.hasOwnData ? .data : .nothing
+            guard observed.snapshots != nil || remains != .nothing || record.role == .standby else { return }
+            // A cluster that was created without `spec.standby` has handed nothing over, whatever an earlier one did.
+            var resumed = SiteProtocol.resume(record, with: remains)
+            if hasCluster, self.status.site == nil, self.status.hibernation == nil, resumed.role == .handedOver {
+                resumed.role = .active
+                resumed.sequence += 1
+            }
+            self.state.site = resumed
+            if resumed.role != .standby { self.state.standby = nil }
+        } else if self.status.site == nil, stored.isRead || hasCluster, let record = self.firstRecord {
+            self.state.site = record
+        }
+    }
+
+    /// Whether a site without a cluster has stopped members, or backups that it waits on or is to restore.
+    private var hasOwnData: Bool {
+        guard self.status.clusterID == nil, self.operation == nil else { return false }
+        if !self.retainedMembers.isEmpty { return true }
+        guard let own = self.input.observed.snapshots, !(own.snapshots + own.others).isEmpty else { return false }
+        if case .otherCluster? = own.conflict { return true }
+        return self.spec.bootstrap?.mode == .auto || self.spec.bootstrap?.restore != nil
+    }
+
+    /// For a new site, and for one that an earlier version has run. Its snapshots' ancestry orders the first epochs.
+    private var firstRecord: SiteRecord? {
+        var record = SiteRecord()
+        record.id = self.cluster.metadata.uid
+        guard self.status.standby == nil else { return record }
+        guard let head = self.sourceHead, head.failure == nil else { return nil }
+        record.role = .active
+        let own = self.input.observed.snapshots?.snapshots.last?.labels.ancestorClusterIDs ?? []
+        let replacesOther = head.snapshots.last.map { own.contains($0.labels.clusterID) } ?? false
+        record.epoch = self.isContinuedByOtherSite ? 0 : replacesOther ? max(1, head.site?.epoch ?? 0) + 1 : 1
+        return record
+    }
+
+    private var situation: SiteProtocol.Situation {
+        if self.status.standby != nil {
+            guard let restoration = self.restoration else { return .following }
+            return .promoting(end: self.spec.standby == nil ? nil : restoration.sourceEnd)
+        }
+        if self.status.site?.role == .promoting || self.status.site?.role == .standby && self.status.clusterID != nil {
+            // Until then, the other site would have nothing to follow.
+            let id = self.status.clusterID
+            let hasSnapshot = self.input.observed.snapshots?.snapshots.contains { $0.labels.clusterID == id } == true
+            return hasSnapshot || self.status.hibernation != nil ? .promoted : .down
+        }
+        guard let hibernation = self.status.hibernation else {
+            if self.view.isQuorate { return .serving }
+            return self.status.clusterID == nil && self.operation == nil && self.retainedMembers.isEmpty ? .stopping : .down
+        }
+        if hibernation.step == .waking { return .waking(isFenced: self.spec.standby == nil) }
+        guard self.spec.hibernated, hibernation.step == .hibernated || hibernation.raftIndex != nil else { return .stopping }
+        return .hibernated(end: hibernation.raftIndex.map { "\(self.status.clusterID ?? "")/\($0)" })
+    }
+}
+
+extension RuleContext {
+    /// The other site's record. A site that writes none, because it lacks `spec.standby` or runs an earlier version, gets one
+    /// without an ID if its store shows that it has taken this site's place. Nil means unknown.
+    var otherSite: SiteRecord? {
+        guard let head = self.sourceHead else { return nil }
+        if let record = head.site { return record.id == self.status.site?.id ? nil : record }
+        guard self.status.standby == nil else { return nil }
+        let hasRunOn = self.status.hibernation.flatMap { own in head.advancedAt.map { $0 > own.since } } ?? false
+        var record = SiteRecord()
+        record.epoch = (self.status.site?.epoch ?? 0) + 1
+        record.role = self.isContinuedByOtherSite || hasRunOn && head.record == nil ? .active : .promoting
+        return record.role == .active || head.newTimelineID != nil ? record : nil
+    }
+
+    /// Whether the other site's snapshots name this site's cluster as an ancestor.
+    fileprivate var isContinuedByOtherSite: Bool {
+        guard let snapshots = self.sourceHead?.snapshots, let newest = snapshots.last?.labels else { return false }
+        let own = self.input.observed.snapshots.flatMap { $0.snapshots.last ?? $0.others.last }?.labels
+        guard let id = self.status.clusterID ?? own?.clusterID, newest.clusterID != id, self.operation?.type != .restore,
+            newest.clusterID != self.status.lastRestore?.sourceClusterID
+        else { return false }
+        return snapshots.contains { $0.labels.ancestorClusterIDs.contains(id) }
+    }
+
+    /// Whether the site's first store is known to have the record that the status has.
+    var isRoleStored: Bool { self.status.site != nil && self.input.observed.site?.stored?.record == self.status.site }
+}
