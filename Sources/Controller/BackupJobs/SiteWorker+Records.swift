@@ -64,7 +64,9 @@ extension SiteWorker {
                 let own = SiteRecordFile.name(of: cluster.metadata.name)
                 let known = last?.siteFile ?? own
                 if let record = try SiteRecordFile.read(known, in: files) { return (known, record) }
-                guard let name = try? SiteRecordFile.find(for: cluster.metadata.name, in: files), name != known else { return nil }
+                guard let name = try? SiteRecordFile.find(for: cluster.metadata.name, in: files), name != known else {
+                    return nil
+                }
                 return try SiteRecordFile.read(name, in: files).map { (name, $0) }
             }
         } catch {

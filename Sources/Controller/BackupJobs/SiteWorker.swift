@@ -42,12 +42,14 @@ package struct SiteWorker: Sendable {
     ) async {
         let (status, hibernation) = (cluster.status, work.hibernation)
         await self.task.startIfDue(
-            for: Input(work: work, source: paths.standbySource, stores: paths.storePaths), using: WorkerFiles("hibernation/\(cluster.metadata.uid)"),
+            for: Input(work: work, source: paths.standbySource, stores: paths.storePaths),
+            using: WorkerFiles("hibernation/\(cluster.metadata.uid)"),
             waitingAtMost: self.task.turnTimeout
         ) { last in
             var site = SiteObservation(for: hibernation, startedAt: self.stores.clock.now())
             if cluster.spec.backup != nil, paths.standbySource != nil || status.site != nil {
-                let stored = await self.storeRecord(of: cluster, paths, after: last?.stored, isAwaited: work.interval <= .seconds(1))
+                let stored = await self.storeRecord(
+                    of: cluster, paths, after: last?.stored, isAwaited: work.interval <= .seconds(1))
                 site.stored = stored
                 // A standby that reads one of these stores needs both records.
                 if let hibernation, hibernation.step == .archiving {

@@ -121,7 +121,9 @@ package struct SiteProtocol: Sendable {
     /// - Returns: Nil if the record stays as it is.
     package func next(after own: SiteRecord, _ situation: Situation, other: SiteRecord?) -> (SiteRecord, Transition.Name)? {
         let input = Input(own: own, situation: situation, other: other?.id == own.id ? nil : other)
-        guard let transition = self.transitions.first(where: { $0.from.contains(own.role) && $0.when(input) }) else { return nil }
+        guard let transition = self.transitions.first(where: { $0.from.contains(own.role) && $0.when(input) }) else {
+            return nil
+        }
         var record = own
         record.role = transition.to
         record.sequence += 1

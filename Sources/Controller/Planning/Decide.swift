@@ -24,7 +24,8 @@ extension DecisionBuilder {
     /// Updates each area's state from the observation and from finished jobs, before any rule chooses an action.
     fileprivate mutating func recordObservations() {
         if self.spec.standby != nil || self.status.standby != nil || self.status.site != nil {
- self.membership { $0.followSource() } }
+            self.membership { $0.followSource() }
+        }
         self.health {
             $0.recordMetrics()
             $0.followTroubles()

@@ -71,7 +71,7 @@ package struct SiteRecord: Sendable, Hashable, DefaultFielded {
     /// Nil if it is malformed.
     package init?(node: Node) {
         guard let record = try? Self.read(stored: node, file: ""), !record.id.isEmpty,
-            [record.sequence, record.epoch, record.handover?.number ?? 0].allSatisfy((0..<1 << 52).contains)
+            [record.sequence, record.epoch, record.handover?.number ?? 0].allSatisfy({ $0 >= 0 && $0 < 1 << 52 })
         else { return nil }
         self = record
     }

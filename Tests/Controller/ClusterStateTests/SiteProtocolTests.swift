@@ -8,7 +8,8 @@ import Testing
     @Test func atMostOneSiteAcceptsWritesAndEveryStateHasAWayOut() {
         let explorer = SiteExplorer(SiteProtocol())
         #expect(explorer.explore(checksRecovery: true) == nil)
-        #expect(explorer.taken.isSuperset(of: [.handOver, .reclaim, .release, .takeBack, .accept, .complete, .abandon, .yield]))
+        #expect(
+            explorer.taken.isSuperset(of: [.handOver, .reclaim, .release, .takeBack, .accept, .complete, .abandon, .yield]))
     }
 
     enum Mistake: CaseIterable {
@@ -113,7 +114,9 @@ private final class SiteExplorer {
             if state.sites.count(where: \.mode.acceptsWrites) > 1 { return "two sites accept writes: \(self.describe(state))" }
             if checksRecovery, !self.recovers(state) { return "no site gets to serve: \(self.describe(state))" }
             for next in self.successors(of: state)
-            where next.sites.reduce(0, { $0 + self.records[$1.status].sequence }) <= Self.maxChanges && seen.insert(next).inserted {
+            where next.sites.reduce(0, { $0 + self.records[$1.status].sequence }) <= Self.maxChanges
+                && seen.insert(next).inserted
+            {
                 queue.append(next)
             }
         }
@@ -203,9 +206,10 @@ private final class SiteExplorer {
                 sites[index] = self.storing(site)
             }
         }
-        return state.hasLostState && sites.allSatisfy { site in
-            self.machine.next(after: self.records[site.status], .promoting(end: nil), other: nil)?.0.role == .promoting
-        }
+        return state.hasLostState
+            && sites.allSatisfy { site in
+                self.machine.next(after: self.records[site.status], .promoting(end: nil), other: nil)?.0.role == .promoting
+            }
     }
 
     private func index(_ record: SiteRecord) -> Int {
@@ -216,7 +220,9 @@ private final class SiteExplorer {
     }
 
     private func describe(_ state: State) -> String {
-        state.sites.map { site in "\(site.mode) with \(self.records[site.status]), stored \(site.stored.map { self.records[$0].role })" }
-            .joined(separator: "\n")
+        state.sites.map { site in
+            "\(site.mode) with \(self.records[site.status]), stored \(site.stored.map { self.records[$0].role })"
+        }
+        .joined(separator: "\n")
     }
 }

@@ -139,7 +139,11 @@ extension HibernationTests {
         play.cluster.spec.hibernated = false
         play.step(for: .seconds(70))
         #expect(play.actions.isEmpty && play.holds("Stalled") && play.status.site?.role == .reclaiming)
-        if isFenced { play.cluster.spec.standby = nil } else { play.sites?.source.site?.released = [.init(site: own.id, number: 1)] }
+        if isFenced {
+            play.cluster.spec.standby = nil
+        } else {
+            play.sites?.source.site?.released = [.init(site: own.id, number: 1)]
+        }
         play.expect { $0.isSettled && $0.status.site?.role == .active }
     }
 

@@ -69,7 +69,8 @@ extension MembershipRules {
     /// The result of the background work for exactly this state.
     private func progress(of hibernation: HibernationStatus) -> SiteObservation? {
         self.input.observed.site.flatMap { site in
- site.hibernation == hibernation && site.stored.map { $0.wanted == self.status.site } != false ? site : nil }
+            site.hibernation == hibernation && site.stored.map { $0.wanted == self.status.site } != false ? site : nil
+        }
     }
 
     /// Stops the members that run, and those that exited by themselves, as in a reboot. Without a controller, an agent restarts

@@ -15,7 +15,8 @@ extension MembershipRules {
         self.state.site = record
         switch transition {
         case .yield:
-            self.event("Superseded", "\(self.name) is a standby now, and will not wake on its own data: the other site is active.")
+            self.event(
+                "Superseded", "\(self.name) is a standby now, and will not wake on its own data: the other site is active.")
         case .handOver:
             self.event("HandedOver", "The other site may be promoted now. \(self.name) wakes only if that site releases it.")
         case .wakeFenced:
