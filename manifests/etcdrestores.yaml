@@ -99,9 +99,13 @@ spec:
                 type: boolean
                 description: Restore the data that the last restore moved aside. Cannot be combined with from or target.
                 default: false
+              promote:
+                type: boolean
+                description: Promotes a standby. The request fails on any other cluster.
+                default: false
               fenced:
                 type: boolean
-                description: "Confirms that no client can write to a standby's source. Required unless the source is hibernated."
+                description: "Confirms that no client can write to a standby's source. Required unless it has handed over. Implies promote."
                 default: false
               approved:
                 type: boolean

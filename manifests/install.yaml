@@ -3388,6 +3388,84 @@ spec:
                       type: string
                     description: What a promotion would lack now.
                 description: The source and the lag of a standby cluster.
+              site:
+                type: object
+                properties:
+                  id:
+                    type: string
+                    description: Identifies the site in handovers.
+                  sequence:
+                    type: integer
+                    format: int64
+                    description: Rises with each change of this record.
+                  role:
+                    type: string
+                    description: Active, HandedOver, Reclaiming, Standby or Promoting.
+                  epoch:
+                    type: integer
+                    format: int64
+                    description: Rises with each promotion.
+                  handover:
+                    type: object
+                    properties:
+                      site:
+                        type: string
+                        description: The ID of the other site.
+                      number:
+                        type: integer
+                        format: int64
+                        description: Counts the handovers of the site that made it.
+                      end:
+                        type: string
+                        description: The cluster ID and the last committed entry that are handed over.
+                    description: The last handover that this site has made, and its successor.
+                  accepting:
+                    type: object
+                    properties:
+                      site:
+                        type: string
+                        description: The ID of the other site.
+                      number:
+                        type: integer
+                        format: int64
+                        description: Counts the handovers of the site that made it.
+                      end:
+                        type: string
+                        description: The cluster ID and the last committed entry that are handed over.
+                    description: The handover on which a promotion under way rests.
+                  accepted:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        site:
+                          type: string
+                          description: The ID of the other site.
+                        number:
+                          type: integer
+                          format: int64
+                          description: Counts the handovers of the site that made it.
+                        end:
+                          type: string
+                          description: The cluster ID and the last committed entry that are handed over.
+                    description: The last handover of each site that this one accepted.
+                  released:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        site:
+                          type: string
+                          description: The ID of the other site.
+                        number:
+                          type: integer
+                          format: int64
+                          description: Counts the handovers of the site that made it.
+                        end:
+                          type: string
+                          description: The cluster ID and the last committed entry that are handed over.
+                    description: The last handover of each site that this one released.
+                description: The role of this site, as it is recorded in its backup store.
               blocked:
                 type: array
                 items:
@@ -3742,9 +3820,13 @@ spec:
                 type: boolean
                 description: Restore the data that the last restore moved aside. Cannot be combined with from or target.
                 default: false
+              promote:
+                type: boolean
+                description: Promotes a standby. The request fails on any other cluster.
+                default: false
               fenced:
                 type: boolean
-                description: "Confirms that no client can write to a standby's source. Required unless the source is hibernated."
+                description: "Confirms that no client can write to a standby's source. Required unless it has handed over. Implies promote."
                 default: false
               approved:
                 type: boolean

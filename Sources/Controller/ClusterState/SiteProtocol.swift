@@ -99,7 +99,7 @@ package struct SiteProtocol: Sendable {
             ($0.epoch, $0.accepting) = ($1.nextEpoch, $1.offer)
         },
         Transition(.promoteFenced, [.standby], to: .promoting) {
-            $0.situation == .promoting(end: nil) || $0.situation == .promoted
+            $0.situation == .promoting(end: nil)
         } change: {
             ($0.epoch, $0.accepting) = ($1.nextEpoch, $1.offer)
         },
@@ -146,9 +146,9 @@ package struct SiteProtocol: Sendable {
         // The promoted member may have served clients, so the source must not wake.
         record.confirmAcceptance()
         switch remains {
-        case .cluster where stored.role != .handedOver: record.role = .active
+        case .cluster: record.role = .active
         case .nothing: record.role = .standby
-        case .cluster, .data: if stored.role == .promoting { record.role = .standby }
+        case .data: if stored.role == .promoting { record.role = .standby }
         }
         if record != stored { record.sequence += 1 }
         return record

@@ -1,5 +1,6 @@
 import ClusterState
 import Resources
+import TestSupport
 import Testing
 
 /// Explores every interleaving of three sites. A site reads any record that any other site has ever stored, or none, which covers
@@ -70,19 +71,23 @@ extension SiteRecord {
 }
 
 private final class SiteExplorer {
-    /// What the controller does around the protocol.
-    private enum Mode: UInt8 {
-        case running, hibernated, waking, following, approved, started
+    /// What the controller does around the protocol. At any turn, the user may have set or cleared `spec.hibernated` of a stopped
+    /// site, and a standby may have an approved promotion or not: only the protocol stops a wrong one.
+    private enum Mode: Int {
+        case running, stopped, following, started
 
         var acceptsWrites: Bool { self == .running || self == .started }
     }
 
-    /// Records are indexes into `records`.
     private struct Site: Hashable {
         var mode: Mode
-        var status: Int
-        /// Every version that its store has had; the last is the current one.
-        var stored: [Int]
+        /// Every version of its record, as indexes into `records`. The last is its status.
+        var versions: [Int]
+        /// How many of them its store has had.
+        var storedCount: Int
+
+        var status: Int { self.versions[self.versions.count - 1] }
+        var stored: Int { self.versions[self.storedCount - 1] }
     }
 
     private struct State: Hashable {
@@ -91,7 +96,7 @@ private final class SiteExplorer {
     }
 
     /// The changes of all records together. A switchover takes four, and a released handover too.
-    private static let maxChanges: Int64 = 9
+    private static let maxChanges = isLongRun ? 12 : 7
     private static let end = "c/1"
 
     private let machine: SiteProtocol
@@ -104,20 +109,19 @@ private final class SiteExplorer {
         self.machine = machine
     }
 
+    /// Breadth first, so a violation comes with a short history.
     /// - Returns: The first violation.
     func explore(checksRecovery: Bool) -> String? {
         let sites = [SiteRecord("a", .active), SiteRecord("b", .standby), SiteRecord("c", .standby)].map { record in
-            Site(mode: record.role == .active ? .running : .following, status: self.index(record), stored: [self.index(record)])
+            Site(mode: record.role == .active ? .running : .following, versions: [self.index(record)], storedCount: 1)
         }
-        var (queue, seen) = ([State(sites: sites)], Set([State(sites: sites)]))
-        while let state = queue.popLast() {
+        var (queue, seen) = ([State(sites: sites)][...], Set([State(sites: sites)]))
+        while let state = queue.popFirst() {
             if state.sites.count(where: \.mode.acceptsWrites) > 1 { return "two sites accept writes: \(self.describe(state))" }
             if checksRecovery, !self.recovers(state) { return "no site gets to serve: \(self.describe(state))" }
-            for next in self.successors(of: state)
-            where next.sites.reduce(0, { $0 + self.records[$1.status].sequence }) <= Self.maxChanges
-                && seen.insert(next).inserted
+            for next in self.successors(of: state) where next.sites.reduce(0, { $0 + $1.versions.count - 1 }) <= Self.maxChanges
             {
-                queue.append(next)
+                if seen.insert(next).inserted { queue.append(next) }
             }
         }
         return nil
@@ -133,83 +137,75 @@ private final class SiteExplorer {
                 next.hasLostState = state.hasLostState || hasLostState
                 result.append(next)
             }
-            add(self.turn(site, reading: nil))
-            for other in state.sites.indices where other != index {
-                for record in state.sites[other].stored { add(self.turn(site, reading: record)) }
+            let others = state.sites.indices.filter { $0 != index }.map { state.sites[$0] }
+            for record in [nil] + others.flatMap({ $0.versions.prefix($0.storedCount) }).map(Optional.some) {
+                for isRequested in [false, true] { add(self.turn(site, isRequested: isRequested, reading: record)) }
             }
-            add(self.storing(site))
-            for mode in self.modes(after: site) { add(Site(mode: mode, status: site.status, stored: site.stored)) }
+            add(Site(mode: site.mode, versions: site.versions, storedCount: site.versions.count))
+            for mode in self.modes(after: site) {
+                add(Site(mode: mode, versions: site.versions, storedCount: site.storedCount))
+            }
             guard !state.hasLostState else { continue }
-            for remains in [site.mode.acceptsWrites ? SiteProtocol.Remains.cluster : .data, .data, .nothing] {
-                let record = SiteProtocol.resume(self.records[site.stored[site.stored.count - 1]], with: remains)
-                let mode: Mode = remains == .cluster ? .running : record.role == .standby ? .following : .waking
-                add(Site(mode: mode, status: self.index(record), stored: site.stored), hasLostState: true)
+            for remains in (site.mode.acceptsWrites ? [.cluster] : []) + [SiteProtocol.Remains.data, .nothing] {
+                let record = SiteProtocol.resume(self.records[site.stored], with: remains)
+                let mode: Mode = remains == .cluster ? .running : record.role == .standby ? .following : .stopped
+                var versions = Array(site.versions.prefix(site.storedCount))
+                if self.index(record) != site.stored { versions.append(self.index(record)) }
+                add(Site(mode: mode, versions: versions, storedCount: site.storedCount), hasLostState: true)
             }
         }
         return result
     }
 
-    /// What the user may ask for, and what the rules then do. Only the protocol stops a wrong promotion.
     private func modes(after site: Site) -> [Mode] {
         let role = self.records[site.status].role
         switch site.mode {
-        case .running: return [.hibernated]
-        case .hibernated: return [.waking]
-        case .waking: return role == .active ? [.hibernated, .running] : [.hibernated]
-        case .following: return [.approved]
-        case .approved: return role == .promoting && site.stored.last == site.status ? [.following, .started] : [.following]
+        case .running: return [.stopped]
+        case .stopped: return role == .active ? [.running] : []
+        case .following: return role == .promoting && site.stored == site.status ? [.started] : []
         case .started: return [.following, .running]
         }
     }
 
-    private func storing(_ site: Site) -> Site {
-        site.stored.last == site.status ? site : Site(mode: site.mode, status: site.status, stored: site.stored + [site.status])
-    }
-
-    private func turn(_ site: Site, reading other: Int?) -> Site {
-        let key = (site.status << 24 | (other ?? -1) + 1) << 8 | Int(site.mode.rawValue)
-        var site = site
-        if let known = self.results[key] {
-            site.status = known
-        } else {
+    /// - Parameter isRequested: Whether a stopped site is to wake, or a standby has an approved promotion.
+    private func turn(_ site: Site, isRequested: Bool, reading other: Int?) -> Site {
+        let key = ((site.status << 24) + (other ?? -1) + 1) << 8 + site.mode.rawValue * 2 + (isRequested ? 1 : 0)
+        if self.results[key] == nil {
             let own = self.records[site.status]
             let situation: SiteProtocol.Situation =
                 switch site.mode {
-                case .running: own.role == .promoting ? .promoted : .serving
-                case .hibernated: own.role == .promoting ? .promoted : .hibernated(end: Self.end)
-                case .waking: own.role == .promoting ? .promoted : .waking(isFenced: false)
-                case .following: .following
-                case .approved, .started: .promoting(end: Self.end)
+                case .running where own.role == .promoting, .stopped where own.role == .promoting: .promoted
+                case .running: .serving
+                case .stopped: isRequested ? .waking(isFenced: false) : .hibernated(end: Self.end)
+                case .following where !isRequested: .following
+                case .following, .started: .promoting(end: Self.end)
                 }
-            if let (record, name) = self.machine.next(after: own, situation, other: other.map { self.records[$0] }) {
-                self.taken.insert(name)
-                site.status = self.index(record)
-            }
-            self.results[key] = site.status
+            let next = self.machine.next(after: own, situation, other: other.map { self.records[$0] })
+            if let name = next?.1 { self.taken.insert(name) }
+            self.results[key] = self.index(next?.0 ?? own)
         }
-        if [.hibernated, .waking].contains(site.mode), self.records[site.status].role == .standby { site.mode = .following }
-        return site
+        guard let status = self.results[key], status != site.status else { return site }
+        let hasYielded = site.mode == .stopped && self.records[status].role == .standby
+        return Site(
+            mode: hasYielded ? .following : site.mode, versions: site.versions + [status], storedCount: site.storedCount)
     }
 
     /// Whether one site serves once the stores are current, the user wakes every site, and promotions end. Only a site that has
     /// lost its status may leave every site a standby, for which the advice is a fenced promotion.
     private func recovers(_ state: State) -> Bool {
         var sites = state.sites
-        for _ in 0..<8 {
-            if sites.contains(where: \.mode.acceptsWrites) { return true }
+        for _ in 0..<5 {
             for index in sites.indices {
                 var site = sites[index]
-                if site.mode == .hibernated { site.mode = .waking }
-                if site.mode == .approved { site.mode = .following }
-                for other in sites.indices where other != index { site = self.turn(site, reading: sites[other].stored.last) }
-                if site.mode == .waking, self.modes(after: site).contains(.running) { site.mode = .running }
-                sites[index] = self.storing(site)
+                for other in sites.indices where other != index {
+                    site = self.turn(site, isRequested: site.mode == .stopped, reading: sites[other].stored)
+                }
+                if site.mode.acceptsWrites || self.modes(after: site) == [.running] { return true }
+                site.storedCount = site.versions.count
+                sites[index] = site
             }
         }
-        return state.hasLostState
-            && sites.allSatisfy { site in
-                self.machine.next(after: self.records[site.status], .promoting(end: nil), other: nil)?.0.role == .promoting
-            }
+        return state.hasLostState && sites.allSatisfy { self.records[$0.status].role == .standby }
     }
 
     private func index(_ record: SiteRecord) -> Int {
@@ -220,9 +216,6 @@ private final class SiteExplorer {
     }
 
     private func describe(_ state: State) -> String {
-        state.sites.map { site in
-            "\(site.mode) with \(self.records[site.status]), stored \(site.stored.map { self.records[$0].role })"
-        }
-        .joined(separator: "\n")
+        state.sites.map { "\($0.mode) after \($0.versions.map { self.records[$0].role.rawValue })" }.joined(separator: "; ")
     }
 }

@@ -53,6 +53,7 @@ extension HibernationTests {
 
     @Test(arguments: [false, true], [false, true]) func aPromotionIsRefusedAtTheActiveSite(isFenced: Bool, isApproved: Bool) {
         var play = self.play()
+        play.actions = []
         play.promote(isApproved: isApproved, isFenced: isFenced)
         play.requests.restores[0].spec.source.isPromotion = !isFenced
         #expect(play.step().restores.map(\.status.reason) == ["NotAStandby"])

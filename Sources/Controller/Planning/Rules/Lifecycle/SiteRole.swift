@@ -38,14 +38,11 @@ extension MembershipRules {
         let hasCluster = self.status.standby == nil && (self.status.clusterID != nil || self.view.isQuorate)
         if let record = stored.record {
             if let own = self.status.site, own.id != record.id || own.sequence > record.sequence || own == record { return }
-            let remains: SiteProtocol.Remains = hasCluster ? .cluster : self.hasOwnData ? .data : .nothing
+            // A cluster that runs without a record was created without `spec.standby`, whatever an earlier one did.
+            let isUnrecorded = hasCluster && self.status.site == nil && self.status.hibernation == nil
+            let remains: SiteProtocol.Remains = isUnrecorded ? .cluster : hasCluster || self.hasOwnData ? .data : .nothing
             guard observed.snapshots != nil || remains != .nothing || record.role == .standby else { return }
-            // A cluster that was created without `spec.standby` has handed nothing over, whatever an earlier one did.
-            var resumed = SiteProtocol.resume(record, with: remains)
-            if hasCluster, self.status.site == nil, self.status.hibernation == nil, resumed.role == .handedOver {
-                resumed.role = .active
-                resumed.sequence += 1
-            }
+            let resumed = SiteProtocol.resume(record, with: remains)
             self.state.site = resumed
             if resumed.role != .standby { self.state.standby = nil }
         } else if self.status.site == nil, stored.isRead || hasCluster, let record = self.firstRecord {
@@ -66,7 +63,7 @@ extension MembershipRules {
     private var firstRecord: SiteRecord? {
         var record = SiteRecord()
         record.id = self.cluster.metadata.uid
-        guard self.status.standby == nil else { return record }
+        guard self.status.standby == nil, !self.hasNoMembers else { return record }
         guard let head = self.sourceHead, head.failure == nil else { return nil }
         record.role = .active
         let own = self.input.observed.snapshots?.snapshots.last?.labels.ancestorClusterIDs ?? []
@@ -80,7 +77,7 @@ extension MembershipRules {
             guard let restoration = self.restoration else { return .following }
             return .promoting(end: self.spec.standby == nil ? nil : restoration.sourceEnd)
         }
-        if self.status.site?.role == .promoting || self.status.site?.role == .standby && self.status.clusterID != nil {
+        if self.status.site?.role == .promoting {
             // Until then, the other site would have nothing to follow.
             let id = self.status.clusterID
             let hasSnapshot = self.input.observed.snapshots?.snapshots.contains { $0.labels.clusterID == id } == true
@@ -88,7 +85,7 @@ extension MembershipRules {
         }
         guard let hibernation = self.status.hibernation else {
             if self.view.isQuorate { return .serving }
-            return self.status.clusterID == nil && self.operation == nil && self.retainedMembers.isEmpty ? .stopping : .down
+            return self.hasNoMembers ? .stopping : .down
         }
         if hibernation.step == .waking { return .waking(isFenced: self.spec.standby == nil) }
         guard self.spec.hibernated, hibernation.step == .hibernated || hibernation.raftIndex != nil else { return .stopping }
@@ -119,6 +116,9 @@ extension RuleContext {
         else { return false }
         return snapshots.contains { $0.labels.ancestorClusterIDs.contains(id) }
     }
+
+    /// Whether no cluster was created here, or all of it is lost together with the status.
+    var hasNoMembers: Bool { self.status.clusterID == nil && self.operation == nil && self.retainedMembers.isEmpty }
 
     /// Whether the site's first store is known to have the record that the status has.
     var isRoleStored: Bool { self.status.site != nil && self.input.observed.site?.stored?.record == self.status.site }

@@ -12,9 +12,8 @@ extension MembershipRules {
         guard self.status.standby != nil || self.input.observed.runtimeFailure == nil else { return }
         self.followRole()
         if self.status.standby == nil {
-            let isEmpty = self.status.clusterID == nil && self.operation == nil && self.retainedMembers.isEmpty
             // A site without data is a standby until its store says otherwise.
-            guard self.status.site.map({ $0.role == .standby }) ?? isEmpty else { return self.reportSplitBrain() }
+            guard self.status.site.map({ $0.role == .standby }) ?? self.hasNoMembers else { return self.reportSplitBrain() }
         }
         var standby = StandbyStatus()
         standby.source = self.input.paths.standbySource?.path ?? ""
@@ -31,8 +30,7 @@ extension MembershipRules {
     mutating func awaitPromotion() -> RuleResult? {
         guard self.status.standby != nil else {
             // An active site that has lost everything is restored by its bootstrap.
-            let isLost = self.status.clusterID == nil && self.operation == nil && self.retainedMembers.isEmpty
-            return isLost ? self.yieldToOtherSite(isRestore: true) : nil
+            return self.hasNoMembers ? self.yieldToOtherSite(isRestore: true) : nil
         }
         // A host that was down when this site was superseded may return with its member.
         let hadMembers = self.status.clusterID != nil || !self.retainedMembers.isEmpty
