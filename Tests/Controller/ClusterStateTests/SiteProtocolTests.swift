@@ -96,7 +96,7 @@ private final class SiteExplorer {
     }
 
     /// The changes of all records together. A switchover takes four, and a released handover too.
-    private static let maxChanges = isLongRun ? 12 : 7
+    private static let maxChanges = isLongRun ? 12 : 9
     private static let end = "c/1"
 
     private let machine: SiteProtocol

@@ -63,7 +63,7 @@ extension HibernationTests {
 
     @Test func aFencedPromotionDoesNotWaitForALostStore() throws {
         var play = self.play(isStandby: true)
-        let time = play.now - .seconds(3)
+        let time = play.now
         play.sites?.source.failure = "timeout"
         play.sites?.stuckSince = time
         play.promote(isFenced: true)

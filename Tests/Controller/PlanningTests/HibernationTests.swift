@@ -119,7 +119,7 @@ import WALArchive
             try play.runOtherSite(from: "a")
         }
         play.step(for: .seconds(isGivenUp ? 10 : 320))
-        #expect(!play.reportsSplitBrain && play.status.phase == (isGivenUp ? .standby : .running))
+        #expect(!play.reportsSplitBrain && (play.status.standby != nil) == isGivenUp)
     }
 
     @Test func aSupersededClusterStartsOnlyByARestore() throws {

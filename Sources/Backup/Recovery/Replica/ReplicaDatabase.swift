@@ -54,7 +54,7 @@ package final class ReplicaDatabase: @unchecked Sendable {
         // The restore has read all pages and rows.
         try? files.store(files.fileVersion.map { ReplicaCheck(seconds: clock.now().seconds, fileVersion: $0) })
         try files.disk.rename("\(files.scratch)/history", to: files.history)
-        try files.disk.syncDirectory(files.directory)
+        for directory in [files.directory, files.scratch] { try files.disk.syncDirectory(directory) }
     }
 
     /// - Parameter releases: See ``HistoryInput/sourceReleases``.

@@ -100,10 +100,11 @@ package struct BackgroundWork: Sendable, Hashable {
         let status = cluster.status
         guard status.hibernation != nil || paths.standbySource != nil || status.site != nil else { return nil }
         let isChanging = status.hibernation.map { $0.step != .hibernated } ?? false
-        // An automatic restore must not miss a recent promotion.
         // A standby's record costs one request, and a later promotion is to end soon. A lost site's store is listed for good.
         let isWatched = observed.site?.source?.site.map { $0.role == .standby || $0.epoch >= status.site?.epoch ?? 0 } ?? false
-        let activeSeconds = status.phase == .quorumLost ? 2 : isWatched ? 10 : 60
+        let watchSeconds = min(30, max(1, (cluster.spec.standby?.maxLag.components.seconds ?? 150) / 5))
+        // An automatic restore must not miss a recent promotion.
+        let activeSeconds = status.phase == .quorumLost ? 2 : isWatched ? watchSeconds : 60
         let steadySeconds = !status.isDormant ? activeSeconds : paths.standbySource == nil ? 30 : 5
         return Sites(
             hibernation: cluster.spec.paused ? nil : status.hibernation, site: status.site,

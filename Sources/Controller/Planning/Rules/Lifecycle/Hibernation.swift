@@ -202,12 +202,13 @@ extension MembershipRules {
             !failures.isEmpty
             ? "the request for that cannot be written: \(failures.joined(separator: "; "))"
             : isSuccessor ? "it has not answered yet" : "the store in spec.standby does not have its record"
-        let since = self.cluster.status.blocked.first { $0.action == "Wake" }?.since ?? self.now
+        let before = self.cluster.status.blocked.first { $0.action == "Wake" }
+        let isRecent = before.map { $0.goesOnByItself && self.now - $0.since < .seconds(60) } ?? true
         self.block(
             "Wake", "the cluster was handed over to the other site, which must release it, and \(cause)",
             until: "that site's controller has read this site's store, and answered; \(fence)",
-            isTransient: self.now - since < .seconds(60))
-        return self.wait("Waiting for the other site to release the handover.", for: Self.busyInterval)
+            isTransient: isRecent)
+        return self.wait("Waiting for the other site to release the handover.", for: isRecent ? Self.busyInterval : .seconds(1))
     }
 }
 
