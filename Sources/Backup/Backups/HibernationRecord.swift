@@ -4,14 +4,17 @@ internal import YAML
 /// States that a cluster's members are stopped, and which entry they committed last. It is stored as
 /// `.hibernation.NAME.json` once the store has that entry, and removed before any member starts again.
 package struct HibernationRecord: Sendable, Hashable {
-    static let prefix = ".hibernation."
+    package static let prefix = ".hibernation."
     private static let kind = "HibernationRecord"
 
     package let clusterID: String
     package let raftIndex: UInt64
     package let since: Timestamp
+    /// Of the live keys in a stopped member's database, as ``MemberHash/text``; nil if that was not read.
+    package let keyHash: String?
 
-    package init(clusterID: String, raftIndex: UInt64, since: Timestamp) {
+    package init(clusterID: String, raftIndex: UInt64, since: Timestamp, keyHash: String? = nil) {
+        self.keyHash = keyHash
         self.clusterID = clusterID
         self.raftIndex = raftIndex
         self.since = since
@@ -24,16 +27,18 @@ package struct HibernationRecord: Sendable, Hashable {
         let reader = FieldReader(object: try SealedText.read(bytes, of: path), path: path)
         try reader.kind(among: [self.kind])
         guard let index = UInt64(try reader.text("raftIndex")) else { throw reader.error("raftIndex") }
-        return HibernationRecord(clusterID: try reader.text("clusterID"), raftIndex: index, since: try reader.time("since"))
+        return HibernationRecord(clusterID: try reader.text("clusterID"), raftIndex: index, since: try reader.time("since"),
+ keyHash: try? reader.text("keyHash"))
     }
 
     /// Writes it unless the store has the same already. Blocks.
     package func write(of cluster: String, to files: any BackupFiles) throws(BackupError) {
         guard (try? Self.read(of: cluster, in: files)) != self else { return }
-        let object: Mapping = [
+        var object: Mapping = [
             "apiVersion": .string(FieldReader.apiVersion), "kind": .string(Self.kind), "clusterID": .string(self.clusterID),
             "raftIndex": .string(String(self.raftIndex)), "since": .string(self.since.rfc3339),
         ]
+        if let keyHash { object["keyHash"] = .string(keyHash) }
         try files.put(Self.fileName(cluster), SealedText.write(object), if: .always)
     }
 
@@ -51,4 +56,17 @@ package struct HibernationRecord: Sendable, Hashable {
     }
 
     private static func fileName(_ cluster: String) -> String { "\(self.prefix)\(FileName(cluster).leaf).json" }
+}
+
+extension MemberHash {
+    /// `REVISION/COMPACTREVISION/HASH`, in decimal.
+    package var text: String { "\(self.revision)/\(self.compactRevision)/\(self.hash)" }
+
+    package init?(text: String) {
+        let parts = text.split(separator: "/").map { Int64($0) }
+        guard parts.count == 3, let revision = parts[0], revision > 0, let compacted = parts[1],
+            let hash = parts[2].flatMap({ UInt32(exactly: $0) })
+        else { return nil }
+        self.init(revision: revision, compactRevision: compacted, hash: hash)
+    }
 }

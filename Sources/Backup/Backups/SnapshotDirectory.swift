@@ -47,6 +47,7 @@ package struct SnapshotDirectory: Sendable {
         var unreadable: Set<String> = []
         var foreign: Set<String> = []
         var hibernatedClusters: Set<String> = []
+        var siteClusters: Set<String> = []
         /// The storage classes of the snapshots in cold storage, by name.
         var cold: [String: String] = [:]
         /// Hashes of the manifests that were removed on purpose, by name.
@@ -79,6 +80,7 @@ package struct SnapshotDirectory: Sendable {
             listing.unreadable = self.unreadable
             listing.foreign = self.foreign
             listing.hibernatedClusters = self.hibernatedClusters
+            listing.siteClusters = self.siteClusters
             listing.pinned = self.pinned.intersection(self.whole)
             listing.brokenPins = self.pinned.subtracting(self.whole)
             listing.retentionRecords = self.retentionRecords.isEmpty ? nil : self.retentionRecords
@@ -163,6 +165,7 @@ package struct SnapshotDirectory: Sendable {
                 if let name = Self.name(in: entry.name, HibernationRecord.prefix, ".json") {
                     catalog.hibernatedClusters.insert(name)
                 }
+                if let name = Self.name(in: entry.name, SnapshotListing.sitePrefix, ".json") { catalog.siteClusters.insert(name) }
                 let isSame = !entry.tag.isEmpty && before.files[entry.name] == entry
                 if let name = Self.name(in: entry.name, ".verification.", ".json") {
                     catalog.verifications[name] =

@@ -67,6 +67,9 @@ public struct SnapshotListing: Sendable, Hashable {
     package var foreign: Set<String> = []
     /// The names of the clusters that have a ``HibernationRecord``.
     package var hibernatedClusters: Set<String> = []
+    /// The names of the clusters that have recorded their role as a site, in `.site.NAME.json`.
+    package var siteClusters: Set<String> = []
+    package static let sitePrefix = ".site."
     /// Whole ones that are not of the cluster that was asked for, oldest first.
     public var others: [SnapshotManifest] = []
     /// Why the cluster that was asked for may not write to the store; nil if it may.

@@ -32,8 +32,9 @@ extension BackupVerdict {
                 "The site that writes \(source.path) is a standby too. Name the active site's store in spec.standby. If no site "
                     + "is active, promote the one with the newest data, with --fenced.")
         }
-        if let refusal = source.refusal {
-            let message = "A promotion from \(source.path) would be refused: \(refusal).\(source.snapshots.isEmpty ? kept : "")"
+        if let refusal = source.lastingRefusal(at: now, maxLag: spec.maxLag) {
+            let remedy = source.snapshots.isEmpty || source.isCutShort ? kept : ""
+            let message = "A promotion from \(source.path) would be refused: \(refusal).\(remedy)"
             return finding(.critical, "RestoreRefused", message)
         }
         if !source.missingIdentities.isEmpty {

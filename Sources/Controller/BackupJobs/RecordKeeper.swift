@@ -34,6 +34,7 @@ extension EtcdCluster {
         status.operation?.details[progressDetail] = nil
         status.hibernation = self.status.hibernation
         status.standby = self.status.standby.map { _ in StandbyStatus() }
+        status.site = self.status.site
         status.lastMemberNumber = self.status.lastMemberNumber
         // Without it old members would pass for lost ones of this cluster, and their data for what a restore must bring back.
         status.adoption = self.status.adoption

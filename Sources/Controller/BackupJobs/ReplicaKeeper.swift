@@ -34,7 +34,8 @@ package final class ReplicaKeeper: Sendable {
             source.backups = store
             let snapshots = observed.site?.source.flatMap { $0.failure == nil ? $0.snapshots : nil }
             await self.follow(
-                spec, source, snapshots: snapshots, timeline: nil, role: .standby(ownTimeline: cluster.status.clusterID))
+                spec, source, snapshots: snapshots, timeline: nil, role: .standby(ownTimeline: cluster.status.clusterID),
+ pollInterval: min(.seconds(15), (cluster.spec.standby?.maxLag ?? .zero) / 20))
         case .followOwnStore(let spec, let maxLag):
             if let comparison = observed.comparison, let hash = comparison.agreedHash, let timeline = comparison.timelineID,
                 let time = comparison.observedAt
@@ -66,15 +67,17 @@ package final class ReplicaKeeper: Sendable {
     ///   - timeline: Nil for the store's newest.
     private func follow(
         _ spec: ReplicaSpec, _ paths: ClusterPaths, snapshots: [SnapshotManifest]?, timeline: String?,
-        role: ReplicaSource.Role = .cache, maxLag: Duration = .seconds(30), results: VerificationResults = VerificationResults()
+        role: ReplicaSource.Role = .cache, pollInterval: Duration = .zero, maxLag: Duration = .seconds(30), results: VerificationResults = VerificationResults()
     ) async {
         let source = snapshots.map { snapshots in
             var backups = paths.backupSource(snapshots, current: timeline)
             backups.archiveRoots = [paths.archives]
             backups.results = results
-            return ReplicaSource(backups, spec: spec, maxLag: maxLag, role: role) { [stores] in
+            var source = ReplicaSource(backups, spec: spec, maxLag: maxLag, role: role) { [stores] in
                 (try stores.files(of: paths.backups), stores.backupDisk(for: paths, job: IOJob(.background)))
             }
+            source.pollInterval = max(source.pollInterval, pollInterval)
+            return source
         }
         await self.worker.follow(source, in: paths.replicaDirectory)
     }

@@ -5,7 +5,7 @@ internal import YAML
 /// `.site.NAME.json`, the ``SiteRecord`` in a backup store. Every call blocks.
 enum SiteRecordFile {
     private static let kind = "SiteRecord"
-    private static let (prefix, suffix) = (".site.", ".json")
+    private static let (prefix, suffix) = (SnapshotListing.sitePrefix, ".json")
 
     static func name(of cluster: String) -> String { "\(self.prefix)\(cluster)\(self.suffix)" }
 

@@ -6,22 +6,10 @@ internal import Platform
 internal import Resources
 
 extension SiteWorker {
-    /// How often a record that was written is looked at again, and one that could not be written is tried again.
-    private static var recheckInterval: (written: Duration, failed: Duration) { (.seconds(600), .seconds(10)) }
-
     /// Writes the site's record to its first store, and then to the copies. Without a record in the status, it only reads.
-    /// - Parameter isAwaited: Whether a rule is waiting for the result.
-    func storeRecord(
-        of cluster: EtcdCluster, _ paths: ClusterPaths, after last: StoredSiteRecord?, isAwaited: Bool
-    ) async -> StoredSiteRecord {
-        let (status, now) = (cluster.status, self.stores.clock.now())
-        if let last, last.wanted == status.site, last.paths == paths.storePaths, now >= last.checkedAt {
-            let interval = Self.recheckInterval
-            if now - last.checkedAt < (last.failures.isEmpty ? interval.written : isAwaited ? .zero : interval.failed) {
-                return last
-            }
-        }
-        var result = StoredSiteRecord(wanted: status.site, paths: paths.storePaths, checkedAt: now)
+    func store(_ wanted: StoredSiteRecord, of cluster: EtcdCluster, _ paths: ClusterPaths) async -> StoredSiteRecord {
+        let status = cluster.status
+        var result = wanted
         for (store, owner) in Self.ownStores(paths) {
             let isFirst = store == paths.backups
             // The first store is what a site resumes from, so no copy may be ahead of it.
@@ -50,15 +38,26 @@ extension SiteWorker {
 
     /// Reads the other site's record, and then the latest point of its store if that is needed. In this order, the point is at
     /// least as new as a handover.
-    /// - Parameter last: The result of the last round.
+    /// - Parameters:
+    ///   - last: The result of the last round.
+    ///   - isAwaited: Whether a rule needs the latest point as it is now.
     func readSource(
         _ store: BackupLocation, of cluster: EtcdCluster, _ paths: ClusterPaths, _ observed: ObservedCluster,
-        after last: StoreHead?
+        after last: StoreHead?, isAwaited: Bool
     ) async -> StoreHead {
-        let last = last?.path == store.path ? last : nil
+        let (last, now) = (last?.path == store.path ? last : nil, self.stores.clock.now())
         var head = StoreHead(path: store.path)
         let found: (name: String, record: SiteRecord)?
+        var listed: [BackupFile] = []
         do {
+            if cluster.status.standby != nil, let maxLag = cluster.spec.standby?.maxLag {
+                listed = try await blocking { try self.stores.files(of: store).entries("").filter(Self.affectsPlan) }
+                if !isAwaited, let last, last.files == listed,
+                    let followed = last.following(observed.replica, at: now, maxLag: maxLag)
+                {
+                    return followed
+                }
+            }
             found = try await blocking {
                 let files = try self.stores.files(of: store)
                 let own = SiteRecordFile.name(of: cluster.metadata.name)
@@ -80,11 +79,34 @@ extension SiteWorker {
         if let found, head.snapshots.last.map({ SiteRecordFile.name(of: $0.labels.cluster) == found.name }) != false {
             (head.siteFile, head.site) = found
         }
+        (head.plannedAt, head.files) = (now, listed)
         head.ownClusterID = cluster.status.standby == nil ? cluster.status.clusterID : nil
         if let last, head.ownClusterID != nil, last.ownClusterID == head.ownClusterID {
             let hasAdvanced = last.time.flatMap { before in head.time.map { $0 > before } } ?? false
             head.advancedAt = hasAdvanced ? self.stores.clock.now() : last.advancedAt
         }
         return head
+    }
+
+    private static func affectsPlan(_ file: BackupFile) -> Bool {
+        !file.name.hasPrefix(".") || [SnapshotListing.sitePrefix, HibernationRecord.prefix].contains(where: file.name.hasPrefix)
+    }
+}
+
+extension StoreHead {
+    /// The head as far as the replica has read since, which costs no request. Nil if a plan is due: soon while something is
+    /// wrong, and before the lag is reported, because the replica may be what lags.
+    fileprivate func following(_ replica: ReplicaStatus?, at now: Timestamp, maxLag: Duration) -> StoreHead? {
+        guard let plannedAt, plannedAt <= now, self.failure == nil, self.missingIdentities.isEmpty else { return nil }
+        var head = self
+        if let replica, replica.timelineID == self.snapshots.last?.labels.clusterID, let time = replica.sourceTime,
+            time > self.time ?? time
+        {
+            (head.time, head.idleAllowance) = (time, .zero)
+        }
+        let isLate = head.lag(at: now).map { $0 > maxLag / 2 + head.idleAllowance } ?? true
+        let awaitsLastWrite = self.site?.role == .handedOver && self.site?.handover?.end != nil && self.record == nil
+        let isWell = !isLate && !awaitsLastWrite && self.refusal == nil && self.newTimelineID == nil
+        return now - plannedAt < (isWell ? .seconds(1800) : min(.seconds(60), maxLag / 10)) ? head : nil
     }
 }

@@ -13,23 +13,29 @@ package struct SiteWorker: Sendable {
     private struct Input: Equatable {
         var work: BackgroundWork.Sites
         var source: BackupLocation?
-        var stores: [String]
     }
 
     let stores: StoreAccess
     private let task: PeriodicTask<Input, SiteObservation>
+    /// A task of its own, so that an own store that hangs does not hide the other site's promotion.
+    private let records: PeriodicTask<StoredSiteRecord, StoredSiteRecord>
 
     package init(stores: StoreAccess) {
         self.stores = stores
         self.task = PeriodicTask(in: stores.workers)
+        self.records = PeriodicTask(in: stores.workers)
     }
 
     /// The result of the last round.
     package func observation(of cluster: EtcdCluster, _ paths: ClusterPaths) -> SiteObservation? {
-        guard cluster.status.hibernation != nil || paths.standbySource != nil || cluster.status.site != nil,
+        guard cluster.status.hibernation != nil || paths.standbySource != nil || self.records.output != nil,
             var site = self.task.output
         else { return nil }
-        if site.stored?.paths.first != paths.backups.path { site.stored = nil }
+        site.stored = self.records.output.flatMap { $0.paths.first == paths.backups.path ? $0 : nil }
+        // A standby that reads one of these stores needs both records.
+        if let stored = site.stored, let hibernation = site.hibernation, hibernation.step == .archiving {
+            site.obstacles += hibernation.stores.compactMap { stored.failures[$0] }
+        }
         if site.source?.path != paths.standbySource?.path { site.source = nil }
         return site
     }
@@ -41,26 +47,25 @@ package struct SiteWorker: Sendable {
         _ work: BackgroundWork.Sites, for cluster: EtcdCluster, _ paths: ClusterPaths, _ observed: ObservedCluster
     ) async {
         let (status, hibernation) = (cluster.status, work.hibernation)
+        if work.recordsRole {
+            let wanted = StoredSiteRecord(wanted: status.site, paths: paths.storePaths)
+            await self.records.startIfDue(
+                for: wanted, using: WorkerFiles("site/\(cluster.metadata.uid)"), waitingAtMost: .milliseconds(250)
+            ) { _ in
+                let result = await self.store(wanted, of: cluster, paths)
+                return (result, .after(.seconds(!result.failures.isEmpty ? 3 : result.wanted == nil ? 60 : 600)))
+            }
+        }
         await self.task.startIfDue(
-            for: Input(work: work, source: paths.standbySource, stores: paths.storePaths),
-            using: WorkerFiles("hibernation/\(cluster.metadata.uid)"),
+            for: Input(work: work, source: paths.standbySource), using: WorkerFiles("hibernation/\(cluster.metadata.uid)"),
             waitingAtMost: self.task.turnTimeout
         ) { last in
             var site = SiteObservation(for: hibernation, startedAt: self.stores.clock.now())
-            if cluster.spec.backup != nil, paths.standbySource != nil || status.site != nil {
-                let stored = await self.storeRecord(
-                    of: cluster, paths, after: last?.stored, isAwaited: work.interval <= .seconds(1))
-                site.stored = stored
-                // A standby that reads one of these stores needs both records.
-                if let hibernation, hibernation.step == .archiving {
-                    site.obstacles += hibernation.stores.compactMap { stored.failures[$0] }
-                }
-            }
             if hibernation?.step != .hibernated { await self.advanceHibernation(of: cluster, paths, observed, &site) }
             if let hibernation, hibernation.isArchived, status.standby == nil, cluster.spec.backup?.archive != nil,
                 let index = hibernation.raftIndex, let clusterID = status.clusterID
             {
-                let record = HibernationRecord(clusterID: clusterID, raftIndex: index, since: hibernation.since)
+                let record = HibernationRecord(clusterID: clusterID, raftIndex: index, since: hibernation.since, keyHash: hibernation.keyHash)
                 for store in [paths.backups] + paths.copies.map(\.store) {
                     let (head, latest) = await self.readHead(of: store, paths, identityIDs: [])
                     // An outage has a finding of its own, and does not show that anything is lost.
@@ -69,7 +74,8 @@ package struct SiteWorker: Sendable {
                 }
             }
             if let source = paths.standbySource {
-                site.source = await self.readSource(source, of: cluster, paths, observed, after: last?.source)
+                site.source = await self.readSource(source, of: cluster, paths, observed, after: last?.source,
+ isAwaited: work.interval <= .seconds(1))
             }
             return (site, .every(work.interval))
         }
@@ -89,7 +95,7 @@ package struct SiteWorker: Sendable {
             let isListed = hibernation.stores.contains(store.path)
             do {
                 if hibernation.step == .archiving, let index = hibernation.raftIndex, let clusterID {
-                    let record = HibernationRecord(clusterID: clusterID, raftIndex: index, since: hibernation.since)
+                    let record = HibernationRecord(clusterID: clusterID, raftIndex: index, since: hibernation.since, keyHash: hibernation.keyHash)
                     let (head, latest) = await self.readHead(of: store, paths, identityIDs: [])
                     guard let latest, record.matches(latest) else {
                         let cause = head.failure ?? head.refusal ?? "it does not have entry \(index) yet"
@@ -146,6 +152,14 @@ package struct SiteWorker: Sendable {
         }
         site.raftIndex = end.index
         site.member = end.member
+        guard cluster.spec.standby != nil, let process = observed.processes.first(where: { $0.place.name == end.member })
+        else { return }
+        site.keyHash = try? await blocking {
+            let (path, disk) = ("\(process.place.dataDirectory)/member/snap/db", self.stores.disk)
+            // Another host's database would be read into memory.
+            guard ClusterPaths(cluster).cluster.runtime == .processes || (try disk.stat(path))?.size ?? 0 <= 64 << 20 else { return nil }
+            return try KeyHash.ofLiveKeys(path, at: try DatabaseSummary.open(path, disk: disk).revision, disk: disk)?.text
+        }
     }
 
     /// Changes nothing in the store, and decrypts nothing.
@@ -209,6 +223,7 @@ package struct SiteWorker: Sendable {
             do { try source.requireOneNamespace(disk: disk) } catch { head.refusal = error.description }
         }
         guard let path = plan.path else { return (head, nil) }
+        head.isCutShort = path.gap?.cause == .damagedArchive && head.refusal == path.gap?.refusal.message
         let marked = path.segments.last { $0.times != nil }
         head.time = [path.snapshot?.labels.takenAt, marked?.runs.last?.last.time].compactMap(\.self).max()
         if let marked, let time = head.time, self.stores.clock.now() - time > .seconds(120) {

@@ -24,6 +24,8 @@ public struct TargetQuery: Sendable, Hashable {
     package var options = RecoveryOptions()
     /// See ``RestoreBasis/sourceEnd``. Data that was built before it changed is not used.
     package var sourceEnd: String?
+    /// Of the live keys that the source of a switchover has handed over.
+    package var sourceHash: MemberHash?
     /// Whether this is a fenced promotion, which restores the standby's replica if `from` lacks writes of that.
     package var mayUseReplicaAlone = false
     /// Whether the replica may be the only copy of its data, so that the restore copies it instead of taking its file.

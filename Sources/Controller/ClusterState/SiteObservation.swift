@@ -10,6 +10,7 @@ package struct SiteObservation: Sendable, Hashable {
     /// The last committed entry of the stopped members, and one that has it.
     package var raftIndex: UInt64?
     package var member: String?
+    package var keyHash: String?
     /// The paths of the cluster's stores that can restore that entry.
     package var completeStores: [String] = []
     /// Why the hibernation's step is not done; each without a full stop.
@@ -30,16 +31,14 @@ package struct StoredSiteRecord: Sendable, Hashable {
     /// The status's record, and the stores, that this is the result for.
     package var wanted: SiteRecord?
     package var paths: [String]
-    package var checkedAt: Timestamp
     /// What the first store has; nil if it has none, or has failed.
     package var record: SiteRecord?
     /// By the store's path.
     package var failures: [String: String] = [:]
 
-    package init(wanted: SiteRecord?, paths: [String], checkedAt: Timestamp) {
+    package init(wanted: SiteRecord?, paths: [String]) {
         self.wanted = wanted
         self.paths = paths
-        self.checkedAt = checkedAt
     }
 
     /// Why the first store could not be read or written.
@@ -72,9 +71,20 @@ package struct StoreHead: Sendable, Hashable {
     /// When the latest point was last seen to advance while this site ran as `ownClusterID`, by this site's clock.
     package var advancedAt: Timestamp?
     package var ownClusterID: String?
+    /// When the latest point was last planned, and the records and manifests that the store had then. Until the next plan, the
+    /// replica moves ``time`` on.
+    package var plannedAt: Timestamp?
+    package var files: [BackupFile] = []
+    /// Whether the refusal is for a file of the WAL archive after ``time``, which in a replicated bucket may only be late.
+    package var isCutShort = false
 
     package init(path: String) {
         self.path = path
+    }
+
+    /// Why a promotion from the store would be refused, unless that may only be lag.
+    package func lastingRefusal(at now: Timestamp, maxLag: Duration) -> String? {
+        self.isCutShort && self.lag(at: now).map { $0 <= maxLag + self.idleAllowance } == true ? nil : self.refusal
     }
 
     /// The age of the oldest write that the store may lack.
@@ -84,4 +94,12 @@ package struct StoreHead: Sendable, Hashable {
 extension ClusterPaths {
     /// The paths of the first store and the copies.
     package var storePaths: [String] { [self.backups.path] + self.copies.map(\.store.path) }
+}
+
+extension EtcdCluster {
+    /// Whether it has a ``SiteRecord``. One that an earlier cluster has left in its store must not go on describing that one.
+    package func recordsRole(in observed: ObservedCluster) -> Bool {
+        self.spec.standby != nil || self.status.site != nil
+            || self.spec.external == nil && observed.snapshots?.siteClusters.contains(self.metadata.name) == true
+    }
 }

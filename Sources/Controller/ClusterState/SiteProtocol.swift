@@ -146,7 +146,9 @@ package struct SiteProtocol: Sendable {
         // The promoted member may have served clients, so the source must not wake.
         record.confirmAcceptance()
         switch remains {
-        case .cluster: record.role = .active
+        case .cluster:
+            record.role = .active
+            if stored.role == .standby { record.epoch += 1 }
         case .nothing: record.role = .standby
         case .data: if stored.role == .promoting { record.role = .standby }
         }

@@ -23,7 +23,7 @@ extension DecisionBuilder {
 
     /// Updates each area's state from the observation and from finished jobs, before any rule chooses an action.
     fileprivate mutating func recordObservations() {
-        if self.spec.standby != nil || self.status.standby != nil || self.status.site != nil {
+        if self.status.standby != nil || self.cluster.recordsRole(in: self.input.observed) {
             self.membership { $0.followSource() }
         }
         self.health {

@@ -62,6 +62,8 @@ package struct HibernationStatus: Sendable, Hashable, Fielded {
     /// The last committed entry, and a member whose WAL has it. Nil until they were read, and without a WAL archive.
     package var raftIndex: UInt64?
     package var member: String?
+    /// Of that member's live keys, with which a standby compares the data that it promotes.
+    package var keyHash: String?
     /// The paths of the stores that may have a hibernation record. A store is listed here before its record is written.
     package var stores: [String] = []
 
@@ -80,6 +82,7 @@ package struct HibernationStatus: Sendable, Hashable, Fielded {
         list.field("since", &self.since, .timestamp, "When the hibernation began.", .required)
         list.field("raftIndex", &self.raftIndex, .integer, "The index of the last committed Raft entry.")
         list.field("member", &self.member, .text, "The member from whose WAL the last entries are archived.")
+        list.field("keyHash", &self.keyHash, .text, "A hash of that member's keys, as REVISION/COMPACTREVISION/HASH.")
         list.field("stores", &self.stores, .list(of: .text), "The backup stores in which the hibernation is recorded.")
     }
 }

@@ -73,11 +73,33 @@ struct RestoreBuilder {
     /// - Parameter base: Is used instead of a snapshot, if it is on the path to the target.
     func build(_ question: TargetQuery, from base: BuiltDatabase? = nil) throws -> Built {
         if base == nil, let built = try self.buildFromReplicaAlone(question) { return built }
+        let built = try self.build(question, from: base, mayUseReplica: true)
+        guard let hash = question.sourceHash, try self.differs(built, from: hash) else { return built }
+        if built.resolved.usesReplica || base != nil {
+            try self.staged.removeWork()
+            let again = try self.build(question, from: nil, mayUseReplica: false)
+            guard try self.differs(again, from: hash) else { return again }
+        }
+        throw RecoveryError(
+            .damaged, question.from ?? "",
+            "its keys at revision \(hash.revision) differ from those that the source has handed over. Wake the source, take a "
+                + "snapshot, and hibernate it again. If the source is lost, --fenced promotes this data without the comparison")
+    }
+
+    /// False also if it cannot be compared, as the outline of a preview.
+    private func differs(_ built: Built, from hash: MemberHash) throws -> Bool {
+        guard let path = built.database, let found = try KeyHash.ofLiveKeys(path, at: hash.revision, disk: self.disk) else {
+            return false
+        }
+        return found.compactRevision == hash.compactRevision && found.hash != hash.hash
+    }
+
+    private func build(_ question: TargetQuery, from base: BuiltDatabase?, mayUseReplica: Bool) throws -> Built {
         // Taken first, so that a write during the build counts as a change.
         let fingerprints = self.fingerprints(of: question.survivors)
         var sources = try self.sources(of: question)
         sources.request.base = base
-        if base == nil, sources.isWholeStore {
+        if base == nil, mayUseReplica, sources.isWholeStore {
             sources.request.replicaDirectory = self.places.replicaDirectory
             sources.request.replicaUse = self.replicaUse
             sources.request.previewedEnd = question.previewedEnd

@@ -132,7 +132,7 @@ final class ReplicaFollower: @unchecked Sendable {
             // A download that keeps failing must be repeated less and less often.
             if !self.scans.isRunning(.snapshotCheck) { self.failures = 0 }
             self.stuckAt = nil
-            return self.session.map { self.clock.uptime() - $0.readAt > Self.quietInterval } == true ? .seconds(3) : .seconds(1)
+            return self.session.map { self.clock.uptime() - $0.readAt > Self.quietInterval } == true ? source.pollInterval : .seconds(1)
         } catch {
             self.fail(error)
             return .seconds(1)
@@ -229,7 +229,8 @@ final class ReplicaFollower: @unchecked Sendable {
             !database.predatesDivergence(in: source.backups.snapshots)
         else { return true }
         let now = self.clock.uptime()
-        guard session.tail == nil || now - max(session.readAt, session.checkedAt) >= Self.quietInterval else { return false }
+        let interval = max(Self.quietInterval, (source.pollInterval - .seconds(3)) * 10)
+        guard session.tail == nil || now - max(session.readAt, session.checkedAt) >= interval else { return false }
         self.session?.checkedAt = now
         if try Self.archives(in: session.files) != session.archives || session.tail?.recheck() == false {
             self.settledAt = now

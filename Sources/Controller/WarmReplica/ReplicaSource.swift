@@ -21,6 +21,8 @@ package struct ReplicaSource: Sendable {
     /// How long the archive may take to reach a new snapshot's last entry.
     var maxLag: Duration
     var role: Role
+    /// How often an archive that has stopped growing is asked for its next piece.
+    package var pollInterval = Duration.seconds(3)
     var open: Opener
 
     package init(_ backups: BackupSource, spec: ReplicaSpec, maxLag: Duration, role: Role = .cache, open: @escaping Opener) {

@@ -222,7 +222,7 @@ struct ModelSites {
         site.source = cluster.spec.standby.map { _ in self.source }
         if cluster.spec.standby != nil || cluster.status.site != nil {
             let paths = ClusterPaths(cluster)
-            site.stored = StoredSiteRecord(wanted: cluster.status.site, paths: paths.storePaths, checkedAt: now)
+            site.stored = StoredSiteRecord(wanted: cluster.status.site, paths: paths.storePaths)
             site.stored?.failures[paths.backups.path] = self.storeFailure
             site.stored?.record = self.storeFailure == nil ? cluster.status.site ?? self.storedRecord : nil
         }

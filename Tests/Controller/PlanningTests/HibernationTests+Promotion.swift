@@ -180,6 +180,50 @@ extension HibernationTests {
         #expect((play.status.phase == .standby) == isReplaced && play.actions.isEmpty == (isReplaced || role != .active))
     }
 
+    @Test(arguments: [SiteRecord.Role.active, .handedOver, .standby])
+    func aRunningMinorityDoesNotDecideTheRoleOfASiteWithoutStatus(role: SiteRecord.Role) {
+        var play = self.play()
+        play.nameOtherSite(.standby)
+        play.step(for: .seconds(2))
+        var record = play.status.site
+        record?.role = role
+        record?.handover = .init(site: "other", number: 1)
+        play.loseSite(keepsData: true)
+        play.model.nodes[0].pid = 4242
+        play.cluster.status = EtcdClusterStatus()
+        play.sites?.storedRecord = record
+        play.sites?.storeFailure = "timeout"
+        play.step(for: .seconds(20))
+        #expect(play.actions.isEmpty)
+        play.sites?.storeFailure = nil
+        play.step(for: .seconds(20))
+        #expect(play.status.site?.role == (role == .handedOver ? .reclaiming : role))
+        #expect(play.actionNames.contains("Start") == (role == .active))
+    }
+
+    @Test func aStoreThatWasFilledFromTheSourceDoesNotMakeTheStandbyActive() {
+        var play = self.play()
+        play.nameOtherSite(.active)
+        play.loseSite(keepsData: false)
+        play.cluster.status = EtcdClusterStatus()
+        play.cluster.spec.bootstrap = BootstrapSpec()
+        play.cluster.spec.bootstrap?.mode = .auto
+        let record = play.sites?.source.site
+        play.sites?.storedRecord = record
+        play.step(for: .seconds(20))
+        #expect(play.status.phase == .standby && play.actions.isEmpty && play.status.site?.id != record?.id)
+    }
+
+    @Test(arguments: [10, 400]) func aMissingPieceIsLagUntilMaxLag(seconds: Int) {
+        var play = self.play(isStandby: true)
+        let time = play.now - .seconds(seconds)
+        play.sites?.source.time = time
+        play.sites?.source.refusal = "the WAL archive is damaged"
+        play.sites?.source.isCutShort = true
+        play.step()
+        #expect(play.status.backup.findings.map(\.reason) == (seconds > 300 ? ["RestoreRefused"] : []))
+    }
+
     /// A standby with the plan of a fenced promotion, whose source has a snapshot at revision 630.
     private func planned(_ change: (inout StoreHead) -> Void = { _ in }) throws -> Play {
         var snapshot = try #require(self.play().model.snapshots.last)

@@ -20,6 +20,7 @@ extension Maker {
         var status = HibernationStatus(self.pick(HibernationStatus.Step.allCases), since: self.time())
         status.raftIndex = self.maybe { _ in 42 }
         status.member = self.maybe { $0.text() }
+        status.keyHash = self.maybe { $0.text() }
         status.stores = self.list { $0.text() }
         return status
     }

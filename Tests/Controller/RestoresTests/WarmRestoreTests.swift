@@ -189,6 +189,49 @@ struct WarmRestoreTests {
         }
     }
 
+    @Test("A switchover does not promote data that differs from the hash that was handed over", arguments: [false, true])
+    func handedOverHash(isStoreWrong: Bool) async throws {
+        let world = try BackupFaultWorld(seed: 0)
+        world.addReplica()
+        world.startController()
+        defer { world.killController() }
+        try await world.run(for: .seconds(120))
+        let (host, paths, disk) = try world.openStore()
+        let path = "\(paths.replicaDirectory)/db"
+        try host.local.makeDirectory(paths.replicaDirectory)
+        for name in ["db", "history"] {
+            let bytes: [UInt8] = try world.host.local.contents(of: "\(world.replicaDirectory)/\(name)")
+            try host.local.replace("\(paths.replicaDirectory)/\(name)", with: bytes)
+        }
+        let revision = try DatabaseSummary.open(path, disk: disk).revision
+        let sound = try #require(try KeyHash.ofLiveKeys(path, at: revision, disk: disk))
+        let database = try BoltDatabase.open(path, disk: host.local)
+        let transaction = try database.begin()
+        let row = (0..<8).map { UInt8(truncatingIfNeeded: revision >> (56 - 8 * $0)) } + [UInt8(ascii: "_")]
+        let key = row + [UInt8](repeating: 0, count: 8)
+        var value = try #require(try transaction.value(key, in: Array("key".utf8)))
+        value[value.count - 1] ^= 1
+        try transaction.put(key, value, in: Array("key".utf8))
+        try transaction.commit()
+        try database.close()
+        let changed = try #require(try KeyHash.ofLiveKeys(path, at: revision, disk: disk))
+        try #require(changed != sound)
+
+        var question = TargetQuery(asker: "r", target: .latest, snapshots: [], clusterID: "", from: paths.backups.path)
+        var builder = RestoreBuilder(places: paths, staged: StagedData(paths.cluster, disk: disk), disk: disk, progress: nil)
+        builder.replicaUse = .take
+        question.sourceHash = sound
+        if isStoreWrong {
+            question.sourceHash?.hash = sound.hash ^ changed.hash
+            let error = #expect(throws: RecoveryError.self) { try builder.build(question) }
+            #expect(error?.code == .damaged)
+        } else {
+            let built = try builder.build(question)
+            let restored = try KeyHash.ofLiveKeys(try built.requireDatabase(), at: revision, disk: disk)
+            #expect(restored == sound && !built.resolved.usesReplica)
+        }
+    }
+
     @Test("The log names a snapshot only if the action reads it")
     func logLine() {
         var options = RestoreOptions(token: "t", sha256: nil)

@@ -21,6 +21,7 @@ package struct BackgroundWork: Sendable, Hashable {
         /// Nil while the cluster is paused: no record is withdrawn then, so the result must not count after a resume.
         package var hibernation: HibernationStatus?
         package var site: SiteRecord?
+        package var recordsRole: Bool
         package var interval: Duration
     }
 
@@ -98,16 +99,19 @@ package struct BackgroundWork: Sendable, Hashable {
         of cluster: EtcdCluster, _ paths: ClusterPaths, _ observed: ObservedCluster, awaitsSource: Bool
     ) -> Sites? {
         let status = cluster.status
-        guard status.hibernation != nil || paths.standbySource != nil || status.site != nil else { return nil }
+        let recordsRole = cluster.recordsRole(in: observed)
+        guard status.hibernation != nil || recordsRole else { return nil }
         let isChanging = status.hibernation.map { $0.step != .hibernated } ?? false
         // A standby's record costs one request, and a later promotion is to end soon. A lost site's store is listed for good.
         let isWatched = observed.site?.source?.site.map { $0.role == .standby || $0.epoch >= status.site?.epoch ?? 0 } ?? false
         let watchSeconds = min(30, max(1, (cluster.spec.standby?.maxLag.components.seconds ?? 150) / 5))
         // An automatic restore must not miss a recent promotion.
         let activeSeconds = status.phase == .quorumLost ? 2 : isWatched ? watchSeconds : 60
-        let steadySeconds = !status.isDormant ? activeSeconds : paths.standbySource == nil ? 30 : 5
+        let isSwitching = status.standby == nil || observed.site?.source?.site?.openHandover != nil
+        let standbySeconds = max(2, watchSeconds * 2 / 3)
+        let steadySeconds = !status.isDormant ? activeSeconds : paths.standbySource == nil ? 30 : isSwitching ? min(5, standbySeconds) : standbySeconds
         return Sites(
-            hibernation: cluster.spec.paused ? nil : status.hibernation, site: status.site,
+            hibernation: cluster.spec.paused ? nil : status.hibernation, site: status.site, recordsRole: recordsRole && cluster.spec.backup != nil,
             interval: awaitsSource ? .milliseconds(200) : .seconds(isChanging ? 1 : steadySeconds))
     }
 

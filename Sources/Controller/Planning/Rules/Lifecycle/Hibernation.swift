@@ -69,7 +69,7 @@ extension MembershipRules {
     /// The result of the background work for exactly this state.
     private func progress(of hibernation: HibernationStatus) -> SiteObservation? {
         self.input.observed.site.flatMap { site in
-            site.hibernation == hibernation && site.stored.map { $0.wanted == self.status.site } != false ? site : nil
+            site.hibernation == hibernation && (self.status.site == nil || self.spec.backup == nil || site.stored?.wanted == self.status.site) ? site : nil
         }
     }
 
@@ -90,6 +90,7 @@ extension MembershipRules {
             hibernation.step = .stopping
             hibernation.raftIndex = nil
             hibernation.member = nil
+            hibernation.keyHash = nil
         }
         if !running.isEmpty {
             let why = "spec.hibernated is true."
@@ -131,6 +132,7 @@ extension MembershipRules {
         if let index = progress.raftIndex {
             hibernation.raftIndex = index
             hibernation.member = progress.member
+            hibernation.keyHash = progress.keyHash
         } else if !added.isEmpty {
             hibernation.stores += added
         } else if !progress.obstacles.isEmpty {
@@ -179,11 +181,7 @@ extension MembershipRules {
                 return self.wait(why, for: .seconds(1))
             }
             if self.status.site?.openHandover != nil { return self.awaitRelease(progress, fence: fence) }
-            if checksSource, self.status.site == nil, self.status.clusterID == nil {
-                let failure = progress.stored?.failure.map { "this site's role cannot be read from its store: \($0)" }
-                if let failure { self.block("Wake", failure, until: "it can be read; \(fence)") }
-                return self.wait(why, for: .seconds(1))
-            }
+            if checksSource, self.status.site == nil, let result = self.awaitRole() { return result }
         }
         for store in hibernation.stores where !stores.contains(store) {
             self.event(
@@ -202,11 +200,15 @@ extension MembershipRules {
             !failures.isEmpty
             ? "the request for that cannot be written: \(failures.joined(separator: "; "))"
             : isSuccessor ? "it has not answered yet" : "the store in spec.standby does not have its record"
+        let remedy =
+            isSuccessor && self.otherSite?.role == .active
+            ? "spec.hibernated is true at that site, which makes it the standby"
+            : "that site's controller has read this site's store, and answered"
         let before = self.cluster.status.blocked.first { $0.action == "Wake" }
         let isRecent = before.map { $0.goesOnByItself && self.now - $0.since < .seconds(60) } ?? true
         self.block(
             "Wake", "the cluster was handed over to the other site, which must release it, and \(cause)",
-            until: "that site's controller has read this site's store, and answered; \(fence)",
+            until: "\(remedy); \(fence)",
             isTransient: isRecent)
         return self.wait("Waiting for the other site to release the handover.", for: isRecent ? Self.busyInterval : .seconds(1))
     }

@@ -32,31 +32,43 @@ extension MembershipRules {
     /// Takes the record from the site's own store if the status has none or an older one, and else makes the first.
     private mutating func resumeRole() {
         let observed = self.input.observed
-        guard self.spec.standby != nil || self.status.site != nil, let stored = observed.site?.stored,
-            observed.snapshots != nil || observed.storeTrouble != nil
+        guard let stored = observed.site?.stored, stored.isRead, observed.snapshots != nil || observed.storeTrouble != nil
         else { return }
-        let hasCluster = self.status.standby == nil && (self.status.clusterID != nil || self.view.isQuorate)
         if let record = stored.record {
-            if let own = self.status.site, own.id != record.id || own.sequence > record.sequence || own == record { return }
-            // A cluster that runs without a record was created without `spec.standby`, whatever an earlier one did.
-            let isUnrecorded = hasCluster && self.status.site == nil && self.status.hibernation == nil
-            let remains: SiteProtocol.Remains = isUnrecorded ? .cluster : hasCluster || self.hasOwnData ? .data : .nothing
-            guard observed.snapshots != nil || remains != .nothing || record.role == .standby else { return }
-            let resumed = SiteProtocol.resume(record, with: remains)
-            self.state.site = resumed
-            if resumed.role != .standby { self.state.standby = nil }
-        } else if self.status.site == nil, stored.isRead || hasCluster, let record = self.firstRecord {
-            self.state.site = record
+            let isCurrent = self.status.site.map { $0.id != record.id || $0.sequence > record.sequence || $0 == record } ?? false
+            if !isCurrent, let remains = self.remains(of: record) {
+                let resumed = SiteProtocol.resume(record, with: remains)
+                self.state.site = resumed
+                if resumed.role != .standby { self.state.standby = nil }
+            }
+        } else if self.status.site == nil, self.spec.standby != nil {
+            self.state.site = self.firstRecord
+        }
+        // This site's store was filled from the other one's, with that site's record.
+        if let own = self.status.site, own.id == self.sourceHead?.site?.id, own.id != self.cluster.metadata.uid, self.hasNoMembers {
+            self.state.site = self.firstRecord
         }
     }
 
-    /// Whether a site without a cluster has stopped members, or backups that it waits on or is to restore.
-    private var hasOwnData: Bool {
-        guard self.status.clusterID == nil, self.operation == nil else { return false }
-        if !self.retainedMembers.isEmpty { return true }
-        guard let own = self.input.observed.snapshots, !(own.snapshots + own.others).isEmpty else { return false }
-        if case .otherCluster? = own.conflict { return true }
-        return self.spec.bootstrap?.mode == .auto || self.spec.bootstrap?.restore != nil
+    /// Nil while that is not known.
+    private func remains(of record: SiteRecord) -> SiteProtocol.Remains? {
+        let observed = self.input.observed
+        if self.status.standby == nil {
+            // A cluster that serves is never stopped. One without a record was created without `spec.standby`.
+            let isUnrecorded = self.status.site == nil && self.status.clusterID != nil
+            if self.status.hibernation == nil, self.view.isQuorate || isUnrecorded { return .cluster }
+            guard self.spec.standby != nil || self.status.site != nil else { return nil }
+            if !self.hasNoMembers { return .data }
+        }
+        if self.status.clusterID == nil, self.operation == nil {
+            if !self.retainedMembers.isEmpty { return .data }
+            if let own = observed.snapshots, !(own.snapshots + own.others).isEmpty {
+                if case .otherCluster? = own.conflict { return .data }
+                if self.spec.bootstrap?.mode == .auto || self.spec.bootstrap?.restore != nil { return .data }
+            }
+        }
+        let isAllSeen = observed.snapshots != nil && observed.runtimeFailure == nil && observed.hosts.allSatisfy(\.isReady)
+        return isAllSeen || record.role == .standby ? .nothing : nil
     }
 
     /// For a new site, and for one that an earlier version has run. Its snapshots' ancestry orders the first epochs.
@@ -64,7 +76,9 @@ extension MembershipRules {
         var record = SiteRecord()
         record.id = self.cluster.metadata.uid
         guard self.status.standby == nil, !self.hasNoMembers else { return record }
-        guard let head = self.sourceHead, head.failure == nil else { return nil }
+        // An empty mount point has no record either.
+        let hasBackups = self.input.observed.snapshots.map { !($0.snapshots + $0.others).isEmpty } ?? false
+        guard let head = self.sourceHead, head.failure == nil, self.status.clusterID != nil || hasBackups else { return nil }
         record.role = .active
         let own = self.input.observed.snapshots?.snapshots.last?.labels.ancestorClusterIDs ?? []
         let replacesOther = head.snapshots.last.map { own.contains($0.labels.clusterID) } ?? false
@@ -108,7 +122,7 @@ extension RuleContext {
     }
 
     /// Whether the other site's snapshots name this site's cluster as an ancestor.
-    fileprivate var isContinuedByOtherSite: Bool {
+    var isContinuedByOtherSite: Bool {
         guard let snapshots = self.sourceHead?.snapshots, let newest = snapshots.last?.labels else { return false }
         let own = self.input.observed.snapshots.flatMap { $0.snapshots.last ?? $0.others.last }?.labels
         guard let id = self.status.clusterID ?? own?.clusterID, newest.clusterID != id, self.operation?.type != .restore,

@@ -14,7 +14,7 @@ extension RuleContext {
     var laterPromotion: String? {
         guard let other = self.otherSite, other.role != .standby else { return nil }
         // Without a record of its own, this site cannot compare epochs.
-        guard self.status.site.map({ other.epoch > $0.epoch }) ?? other.id.isEmpty else { return nil }
+        guard self.status.site.map({ other.epoch > $0.epoch }) ?? (other.id.isEmpty || self.isContinuedByOtherSite) else { return nil }
         return other.role == .promoting ? "the other site is being promoted" : "the other site was promoted"
     }
 }
@@ -37,6 +37,22 @@ extension MembershipRules {
         self.block(DecisionBuilder.splitBrainAction, "\(cause), so both sites may accept writes", until: self.waysOutOfConflict)
     }
 
+    /// Keeps a site that has lost its status from starting or restoring members before its role is known.
+    mutating func awaitRole() -> RuleResult? {
+        guard self.spec.standby != nil, self.status.clusterID == nil, self.operation == nil, !self.view.isQuorate,
+            !self.input.isPlan
+        else { return nil }
+        guard self.status.site == nil else { return self.yieldToOtherSite(isRestore: self.retainedMembers.isEmpty) }
+        let site = self.input.observed.site
+        let failure = site?.stored?.failure ?? site?.source?.failure
+        let isRead = site?.stored != nil && site?.source != nil && self.input.observed.snapshots != nil
+        self.block(
+            "Start", "this site's role is not known: \(failure ?? (isRead ? "its store has no record of it" : "it is being read"))",
+            until: "both sites' stores are mounted and can be read; or, if you know that the other site does not run, "
+                + "spec.standby is removed", isTransient: failure == nil && !isRead)
+        return self.wait("Nothing is started before this site's role is known.", for: .milliseconds(200))
+    }
+
     /// Keeps a cluster without quorum from returning by itself after the other site's promotion.
     /// - Parameter isRestore: Unlike a start, a restore also waits while the other site's store is unreadable.
     /// - Returns: Nil if the cluster may return.
@@ -53,7 +69,7 @@ extension MembershipRules {
         // A cluster that is created again has had no quorum to lose.
         let maxAge = self.status.clusterID == nil ? .seconds(15) : outage + .seconds(2)
         let isFresh = observed.site.map { $0.source != nil && self.now - $0.startedAt <= maxAge } ?? false
-        let isListed = observed.snapshots != nil || observed.storeTrouble != nil
+        let isListed = observed.storeTrouble != nil || observed.snapshots != nil && observed.site?.stored != nil
         if !isFresh || !isListed, isRestore || outage < Self.sourceTimeout {
             self.awaitSource(
                 "the other site may have been promoted", until: "both sites' stores have been read",

@@ -13,7 +13,7 @@ extension MembershipRules {
         self.followRole()
         if self.status.standby == nil {
             // A site without data is a standby until its store says otherwise.
-            guard self.status.site.map({ $0.role == .standby }) ?? self.hasNoMembers else { return self.reportSplitBrain() }
+            guard self.status.site.map({ $0.role == .standby }) ?? (self.spec.standby != nil && self.hasNoMembers) else { return self.reportSplitBrain() }
         }
         var standby = StandbyStatus()
         standby.source = self.input.paths.standbySource?.path ?? ""
@@ -28,12 +28,9 @@ extension MembershipRules {
 
     /// Keeps a standby from creating or starting members.
     mutating func awaitPromotion() -> RuleResult? {
-        guard self.status.standby != nil else {
-            // An active site that has lost everything is restored by its bootstrap.
-            return self.hasNoMembers ? self.yieldToOtherSite(isRestore: true) : nil
-        }
+        guard self.status.standby != nil else { return self.awaitRole() }
         // A host that was down when this site was superseded may return with its member.
-        let hadMembers = self.status.clusterID != nil || !self.retainedMembers.isEmpty
+        let hadMembers = self.status.clusterID != nil || self.status.site != nil && !self.retainedMembers.isEmpty
         if hadMembers, let result = self.keepStopped(why: "A standby runs no members.") { return result }
         return self.wait(
             "\(self.name) is a standby, and runs no members. To plan its promotion: \(self.cluster.howTo(.planRestore))",
@@ -58,7 +55,7 @@ extension RestoreRules {
         let isUnplanned = restore.spec.approved && restore.status.basis == nil
         // The source may have stopped just before the request, or started while the data was built.
         let due = [restore.metadata.creationTimestamp, self.memory.resolved[name]?.time].compactMap(\.self).max() ?? self.now
-        let startedAt = self.sourceHead == nil ? nil : self.input.observed.site?.startedAt
+        let startedAt = self.sourceHead.flatMap { $0.plannedAt ?? self.input.observed.site?.startedAt }
         // A lost site's store must not delay a restore of other data.
         let isLost =
             self.sourceHead?.failure != nil && startedAt.map { $0 >= restore.metadata.creationTimestamp ?? due } == true
@@ -284,6 +281,9 @@ extension RuleContext {
             if snapshot.contents.isAuthEnabled == true, self.spec.auth == nil, self.spec.tls == nil {
                 missing.append("The root password in spec.auth: the source has authentication enabled.")
             }
+            if snapshot.contents.isAuthEnabled == true, snapshot.labels.unit == .revisions {
+                missing.append("Changes of users and roles since \(snapshot.labels.takenAt): an external cluster's archive has none.")
+            }
             if case let least = StorageSpec.leastQuota(forDatabaseOf: snapshot.sizeBytes), self.spec.storage.quota < least {
                 missing.append("A spec.storage.quota of at least \(StorageSpec.text(least)).")
             }
@@ -308,9 +308,11 @@ extension RuleContext {
     var promotionNote: String {
         guard self.status.standby != nil else { return "" }
         let missing = self.missingForPromotion
+        let isUnchecked = self.sourceEnd != nil && self.sourceHead?.record?.keyHash == nil
+        let hash = isUnchecked ? " The source has handed over no hash of its keys, so the data is not compared with it." : ""
         let isElsewhere = self.otherSite?.openHandover.map { $0.site != self.status.site?.id } ?? false
         let third = isElsewhere ? " The source has handed over to another site, which your fence must cover too." : ""
-        return third + " This promotes the standby, which then writes its backups to \(self.storePath)."
+        return hash + third + " This promotes the standby, which then writes its backups to \(self.storePath)."
             + (missing.isEmpty ? "" : " It lacks: \(missing.joined(separator: " "))")
     }
 }
