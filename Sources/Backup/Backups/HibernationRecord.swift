@@ -27,8 +27,9 @@ package struct HibernationRecord: Sendable, Hashable {
         let reader = FieldReader(object: try SealedText.read(bytes, of: path), path: path)
         try reader.kind(among: [self.kind])
         guard let index = UInt64(try reader.text("raftIndex")) else { throw reader.error("raftIndex") }
-        return HibernationRecord(clusterID: try reader.text("clusterID"), raftIndex: index, since: try reader.time("since"),
- keyHash: try? reader.text("keyHash"))
+        return HibernationRecord(
+            clusterID: try reader.text("clusterID"), raftIndex: index, since: try reader.time("since"),
+            keyHash: try? reader.text("keyHash"))
     }
 
     /// Writes it unless the store has the same already. Blocks.

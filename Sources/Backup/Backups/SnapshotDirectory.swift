@@ -165,7 +165,9 @@ package struct SnapshotDirectory: Sendable {
                 if let name = Self.name(in: entry.name, HibernationRecord.prefix, ".json") {
                     catalog.hibernatedClusters.insert(name)
                 }
-                if let name = Self.name(in: entry.name, SnapshotListing.sitePrefix, ".json") { catalog.siteClusters.insert(name) }
+                if let name = Self.name(in: entry.name, SnapshotListing.sitePrefix, ".json") {
+                    catalog.siteClusters.insert(name)
+                }
                 let isSame = !entry.tag.isEmpty && before.files[entry.name] == entry
                 if let name = Self.name(in: entry.name, ".verification.", ".json") {
                     catalog.verifications[name] =

@@ -35,7 +35,7 @@ package final class ReplicaKeeper: Sendable {
             let snapshots = observed.site?.source.flatMap { $0.failure == nil ? $0.snapshots : nil }
             await self.follow(
                 spec, source, snapshots: snapshots, timeline: nil, role: .standby(ownTimeline: cluster.status.clusterID),
- pollInterval: min(.seconds(15), (cluster.spec.standby?.maxLag ?? .zero) / 20))
+                pollInterval: min(.seconds(15), (cluster.spec.standby?.maxLag ?? .zero) / 20))
         case .followOwnStore(let spec, let maxLag):
             if let comparison = observed.comparison, let hash = comparison.agreedHash, let timeline = comparison.timelineID,
                 let time = comparison.observedAt
@@ -67,7 +67,8 @@ package final class ReplicaKeeper: Sendable {
     ///   - timeline: Nil for the store's newest.
     private func follow(
         _ spec: ReplicaSpec, _ paths: ClusterPaths, snapshots: [SnapshotManifest]?, timeline: String?,
-        role: ReplicaSource.Role = .cache, pollInterval: Duration = .zero, maxLag: Duration = .seconds(30), results: VerificationResults = VerificationResults()
+        role: ReplicaSource.Role = .cache, pollInterval: Duration = .zero, maxLag: Duration = .seconds(30),
+        results: VerificationResults = VerificationResults()
     ) async {
         let source = snapshots.map { snapshots in
             var backups = paths.backupSource(snapshots, current: timeline)

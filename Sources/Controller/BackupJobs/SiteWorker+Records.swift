@@ -89,7 +89,8 @@ extension SiteWorker {
     }
 
     private static func affectsPlan(_ file: BackupFile) -> Bool {
-        !file.name.hasPrefix(".") || [SnapshotListing.sitePrefix, HibernationRecord.prefix].contains(where: file.name.hasPrefix)
+        !file.name.hasPrefix(".")
+            || [SnapshotListing.sitePrefix, HibernationRecord.prefix].contains(where: file.name.hasPrefix)
     }
 }
 

@@ -65,7 +65,8 @@ package struct SiteWorker: Sendable {
             if let hibernation, hibernation.isArchived, status.standby == nil, cluster.spec.backup?.archive != nil,
                 let index = hibernation.raftIndex, let clusterID = status.clusterID
             {
-                let record = HibernationRecord(clusterID: clusterID, raftIndex: index, since: hibernation.since, keyHash: hibernation.keyHash)
+                let record = HibernationRecord(
+                    clusterID: clusterID, raftIndex: index, since: hibernation.since, keyHash: hibernation.keyHash)
                 for store in [paths.backups] + paths.copies.map(\.store) {
                     let (head, latest) = await self.readHead(of: store, paths, identityIDs: [])
                     // An outage has a finding of its own, and does not show that anything is lost.
@@ -74,8 +75,9 @@ package struct SiteWorker: Sendable {
                 }
             }
             if let source = paths.standbySource {
-                site.source = await self.readSource(source, of: cluster, paths, observed, after: last?.source,
- isAwaited: work.interval <= .seconds(1))
+                site.source = await self.readSource(
+                    source, of: cluster, paths, observed, after: last?.source,
+                    isAwaited: work.interval <= .seconds(1))
             }
             return (site, .every(work.interval))
         }
@@ -95,7 +97,8 @@ package struct SiteWorker: Sendable {
             let isListed = hibernation.stores.contains(store.path)
             do {
                 if hibernation.step == .archiving, let index = hibernation.raftIndex, let clusterID {
-                    let record = HibernationRecord(clusterID: clusterID, raftIndex: index, since: hibernation.since, keyHash: hibernation.keyHash)
+                    let record = HibernationRecord(
+                        clusterID: clusterID, raftIndex: index, since: hibernation.since, keyHash: hibernation.keyHash)
                     let (head, latest) = await self.readHead(of: store, paths, identityIDs: [])
                     guard let latest, record.matches(latest) else {
                         let cause = head.failure ?? head.refusal ?? "it does not have entry \(index) yet"
@@ -157,7 +160,9 @@ package struct SiteWorker: Sendable {
         site.keyHash = try? await blocking {
             let (path, disk) = ("\(process.place.dataDirectory)/member/snap/db", self.stores.disk)
             // Another host's database would be read into memory.
-            guard ClusterPaths(cluster).cluster.runtime == .processes || (try disk.stat(path))?.size ?? 0 <= 64 << 20 else { return nil }
+            guard ClusterPaths(cluster).cluster.runtime == .processes || (try disk.stat(path))?.size ?? 0 <= 64 << 20 else {
+                return nil
+            }
             return try KeyHash.ofLiveKeys(path, at: try DatabaseSummary.open(path, disk: disk).revision, disk: disk)?.text
         }
     }

@@ -132,7 +132,8 @@ final class ReplicaFollower: @unchecked Sendable {
             // A download that keeps failing must be repeated less and less often.
             if !self.scans.isRunning(.snapshotCheck) { self.failures = 0 }
             self.stuckAt = nil
-            return self.session.map { self.clock.uptime() - $0.readAt > Self.quietInterval } == true ? source.pollInterval : .seconds(1)
+            return self.session.map { self.clock.uptime() - $0.readAt > Self.quietInterval } == true
+                ? source.pollInterval : .seconds(1)
         } catch {
             self.fail(error)
             return .seconds(1)

@@ -109,9 +109,12 @@ package struct BackgroundWork: Sendable, Hashable {
         let activeSeconds = status.phase == .quorumLost ? 2 : isWatched ? watchSeconds : 60
         let isSwitching = status.standby == nil || observed.site?.source?.site?.openHandover != nil
         let standbySeconds = max(2, watchSeconds * 2 / 3)
-        let steadySeconds = !status.isDormant ? activeSeconds : paths.standbySource == nil ? 30 : isSwitching ? min(5, standbySeconds) : standbySeconds
+        let steadySeconds =
+            !status.isDormant
+            ? activeSeconds : paths.standbySource == nil ? 30 : isSwitching ? min(5, standbySeconds) : standbySeconds
         return Sites(
-            hibernation: cluster.spec.paused ? nil : status.hibernation, site: status.site, recordsRole: recordsRole && cluster.spec.backup != nil,
+            hibernation: cluster.spec.paused ? nil : status.hibernation, site: status.site,
+            recordsRole: recordsRole && cluster.spec.backup != nil,
             interval: awaitsSource ? .milliseconds(200) : .seconds(isChanging ? 1 : steadySeconds))
     }
 

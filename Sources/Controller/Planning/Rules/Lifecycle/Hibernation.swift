@@ -69,7 +69,8 @@ extension MembershipRules {
     /// The result of the background work for exactly this state.
     private func progress(of hibernation: HibernationStatus) -> SiteObservation? {
         self.input.observed.site.flatMap { site in
-            site.hibernation == hibernation && (self.status.site == nil || self.spec.backup == nil || site.stored?.wanted == self.status.site) ? site : nil
+            site.hibernation == hibernation
+                && (self.status.site == nil || self.spec.backup == nil || site.stored?.wanted == self.status.site) ? site : nil
         }
     }
 

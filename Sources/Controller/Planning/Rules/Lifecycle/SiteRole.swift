@@ -35,7 +35,8 @@ extension MembershipRules {
         guard let stored = observed.site?.stored, stored.isRead, observed.snapshots != nil || observed.storeTrouble != nil
         else { return }
         if let record = stored.record {
-            let isCurrent = self.status.site.map { $0.id != record.id || $0.sequence > record.sequence || $0 == record } ?? false
+            let isCurrent =
+                self.status.site.map { $0.id != record.id || $0.sequence > record.sequence || $0 == record } ?? false
             if !isCurrent, let remains = self.remains(of: record) {
                 let resumed = SiteProtocol.resume(record, with: remains)
                 self.state.site = resumed
@@ -45,7 +46,9 @@ extension MembershipRules {
             self.state.site = self.firstRecord
         }
         // This site's store was filled from the other one's, with that site's record.
-        if let own = self.status.site, own.id == self.sourceHead?.site?.id, own.id != self.cluster.metadata.uid, self.hasNoMembers {
+        if let own = self.status.site, own.id == self.sourceHead?.site?.id, own.id != self.cluster.metadata.uid,
+            self.hasNoMembers
+        {
             self.state.site = self.firstRecord
         }
     }

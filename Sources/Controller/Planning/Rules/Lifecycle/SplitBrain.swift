@@ -14,7 +14,9 @@ extension RuleContext {
     var laterPromotion: String? {
         guard let other = self.otherSite, other.role != .standby else { return nil }
         // Without a record of its own, this site cannot compare epochs.
-        guard self.status.site.map({ other.epoch > $0.epoch }) ?? (other.id.isEmpty || self.isContinuedByOtherSite) else { return nil }
+        guard self.status.site.map({ other.epoch > $0.epoch }) ?? (other.id.isEmpty || self.isContinuedByOtherSite) else {
+            return nil
+        }
         return other.role == .promoting ? "the other site is being promoted" : "the other site was promoted"
     }
 }
@@ -47,7 +49,8 @@ extension MembershipRules {
         let failure = site?.stored?.failure ?? site?.source?.failure
         let isRead = site?.stored != nil && site?.source != nil && self.input.observed.snapshots != nil
         self.block(
-            "Start", "this site's role is not known: \(failure ?? (isRead ? "its store has no record of it" : "it is being read"))",
+            "Start",
+            "this site's role is not known: \(failure ?? (isRead ? "its store has no record of it" : "it is being read"))",
             until: "both sites' stores are mounted and can be read; or, if you know that the other site does not run, "
                 + "spec.standby is removed", isTransient: failure == nil && !isRead)
         return self.wait("Nothing is started before this site's role is known.", for: .milliseconds(200))

@@ -13,7 +13,9 @@ extension MembershipRules {
         self.followRole()
         if self.status.standby == nil {
             // A site without data is a standby until its store says otherwise.
-            guard self.status.site.map({ $0.role == .standby }) ?? (self.spec.standby != nil && self.hasNoMembers) else { return self.reportSplitBrain() }
+            guard self.status.site.map({ $0.role == .standby }) ?? (self.spec.standby != nil && self.hasNoMembers) else {
+                return self.reportSplitBrain()
+            }
         }
         var standby = StandbyStatus()
         standby.source = self.input.paths.standbySource?.path ?? ""
@@ -282,7 +284,8 @@ extension RuleContext {
                 missing.append("The root password in spec.auth: the source has authentication enabled.")
             }
             if snapshot.contents.isAuthEnabled == true, snapshot.labels.unit == .revisions {
-                missing.append("Changes of users and roles since \(snapshot.labels.takenAt): an external cluster's archive has none.")
+                missing.append(
+                    "Changes of users and roles since \(snapshot.labels.takenAt): an external cluster's archive has none.")
             }
             if case let least = StorageSpec.leastQuota(forDatabaseOf: snapshot.sizeBytes), self.spec.storage.quota < least {
                 missing.append("A spec.storage.quota of at least \(StorageSpec.text(least)).")

@@ -71,7 +71,9 @@ extension RuleContext {
         question.options = source.options
         question.sourceEnd = self.sourceEnd
         question.mayUseReplicaAlone = restore.map(self.mayPromoteReplicaAlone) ?? false
-        if self.isSwitchover(restore) { question.sourceHash = self.sourceHead?.record?.keyHash.flatMap { MemberHash(text: $0) } }
+        if self.isSwitchover(restore) {
+            question.sourceHash = self.sourceHead?.record?.keyHash.flatMap { MemberHash(text: $0) }
+        }
         question.keepsReplica = self.status.standby != nil && !self.isSwitchover(restore)
         if question.mayUseReplicaAlone { question.sourceFailure = self.sourceHead?.failure }
         if source.from == nil, !source.isUndo { question.releases = self.status.members.map(\.version).filter { !$0.isEmpty } }
