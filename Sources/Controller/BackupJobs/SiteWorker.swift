@@ -160,7 +160,7 @@ package struct SiteWorker: Sendable {
         site.keyHash = try? await blocking {
             let (path, disk) = ("\(process.place.dataDirectory)/member/snap/db", self.stores.disk)
             // Another host's database would be read into memory.
-            guard ClusterPaths(cluster).cluster.runtime == .processes || (try disk.stat(path))?.size ?? 0 <= 64 << 20 else {
+            guard try ClusterPaths(cluster).cluster.runtime == .processes || disk.stat(path)?.size ?? 0 <= 64 << 20 else {
                 return nil
             }
             return try KeyHash.ofLiveKeys(path, at: try DatabaseSummary.open(path, disk: disk).revision, disk: disk)?.text

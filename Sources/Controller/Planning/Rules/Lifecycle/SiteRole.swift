@@ -2,6 +2,7 @@ internal import Backups
 internal import ClusterState
 internal import Platform
 internal import Resources
+internal import Runtimes
 
 // Feeds `SiteProtocol` from the status and the observation. `SplitBrain.swift` has what the role keeps from starting.
 
