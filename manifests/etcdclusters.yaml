@@ -3346,6 +3346,9 @@ spec:
                   member:
                     type: string
                     description: The member from whose WAL the last entries are archived.
+                  keyHash:
+                    type: string
+                    description: "A hash of that member's keys, as REVISION/COMPACTREVISION/HASH."
                   stores:
                     type: array
                     items:

@@ -72,27 +72,10 @@ struct WarmRestoreTests {
         let database = try ReplicaDatabase.open(files, releases: [], now: now)
         try #require(database.revision < latest - 1)
 
-        func checkPages(meanwhile: () throws -> Void = {}) throws {
-            try #require(try database.beginCheckIfDue(at: now)).requireNoDamage(for: IOJob(.background))
-            try meanwhile()
-            try database.endCheck(begunAt: now, hasPassed: true)
-        }
-        func writeAsAnotherProgram() throws {
-            let file = try host.local.open(files.database, .readWrite)
-            try file.write(try file.read(at: 0, count: 1), at: 0)
-            try file.close()
-        }
-        try checkPages(meanwhile: writeAsAnotherProgram)
-        #expect(files.lastCheck == nil)
-        try checkPages()
+        try #require(try database.beginCheckIfDue(at: now)).requireNoDamage(for: IOJob(.background))
+        try database.endCheck(begunAt: now, hasPassed: true)
         let check = try #require(files.lastCheck)
         #expect(check.isRecent(at: now, size: 0) && !check.isRecent(at: now + .seconds(901), size: 0))
-        try writeAsAnotherProgram()
-        #expect(files.lastCheck == nil)
-        try database.apply { nil }
-        #expect(files.lastCheck == nil)
-        try checkPages()
-        #expect(files.lastCheck != nil)
 
         let target = writesBack.map { RestoreTarget.revision(latest - $0) } ?? .latest
         var request = RestoreRequest(from: [paths.backups.path], to: "/cold", target: target)
@@ -108,6 +91,27 @@ struct WarmRestoreTests {
         let facts = try DatabaseSurvey.run(file, disk: disk)
         try facts.findings.requireNoDamage()
         #expect(facts.hashKV == cold.hashKV)
+    }
+
+    @Test("An open replica to which another program writes is not used")
+    func foreignWrite() async throws {
+        let world = try BackupFaultWorld(seed: 0)
+        world.addReplica()
+        world.startController()
+        defer { world.killController() }
+        try await world.run(for: .seconds(120))
+        let files = ReplicaFiles(world.replicaDirectory, disk: world.host.local.afterCrash(.everything))
+        let database = try ReplicaDatabase.open(files, releases: [], now: SystemClock().now())
+        try database.commit()
+        let file = try files.disk.open(files.database, .readWrite)
+        try file.write(try file.read(at: 0, count: 1), at: 0)
+        try file.close()
+        #expect(files.lastCheck == nil)
+        let errors = [
+            #expect(throws: RecoveryError.self) { try database.commit() },
+            #expect(throws: RecoveryError.self) { try database.apply { nil } },
+        ]
+        #expect(errors.map { $0?.code } == [.damaged, .damaged])
     }
 
     @Test("The replica finds the same compacted deletions as the backups, under a prefix and within a period")

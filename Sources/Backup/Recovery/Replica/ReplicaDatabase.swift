@@ -211,7 +211,7 @@ package final class ReplicaDatabase: @unchecked Sendable {
 
     /// Makes what was applied durable, and visible to readers.
     package func commit() throws {
-        guard self.hasChanges else { return }
+        guard self.hasChanges else { return try self.requireOwnWrites(self.files.fileVersion) }
         try self.writing { try self.replay.commit() }
         self.hasChanges = false
     }
@@ -229,11 +229,17 @@ package final class ReplicaDatabase: @unchecked Sendable {
     /// After a failed check, each restore does its own.
     package func endCheck(begunAt time: Timestamp, hasPassed: Bool) throws {
         try self.writing {
-            // Otherwise something else has written to the file meanwhile.
+            // Otherwise the file has been moved meanwhile.
             guard self.checkedSeconds == time.seconds else { return }
             self.check = hasPassed ? self.ownVersion.map { ReplicaCheck(seconds: time.seconds, fileVersion: $0) } : nil
             try self.files.store(self.check)
         }
+    }
+
+    /// Pages have no checksums, so no check could show that such a file is still right.
+    private func requireOwnWrites(_ version: String?) throws(RecoveryError) {
+        guard let version, let ownVersion, version != ownVersion else { return }
+        throw RecoveryError(.damaged, self.files.database, "another program has written to it")
     }
 
     /// Keeps readers out while `body` writes, and carries the last check over to the changed file.
@@ -241,6 +247,7 @@ package final class ReplicaDatabase: @unchecked Sendable {
         // A reader may be copying the database.
         try self.files.withLock(timeout: .seconds(600 + self.replay.sizeBytes >> 20)) {
             let before = self.files.fileVersion
+            try self.requireOwnWrites(before)
             if before != self.ownVersion {
                 self.check = nil
                 self.checkedSeconds = nil

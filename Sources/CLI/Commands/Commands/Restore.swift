@@ -194,7 +194,7 @@ struct Restore: ControllerCommand {
         }
         let cluster = try await context.client.get(EtcdCluster.self, self.cluster)
         let ago = self.moment.toTime?.ago
-        guard self.approve else { return try await self.show(self.order(self.source, ago, in: context), in: context) }
+        guard self.approve else { return try await self.preview(self.source, ago, in: context) }
         let restores = try await context.client.list(EtcdRestore.self).items
         let snapshots = try await context.client.list(EtcdSnapshot.self).items
         let request = RestoreIntent.read(
@@ -347,7 +347,13 @@ struct Restore: ControllerCommand {
     /// Shows what a plan that is no longer carried out comes to now.
     private func showAnew(_ old: EtcdRestore, because reason: String, in context: Context) async throws {
         context.note("\(old.reference): \(reason)\nThis is what the same restore would do now.\n")
-        try await self.show(self.order(old.spec.source, old.ago, in: context), in: context)
+        try await self.preview(old.spec.source, old.ago, in: context)
+    }
+
+    /// Ctrl-C withdraws the new plan. A later `--approve` would otherwise run it, although nobody has seen it.
+    private func preview(_ source: RestoreSource, _ ago: TimeSpan?, in context: Context) async throws {
+        let restore = try await self.order(source, ago, in: context)
+        try await RequestCancellation.guarding(restore, in: context) { try await self.show(restore, in: context) }
     }
 
     /// Waits for the preview, however long it takes. The controller cancels one that has stalled.

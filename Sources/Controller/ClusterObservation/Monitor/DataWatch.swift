@@ -17,6 +17,7 @@ struct DataWatch: Sendable {
     private static let maxAgreedHashes = 288
     private static let waiting =
         "etcd would pause to scan this much data, and the next comparison by stored hashes or snapshots is not due yet"
+        + " (after a compaction or a restore, stored hashes are waited for up to 15 minutes)"
 
     struct State: Sendable {
         private(set) var comparison: DataComparison?
