@@ -72,6 +72,31 @@ extension EndToEnd {
             #expect(try await status().backup.replica?.lastMismatch == nil)
         }
 
+        @Test(
+            "A standby is promoted from its replica, after a handover or the loss of its source", .timeLimit(.minutes(5)),
+            arguments: [false, true])
+        func promotes(isLost: Bool) async throws {
+            let stage = try await StoredStage("4753aaf.sites.tgz")
+            defer { stage.end() }
+            func value() async throws -> String {
+                let endpoints = try await stage.awaitsSettled("west", 1).endpoints.joined(separator: ",")
+                return try await stage.output(stage.tools.etcdctl, "--endpoints=\(endpoints)", "get", "--prefix", "s/")
+            }
+            if isLost { _ = try await stage.output("mv", "east-backups", "lost") }
+            let promote = ["restore", "west", "--promote"] + (isLost ? ["--fenced"] : [])
+            let plan = try await stage.quorate(promote)
+            #expect(plan.exitCode == 3 && plan.text.contains("warm replica"), "\(plan.text)")
+            let report = try await stage.quorate(promote + ["--approve"])
+            #expect(report.exitCode == 0 && report.text.contains("only the replica") == isLost, "\(report.text)")
+            #expect(try await value() == "s/1\nlast\n")
+            #expect((try await stage.awaitsSettled("west", 1).status.revision > 5) == isLost)
+            guard !isLost else { return }
+            try await poll(every: .milliseconds(200), "the old site is the standby") {
+                let text = try await stage.quorate("get", "ec", "east", "-o", "json").text
+                return try EtcdCluster(json: Array(text.utf8)).status.site?.role == .standby ? () : nil
+            }
+        }
+
         private static func expectKeys(_ stage: StoredStage, _ cluster: EtcdCluster) async throws {
             let etcdctl = [stage.tools.etcdctl, "--endpoints=\(cluster.endpoints.joined(separator: ","))"]
             let lines = try await stage.output(etcdctl + ["get", "--prefix", "/k/"]).split(separator: "\n").map(String.init)
@@ -214,7 +239,9 @@ private final class StoredStage: Sendable {
 
     func log() -> String { String(self.outside.read("log").suffix(6000)) }
 
-    func quorate(_ arguments: String...) async throws -> Quorate.Answer {
+    func quorate(_ arguments: String...) async throws -> Quorate.Answer { try await self.quorate(arguments) }
+
+    func quorate(_ arguments: [String]) async throws -> Quorate.Answer {
         let output = try await self.run([QuorateBinary.path] + arguments)
         return Quorate.Answer(exitCode: output.status >> 8 & 0xFF, text: output.text)
     }
