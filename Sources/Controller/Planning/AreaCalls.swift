@@ -13,6 +13,7 @@ extension SecurityState: CallableArea { package typealias Key = AreaKey }
 
 extension MembershipRules {
     mutating func restoreTrust() -> RuleResult? { self.enter(SecurityState.self, .key) { $0.restoreTrust() } }
+    mutating func issueCertificates() -> RuleResult? { self.enter(SecurityState.self, .key) { $0.issueCertificates() } }
     mutating func waitForRootPassword() -> RuleResult? { self.enter(SecurityState.self, .key) { $0.waitForRootPassword() } }
     mutating func requestAutomaticRestore() -> RuleResult? {
         self.enter(RestoreState.self, .key) { $0.requestAutomaticRestore() }

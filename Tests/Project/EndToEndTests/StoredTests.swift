@@ -214,12 +214,13 @@ private final class StoredStage: Sendable {
             cd -P "${0%/Tests/*}" && mount -t tmpfs tmpfs /tmp &&
             case $PWD in /tmp/*) mkdir -p "$PWD" && mount --no-canonicalize --bind . "$PWD" ;; esac &&
             tar -xzf "$0" -C /tmp && cd \(Self.place) && mkdir run &&
+            export PATH="${2%/*}:$PATH" &&
             exec env NO_COLOR=1 XDG_RUNTIME_DIR=\(Self.place)/run "$1" run specs.yaml --data-dir ctl --log-format text
             """
         let shell = ["unshare", "--mount", "--propagation", "private", "sh", "-c", script]
         self.controller = try ChildProcess(
             "/usr/sbin/ip",
-            self.machines.command(on: "s") + shell + ["\(Self.directory)/\(archive)", QuorateBinary.path],
+            self.machines.command(on: "s") + shell + ["\(Self.directory)/\(archive)", QuorateBinary.path, self.tools.etcdctl],
             output: "\(self.outside.path)/log")
         do {
             try await poll(every: .milliseconds(200), "the controller answers") {

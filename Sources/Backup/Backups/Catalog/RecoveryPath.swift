@@ -60,7 +60,7 @@ extension BackupCatalog {
                 var path = newestFirst[place].path(toTime: time)
             else { return [] }
             if place > 0, newestFirst[place].windows.last.map({ $0.upperBound < time }) == true, path.snapshotTime != time {
-                path.gap = path.gap ?? path.gapBeforeNextTimeline
+                path.gap = path.gap ?? path.gapBeforeNextTimeline ?? self.gapForAnotherSite(after: path)
             }
             return [path]
         case .beforeDelete: return self.history(preferring: clusterID)
@@ -73,6 +73,22 @@ extension BackupCatalog {
         let candidates = self.newestFirst(preferring: clusterID).lazy.map(\.pathsFromEachBase).filter { !$0.isEmpty }
         let continues = candidates.first?.first?.unit.continuesInNextTimeline == true
         return continues ? Array(candidates.joined()) : candidates.first ?? []
+    }
+
+    /// A gap if the next timeline continues a cluster that has no backups here. For example, cluster 1 is switched over to
+    /// another site, runs there as 2, and returns as 3. The end of 1 is then not the state at a time before 3.
+    func gapForAnotherSite(after path: RecoveryPath) -> Timeline.Gap? {
+        guard let place = self.timelines.firstIndex(where: { $0.clusterID == path.clusterID }),
+            let next = self.timelines[(place + 1)...].first?.snapshots.first?.labels
+        else { return nil }
+        let known = self.timelines.map(\.clusterID) + self.timelines[place].snapshots.flatMap(\.labels.ancestorClusterIDs)
+        return next.ancestorClusterIDs.first { !known.contains($0) }.map { id in
+            Timeline.Gap(
+                cause: .notArchived, after: path.lastEntry,
+                message:
+                    "this store has no backups of cluster \(id), which may have run at that time. If that was at the other "
+                    + "site, restore from its store, the one in spec.standby, with --from")
+        }
     }
 
     private func newestFirst(preferring clusterID: String?) -> [Timeline] {

@@ -149,7 +149,8 @@ package struct RestorePlanner {
         {
             return nil
         }
-        guard timeline.unit.continuesInNextTimeline, !timeline.gaps.contains(gap) else { return gap.refusal }
+        let isBetween = timeline.unit.continuesInNextTimeline || gap == self.catalog.gapForAnotherSite(after: path)
+        guard isBetween, !timeline.gaps.contains(gap) else { return gap.refusal }
         let remedy = "To restore the end of the earlier timeline, add --timeline \(timeline.clusterID) (in a spec: timeline)"
         return RestoreRefusal(.unreachable, "\(gap.message). \(remedy)")
     }

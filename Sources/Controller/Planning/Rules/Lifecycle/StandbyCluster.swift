@@ -34,6 +34,12 @@ extension MembershipRules {
         // A host that was down when this site was superseded may return with its member.
         let hadMembers = self.status.clusterID != nil || self.status.site != nil && !self.retainedMembers.isEmpty
         if hadMembers, let result = self.keepStopped(why: "A standby runs no members.") { return result }
+        // With its CA, clients can get their certificates before a promotion.
+        if self.status.site?.role == .standby, self.input.observed.authorities?.isEmpty == true,
+            let result = self.issueCertificates()
+        {
+            return result
+        }
         return self.wait(
             "\(self.name) is a standby, and runs no members. To plan its promotion: \(self.cluster.howTo(.planRestore))",
             for: self.awaitsSource ? .milliseconds(25) : Self.steadyInterval)
