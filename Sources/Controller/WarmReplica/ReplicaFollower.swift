@@ -81,6 +81,8 @@ final class ReplicaFollower: @unchecked Sendable {
         var plannedEntry: UInt64
         var plannedAt: Duration
         var readAt: Duration
+        /// The same for a piece that had more than a time mark.
+        var entriesAt = Duration.zero
         var checkedAt: Duration
         var hasReachedEnd = false
         /// Whether the archive has grown since, which shows that it is the one that is written.
@@ -132,8 +134,9 @@ final class ReplicaFollower: @unchecked Sendable {
             // A download that keeps failing must be repeated less and less often.
             if !self.scans.isRunning(.snapshotCheck) { self.failures = 0 }
             self.stuckAt = nil
-            return self.session.map { self.clock.uptime() - $0.readAt > Self.quietInterval } == true
-                ? source.pollInterval : .seconds(1)
+            let isQuiet =
+                self.session.map { self.clock.uptime() - max($0.plannedAt, $0.entriesAt) > Self.quietInterval } == true
+            return isQuiet ? source.pollInterval : .seconds(1)
         } catch {
             self.fail(error)
             return .seconds(1)
@@ -357,6 +360,7 @@ final class ReplicaFollower: @unchecked Sendable {
                 isAtEnd = true
                 break
             }
+            if !batch.entries.isEmpty { self.session?.entriesAt = self.clock.uptime() }
             try self.cancellation.check()
             try self.hashCompactionIfDue(in: batch.entries, of: database)
             try self.changingDatabase { try database.apply(batch.entries) }

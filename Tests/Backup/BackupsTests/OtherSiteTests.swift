@@ -11,7 +11,7 @@ import Testing
         let contents = SnapshotContents(
             revision: 5, compactRevision: 0, raftIndex: 5, raftTerm: 2, keys: 0, rows: 0, members: [], isAuthEnabled: false)
         return SnapshotManifest(
-            name: id, uri: "file:///b/\(id).snapshot", labels: labels, sizeBytes: 1, sha256: "", contents: contents,
+            name: id, uri: "file:///b/\(id).snapshot", labels: labels, sizeBytes: 1, sha256: "00", contents: contents,
             previous: "")
     }
 
