@@ -16,7 +16,13 @@ extension DecisionBuilder {
             return BackupVerdict.findings(
                 ofStandby: self.spec.standby, self.input.observed, ownTimeline: status.clusterID, now: self.now)
         }
-        if status.isDormant, status.clusterID == nil { return [] }
+        if status.isDormant, status.clusterID == nil {
+            guard self.hasNoMembers, case .otherCluster? = self.input.observed.snapshots?.conflict else { return [] }
+            let message =
+                "\(self.name) is hibernated, but has no data here: \(self.storePath) holds the backups of an earlier cluster "
+                + "that was lost. To restore them, set spec.hibernated: false."
+            return [BackupFinding(.critical, "ExistingBackups", message, condition: .hibernated)]
+        }
         var writer = BackupWriterState(self.cluster, status, self.input.observed, now: self.now)
         writer.ownershipProblem = self.ownershipProblem
         writer.storeProblem = self.storeProblem
