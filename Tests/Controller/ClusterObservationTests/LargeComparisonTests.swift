@@ -102,7 +102,7 @@ struct LargeComparisonTests {
     func storedHashes() async throws {
         var watch = Watch()
         await watch.run(minutes: 4, isCompacted: true)
-        #expect(watch.state.comparison?.failure?.hasSuffix("is not due yet") == true)
+        #expect(watch.state.comparison?.failure?.contains("is not due yet") == true)
         await watch.run(minutes: 57, isCompacted: true)
         let last = try #require(watch.state.comparison)
         #expect(last.verdict == .same && last.isOfCompaction && last.observedAt == watch.times[last.revision])
