@@ -59,7 +59,12 @@ final class CatalogSearch {
             source.snapshots.removeAll { $0.labels.clusterID != id }
             (source.currentClusterID, source.clusterIDs) = (id, [id])
         }
-        if let name = input.sourceClusterName { source.select(cluster: name) }
+        if let name = input.sourceClusterName, source.snapshots.isEmpty {
+            // Only manifests have the name.
+            source.notes.append("the store has no snapshot, so its WAL archive is not known to be that of \(name)")
+        } else if let name = input.sourceClusterName {
+            source.select(cluster: name)
+        }
         // The newest backups of a shared store may be those of any of its clusters.
         guard source.clusterNames.count < 2 || source.currentClusterID != nil || input.options.timeline != nil else {
             throw RecoveryError(
