@@ -96,8 +96,8 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("StateStore", "ControllerRuntime EtcdAPI EtcdWire Platform Resources Runtimes Logging"),
         Module(
             "Agents",
-            "Certificates ClusterState ControllerRuntime Domain EtcdAPI HTTPClients HTTPServer Platform Resources Runtimes",
-            "StateStore AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix NIOSSL ServiceLifecycle"),
+            "Backups Certificates ClusterState ControllerRuntime Domain EtcdAPI HTTPClients HTTPServer Platform Recovery",
+            "Resources Runtimes StateStore AsyncHTTPClient Logging NIOCore NIOHTTP1 NIOPosix NIOSSL ServiceLifecycle"),
         Module(
             "ExternalClusters",
             "BackupAccess Backups ClusterState Codecs ControllerRuntime EtcdWire ExternalBackups Platform Resources"),
@@ -108,8 +108,9 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module("RequestHistory", "ControllerRuntime Planning Platform Resources StateStore Logging"),
         Module(
             "BackupJobs",
-            "BackupAccess Backups ClusterState Codecs ControllerRuntime EtcdAPI EtcdWire ExternalBackups MemberAccess",
-            "ObjectRecovery PlanningCore Platform Recovery Resources Runtimes StateStore WALArchive WarmReplica YAML"),
+            "BackupAccess Backups ClusterState Codecs ControllerRuntime Domain EtcdAPI EtcdWire ExternalBackups",
+            "MemberAccess ObjectRecovery PlanningCore Platform Recovery Resources Runtimes StateStore WALArchive WarmReplica",
+            "YAML"),
         Module("AdmissionRules", "BackupAccess Backups ClusterState Codecs Domain Planning Platform Resources Runtimes"),
         Module(
             "Restores",

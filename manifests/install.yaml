@@ -4472,7 +4472,7 @@ rules:
   resources: [etcdclusters/scale]
   verbs: [update, patch]
 ---
-# For backup stores that are directories below ./backups, as the default store is.
+# For backup stores that are directories below ./backups, as the default store is, and for standbys' replicas.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

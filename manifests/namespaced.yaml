@@ -63,7 +63,7 @@ subjects:
 - kind: ServiceAccount
   name: quorate
 ---
-# For backup stores that are directories below ./backups, as the default store is.
+# For backup stores that are directories below ./backups, as the default store is, and for standbys' replicas.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

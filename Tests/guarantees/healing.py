@@ -156,7 +156,7 @@ def _printed_remedies(world: World, cluster: Cluster) -> list[str]:
         remedies.append("external.hostFiles=/etc/kubernetes")
     # The manual's way back from a lost site.
     if "standby" in status and all(not site.members() for site in world.sites(cluster)):
-        remedies.append(f"quorate restore {cluster.name} --fenced")
+        remedies.append(f"quorate restore {cluster.name} --promote --fenced")
     return list(dict.fromkeys(remedies))
 
 
@@ -165,6 +165,8 @@ def _follow(world: World, cluster: Cluster, remedy: str) -> None:
         path, _, value = remedy.partition("=")
         contents = [value] if path == "external.hostFiles" else resolve(value, world, cluster) or None
         assign(cluster.next_commit().spec, path, contents)
+        if path == "standby":
+            cluster.ledger.fences.append(world.clock.now())
         world.log(f"  remedy at {cluster.label}: {remedy}")
         _apply(world, cluster)
         return

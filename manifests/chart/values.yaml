@@ -45,8 +45,8 @@ allowedLocations: []
 # Where clusters may send backup heartbeats, such as https://ping.example.com.
 allowedHeartbeats: []
 
-# For backup stores that are directories. The operator runs only where this volume can be mounted: disable it if all clusters
-# use buckets. helm uninstall keeps it.
+# For backup stores that are directories, and for the replicas of standby clusters. The operator runs only where this volume can
+# be mounted: disable it if all clusters use buckets and none is a standby. helm uninstall keeps it.
 backupVolume:
   enabled: true
   size: 10Gi

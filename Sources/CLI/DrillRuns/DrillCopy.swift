@@ -8,6 +8,7 @@ package import ControllerService
 package import Domain
 package import Drills
 package import Platform
+internal import Recovery
 internal import Rendering
 package import Resources
 
@@ -31,11 +32,14 @@ package enum DrillCopy {
         _ order: DrillRequest, on cluster: EtcdCluster, disk: RealDisk, note: @escaping @Sendable (String) -> Void,
         runController: @escaping RunController
     ) async throws -> DrillReport {
-        let source = order.cluster == nil ? try self.source(of: cluster) : try await self.newestSnapshot(of: cluster, disk)
-        if source.uri == nil { try order.spec.checkWithoutSnapshot(of: cluster) }
         let base = cluster.metadata.annotations[baseDirectoryAnnotation] ?? ProcessEnvironment.currentDirectory
         let directory = try DrillDirectory.make(on: disk)
         do {
+            let source =
+                order.cluster != nil
+                ? try await self.newestSnapshot(of: cluster, disk)
+                : try await self.replica(of: cluster, in: directory, disk) ?? self.source(of: cluster)
+            if source.uri == nil { try order.spec.checkWithoutSnapshot(of: cluster) }
             let (copy, notes) = cluster.localCopy(in: directory.path, from: source.uri) { absolutePath($0, from: base) }
             try self.requireSpace(
                 for: source.sizeBytes, members: cluster.desiredReplicas + 2, free: freeBytes(at: directory.path),
@@ -114,8 +118,41 @@ package enum DrillCopy {
 
     // MARK: The original
 
+    /// Copies a standby's replica, which is what its promotion would start from. Nil unless that is on this host.
+    private static func replica(of cluster: EtcdCluster, in directory: DrillDirectory, _ disk: RealDisk) async throws -> Source?
+    {
+        let files = ReplicaFiles(ClusterPaths(cluster).replicaDirectory, disk: disk)
+        guard cluster.status.standby != nil, files.exists else { return nil }
+        try self.requireSpace(
+            for: cluster.status.backup.replica?.sizeBytes ?? 0, members: 1, free: freeBytes(at: directory.path),
+            in: directory.path, remedy: "set TMPDIR to another directory")
+        let path = "\(directory.path)/replica.db"
+        let copy = try await blocking { try files.copyLatest(to: path, isOutline: false) }
+        let revision = copy.position.revision
+        return Source(
+            uri: SnapshotLocation(path: path).uri, text: "It starts at revision \(revision), from the standby's replica.",
+            sizeBytes: copy.sizeBytes, subject: "on a copy of the standby's replica (revision \(revision))")
+    }
+
+    /// The latest point in a standby's source. Its own store has, at most, the data from when it was active.
+    private static func source(ofStandby cluster: EtcdCluster) throws -> Source {
+        guard let store = ClusterPaths(cluster).standbySource, cluster.status.standby?.timelineID != nil else {
+            throw CommandError(
+                .failed,
+                "\(cluster.metadata.name) is a standby that has read no backup of its source, so there is no data to test; see "
+                    + "its condition StandbyReady")
+        }
+        if store.isInBucket { _ = try BackupStoreCache.shared.files(of: store) }
+        let uri = SnapshotLocation(path: store.path).uri
+        return Source(
+            uri: uri,
+            text: "It starts from the latest point in the source's store, \(uri), and not from the standby's replica.",
+            sizeBytes: cluster.status.backup.replica?.sizeBytes ?? 0, subject: "on a copy from the source's store")
+    }
+
     /// The newest snapshot of a cluster that a controller manages.
     package static func source(of cluster: EtcdCluster) throws -> Source {
+        if cluster.status.standby != nil { return try self.source(ofStandby: cluster) }
         // The snapshot is read by its URI, with the endpoint and credentials of the store that was opened for it.
         if ClusterPaths(cluster).backups.isInBucket { _ = try BackupStoreCache.shared.files(of: ClusterPaths(cluster).backups) }
         return self.source(cluster.status.backup.lastSnapshot.map { ($0.uri, $0.revision, $0.takenAt, $0.sizeBytes) })

@@ -61,6 +61,7 @@ public struct LocationPolicy: Sendable {
         // It may still hold the cluster's WAL, or the backups from before the bucket.
         add("spec.backup.store.directory.path", places.formerSpool)
         if places.backups.isInBucket { add("spec.backup.store.s3.prefix", places.backups.path) }
+        add("spec.standby", places.durableReplica)
         for copy in places.copies { add(copy.field, copy.store.path) }
         if case .file(let path) = places.identity { add("spec.backup.encryption.identityFile", path) }
         add("spec.auth.rootPasswordFile", places.rootPasswordFile(cluster.spec.auth))

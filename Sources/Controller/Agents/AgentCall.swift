@@ -44,13 +44,15 @@ package enum AgentCall: Codable, Sendable {
     case stat(path: String)
     /// The bytes follow the answer.
     case read(path: String, offset: Int64, count: Int)
+    /// See ``RemoteRuntime``. Agents of earlier versions refuse this call.
+    case keyHash(member: String)
 
     /// Whether it changes nothing, so that any controller may ask. `members` from the one that leads also has the agent
     /// keep the places in order.
     var isReading: Bool {
         switch self {
         case .look, .checkEngine, .members, .strangers, .unusedMarks, .removed, .found, .needsData, .list, .stat, .read,
-            .records:
+            .records, .keyHash:
             true
         default: false
         }

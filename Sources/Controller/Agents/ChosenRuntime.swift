@@ -162,3 +162,11 @@ extension ChosenRuntime: NamespacedRuntime {
         return try await pods.isLostWithNamespace(cluster)
     }
 }
+
+extension ChosenRuntime: RemoteRuntime {
+    package func keyHash(
+        of member: String, in cluster: RuntimeConfiguration, timeout: Duration
+    ) async throws(RuntimeError) -> String? {
+        try await (self.runtime(of: cluster) as? any RemoteRuntime)?.keyHash(of: member, in: cluster, timeout: timeout)
+    }
+}

@@ -2,6 +2,7 @@ package import BackupAccess
 internal import Backups
 package import ClusterState
 internal import EtcdWire
+internal import Platform
 internal import Recovery
 package import Resources
 internal import Synchronization
@@ -13,6 +14,8 @@ package final class ReplicaKeeper: Sendable {
     private let stores: StoreAccess
     /// What to report while no follower runs.
     private let absence = Mutex<ReplicaStatus?>(nil)
+    /// The last result of bcrypt, which is too slow for every turn.
+    private let passwordCheck = Mutex<(password: String, hash: String, matches: Bool)?>(nil)
 
     package init(stores: StoreAccess) {
         self.stores = stores
@@ -21,6 +24,18 @@ package final class ReplicaKeeper: Sendable {
 
     /// Nil once the replica is gone and none is wanted. Until then the status remembers it, also across a restart.
     package var status: ReplicaStatus? { self.worker.status ?? self.absence.withLock { $0 } }
+
+    /// Whether authentication is enabled in the replica.
+    package var hasUsers: Bool { self.worker.progress?.rootPasswordHash != nil }
+
+    /// Whether a cluster with the replica's users would refuse root with this password.
+    package func refuses(rootPassword password: String) async -> Bool {
+        guard let hash = self.worker.progress?.rootPasswordHash else { return false }
+        if let last = self.passwordCheck.withLock({ $0 }), last.password == password, last.hash == hash { return !last.matches }
+        let matches = (try? await blocking { PasswordHash.matches(password, hash) }) ?? true
+        self.passwordCheck.withLock { $0 = (password, hash, matches) }
+        return !matches
+    }
 
     package func run(
         _ work: BackgroundWork.Replica, for cluster: EtcdCluster, _ paths: ClusterPaths, _ observed: ObservedCluster
@@ -54,7 +69,7 @@ package final class ReplicaKeeper: Sendable {
     package func remove(of cluster: EtcdCluster, _ paths: ClusterPaths, reason: ReplicaStatus? = nil) async {
         var status = reason
         if cluster.status.backup.replica != nil || self.worker.progress != nil {
-            do { try await self.worker.remove(paths.replicaDirectory) } catch {
+            do { try await self.worker.remove(self.worker.directory ?? paths.replicaDirectory) } catch {
                 status = ReplicaStatus(.failed, "it cannot be removed: \(error)")
             }
         }

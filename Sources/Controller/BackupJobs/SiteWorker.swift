@@ -2,10 +2,11 @@ package import BackupAccess
 internal import Backups
 package import ClusterState
 internal import ControllerRuntime
+internal import Domain
 internal import Platform
 internal import Recovery
 package import Resources
-internal import Runtimes
+package import Runtimes
 internal import WALArchive
 
 /// Reads and writes the backup stores through which a standby and its source coordinate.
@@ -16,11 +17,13 @@ package struct SiteWorker: Sendable {
     }
 
     let stores: StoreAccess
+    private let runtime: (any RemoteRuntime)?
     private let task: PeriodicTask<Input, SiteObservation>
     /// A task of its own, so that an own store that hangs does not hide the other site's promotion.
     private let records: PeriodicTask<StoredSiteRecord, StoredSiteRecord>
 
-    package init(stores: StoreAccess) {
+    package init(stores: StoreAccess, runtime: (any RemoteRuntime)?) {
+        self.runtime = runtime
         self.stores = stores
         self.task = PeriodicTask(in: stores.workers)
         self.records = PeriodicTask(in: stores.workers)
@@ -157,14 +160,17 @@ package struct SiteWorker: Sendable {
         site.member = end.member
         guard cluster.spec.standby != nil, let process = observed.processes.first(where: { $0.place.name == end.member })
         else { return }
-        site.keyHash = try? await blocking {
-            let (path, disk) = ("\(process.place.dataDirectory)/member/snap/db", self.stores.disk)
-            // Another host's database would be read into memory.
-            guard try ClusterPaths(cluster).cluster.runtime == .processes || disk.stat(path)?.size ?? 0 <= 64 << 20 else {
-                return nil
-            }
-            return try KeyHash.ofLiveKeys(path, at: try DatabaseSummary.open(path, disk: disk).revision, disk: disk)?.text
+        site.keyHash = try? await self.keyHash(of: process.place, in: ClusterPaths(cluster).cluster)
+    }
+
+    private func keyHash(of member: MemberLocation, in cluster: RuntimeConfiguration) async throws -> String? {
+        let (directory, disk) = (member.dataDirectory, self.stores.disk)
+        guard cluster.runtime != .processes else {
+            return try await blocking { try KeyHash.ofLiveKeys(inMember: directory, disk: disk)?.text }
         }
+        let size = try await blocking { try disk.stat("\(directory)/member/snap/db")?.size ?? 0 }
+        let timeout = .seconds(60) + DatabaseAllowance(bytes: size).start
+        return try await self.runtime?.keyHash(of: member.name, in: cluster, timeout: timeout)
     }
 
     /// Changes nothing in the store, and decrypts nothing.

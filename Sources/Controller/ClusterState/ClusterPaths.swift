@@ -39,7 +39,10 @@ public struct ClusterPaths: Sendable, Hashable {
     /// Has the spool of a directory store. The spool is plaintext and is appended to, so it stays out of the store.
     package var privateSpool: String { "\(self.cluster.dataDirectory)/.spool" }
     /// Has the warm replica, if there is one. See `HistoryInput.replicaDirectory`.
-    package var replicaDirectory: String { "\(self.cluster.dataDirectory)/.replica" }
+    package var replicaDirectory: String { self.durableReplica ?? "\(self.cluster.dataDirectory)/.replica" }
+    /// On Kubernetes, the replica's directory at a site that is or may become a standby. It is on the operator's PVC, because
+    /// the data directory is lost with the pod.
+    package let durableReplica: String?
     /// Where earlier versions had a bucket's spool, which is also the default directory store. Nil if the spool has not moved.
     package let formerSpool: String?
     /// Has the spool while the store is a bucket, unless a recovery chose another directory. It is outside of every store.
@@ -96,6 +99,9 @@ public struct ClusterPaths: Sendable, Hashable {
         let defaultStore = absolutePath("./backups/\(own)", from: base)
         let bucketSpool = absolutePath("./backups/.spool/\(own)", from: base)
         self.bucketSpool = bucketSpool
+        let isSite = spec.standby != nil || cluster.status.standby != nil
+        self.durableReplica =
+            isSite && spec.runtime.kubernetes != nil ? absolutePath("./backups/.replicas/\(own)", from: base) : nil
         if store?.s3 == nil {
             self.backupDirectory = absolutePath(store?.directory?.path ?? defaultStore, from: base)
             self.formerSpool = nil

@@ -16,6 +16,8 @@ public struct RootObservation: Sendable, Hashable {
     public var failure: String?
     /// Whether it is kept, for the time when the spec names another.
     public var isKept = true
+    /// Whether root has another password in a standby's replica.
+    package var differsFromReplica = false
 
     public init() {}
 }

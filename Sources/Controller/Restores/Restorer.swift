@@ -111,8 +111,9 @@ package struct Restorer: Sendable {
     }
 
     /// Writes the data of the restored cluster's first member: the staged database, as the first state of a new cluster.
+    /// - Parameter rootPassword: The one in the spec. The data may have one that this controller has never known.
     package func restore(
-        _ member: String, _ uri: String?, _ options: RestoreOptions, _ places: ClusterPaths,
+        _ member: String, _ uri: String?, _ options: RestoreOptions, _ places: ClusterPaths, rootPassword: String?,
         _ report: @escaping ActionProgress.Report
     ) async throws {
         // The old members are stopped, and this is the data of their successor.
@@ -133,7 +134,7 @@ package struct Restorer: Sendable {
                 try database.become(
                     NewCluster(name: member, members: [only], token: options.token),
                     startingAt: data.startRevision > data.revision ? data.startRevision : nil,
-                    release: EtcdLevel(validating: places.cluster.engine.version))
+                    release: EtcdLevel(validating: places.cluster.engine.version), rootPassword: rootPassword)
             } catch let error as RecoveryError where error.code != .disk {
                 // The next attempt builds it again.
                 try staged.removeAll()

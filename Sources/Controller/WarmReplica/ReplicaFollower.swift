@@ -490,6 +490,7 @@ final class ReplicaFollower: @unchecked Sendable {
             self.setPhase(.building, "it waits for a snapshot of the new timeline")
         }
         self.progress.baseEntry = database.baseEntry
+        self.progress.rootPasswordHash = database.rootPasswordHash
         self.progress.status.timelineID = database.timeline
         self.progress.status.revision = database.revision
         self.progress.status.oldestRevision = database.oldestRevision

@@ -73,6 +73,8 @@ package struct ReplicaProgress: Sendable {
     var match: ExpectedHash?
     /// Every entry after this one was replayed.
     var baseEntry: UInt64 = 0
+    /// The bcrypt hash of root's password; nil unless authentication is enabled, and root has a password.
+    package var rootPasswordHash: String?
 
     private func match(after snapshot: SnapshotManifest) -> MemberHash? {
         guard let match, self.status.phase == .following, match.timeline == snapshot.labels.clusterID,

@@ -23,6 +23,9 @@ package final class ReplicaWorker: Sendable {
     /// Nil if no follower runs.
     package var progress: ReplicaProgress? { self.current.withLock { $0 }?.state.withLock { $0.progress } }
 
+    /// Nil if no follower runs.
+    package var directory: String? { self.current.withLock { $0?.directory } }
+
     package var status: ReplicaStatus? {
         guard var status = self.progress?.status else { return nil }
         status.lagSeconds = status.sourceTime.map { max(0, self.workers.clock.now().seconds - $0.seconds) }
@@ -36,6 +39,9 @@ package final class ReplicaWorker: Sendable {
         let follower = known ?? RunningFollower(directory, disk: self.disk, workers: self.workers)
         if let source { follower.state.withLock { $0.source = source } }
         if known == nil {
+            // A standby's replica stays unless the site has been promoted.
+            let formerRole = self.current.withLock { $0 }?.state.withLock { $0.source?.role }
+            if let former = self.directory, formerRole == .cache || source?.role == .cache { try? await self.remove(former) }
             await self.stop()
             self.current.withLock { $0 = follower }
             if !self.workers.isInline { await self.workers.start(using: WorkerFiles(directory)) { await follower.run() } }

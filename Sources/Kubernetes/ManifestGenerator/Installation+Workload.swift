@@ -33,7 +33,7 @@ extension Installation {
 
         var claim: String {
             """
-            # For backup stores that are directories below ./backups, as the default store is.
+            # For backup stores that are directories below ./backups, as the default store is, and for standbys' replicas.
             apiVersion: v1
             kind: PersistentVolumeClaim
             \(Installation.metadata("quorate-backups", self.namespace))\(self.claimMetadata)spec:

@@ -31,6 +31,17 @@ extension HibernationTests {
         #expect(results == [true, false, false, false])
     }
 
+    @Test(arguments: [false, true]) func aReplicaOnKubernetesNeedsTheOperatorsVolume(hasVolume: Bool) {
+        var input = self.play(isStandby: true).input
+        input.cluster.spec.runtime.kubernetes = KubernetesRuntimeSpec()
+        input.observed.volumes = VolumeObservation()
+        input.observed.volumes?.controllerMounts = Mounts([
+            "": false, absolutePath("./backups", from: ClusterPaths(input.cluster).base): hasVolume,
+        ])
+        let missing = decide(input).status.standby?.missing
+        #expect(missing?.contains { $0.contains("backupVolume") } == !hasVolume)
+    }
+
     @Test func noEditPromotesAStandby() {
         var play = self.play(isStandby: true)
         play.cluster.spec.standby = nil

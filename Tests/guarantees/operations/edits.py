@@ -44,6 +44,9 @@ def _plan_and_apply(attempt: Attempt) -> Result:
     if not before and cluster.host.service("run"):
         attempt.world.mount_stores(cluster)
         cluster.applied_snapshots.clear()
+    # Without `spec.standby`, a site that has handed over wakes on its user's word.
+    if "standby" not in cluster.spec and lookup(before, "status.site.role") in ("HandedOver", "Reclaiming"):
+        cluster.ledger.fences.append(attempt.world.clock.now())
     plan = attempt.preview("plan", "-R", "-f", directory)
     if attempt.random.random() < 0.2:
         attempt.preview("apply", "-R", "-f", directory, "--dry-run")

@@ -286,7 +286,7 @@ subjects:
 {{- end }}
 {{- if .Values.backupVolume.enabled }}
 ---
-# For backup stores that are directories below ./backups, as the default store is.
+# For backup stores that are directories below ./backups, as the default store is, and for standbys' replicas.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

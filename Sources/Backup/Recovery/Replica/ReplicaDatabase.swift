@@ -116,6 +116,8 @@ package final class ReplicaDatabase: @unchecked Sendable {
     package var oldestRevision: Int64 { self.log.metadata.oldestRevision }
     package var sizeBytes: Int64 { self.replay.sizeBytes + self.log.sizeBytes }
 
+    package var rootPasswordHash: String? { self.replay.rootPasswordHash }
+
     /// Whether a member's data was found to differ since it was built.
     package func predatesDivergence(in snapshots: [SnapshotManifest]) -> Bool {
         snapshots.lastDivergenceSeconds > self.log.metadata.divergenceSeconds

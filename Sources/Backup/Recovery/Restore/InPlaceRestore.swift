@@ -49,8 +49,12 @@ package struct InPlaceRestore {
         return RestoredData(revision: revision, startRevision: revision + bump, sources: [])
     }
 
-    /// - Parameter revision: Must be the same in every attempt. Earlier revisions are marked as compacted. Nil for no bump.
-    package func become(_ cluster: NewCluster, startingAt revision: Int64?, release: EtcdLevel?) throws(RecoveryError) {
+    /// - Parameters:
+    ///   - revision: Must be the same in every attempt. Earlier revisions are marked as compacted. Nil for no bump.
+    ///   - rootPassword: Nil to keep the one in the data.
+    package func become(
+        _ cluster: NewCluster, startingAt revision: Int64?, release: EtcdLevel?, rootPassword: String? = nil
+    ) throws(RecoveryError) {
         precondition(cluster.members.count == 1, "the ID of a larger cluster depends on the restored keys")
         let (member, parent) = ("\(self.directory)/member", parentDirectory(of: self.path))
         try RecoveryError.onDisk { () throws(DiskError) in
@@ -67,8 +71,9 @@ package struct InPlaceRestore {
             }
         }
         let identity = ClusterIdentity(cluster)
-        _ = try NewClusterWriter(identity: identity, bumpedRevision: revision, marksCompacted: true, release: release)
-            .run(self.database, disk: self.disk, options: BoltDatabase.Options())
+        let writer = NewClusterWriter(
+            identity: identity, bumpedRevision: revision, marksCompacted: true, release: release, rootPassword: rootPassword)
+        _ = try writer.run(self.database, disk: self.disk, options: BoltDatabase.Options())
         try DataDirectoryWriter(self.path, disk: self.disk).writeLog(identity)
     }
 }

@@ -15,6 +15,8 @@ struct NewClusterWriter {
     let marksCompacted: Bool
     /// The release that starts on it; nil where that is not known.
     let release: EtcdLevel?
+    /// Replaces the password of the user root, if the data has that user. Whoever runs the new cluster may not know the old one.
+    var rootPassword: String?
 
     /// - Returns: What was dropped or changed of the old cluster's, in words. The alarm NOSPACE is raised again by the first
     ///   write where the cause is still there, and would keep the new cluster from writing where it is not. CORRUPT stays:
@@ -29,6 +31,7 @@ struct NewClusterWriter {
                 try transaction.createBucketIfMissing(Array(name.utf8))
             }
             try self.writeMembers(transaction)
+            try self.writeRootPassword(transaction)
             let notes = try Self.dropAlarms(transaction) + self.settleVersions(transaction)
             try self.writeMeta(transaction)
             if let bumpedRevision {
@@ -57,6 +60,17 @@ struct NewClusterWriter {
         for member in self.identity.members {
             try transaction.put(Array(hexadecimal(member.id).utf8), member.json, in: Array("members".utf8))
         }
+    }
+
+    private func writeRootPassword(_ transaction: BoltWriteTransaction) throws(BoltError) {
+        let (name, bucket) = (Array("root".utf8), Array("authUsers".utf8))
+        guard let rootPassword, let row = try transaction.value(name, in: bucket), var root = try? User(decoding: row),
+            !PasswordHash.matches(rootPassword, String(decoding: root.password, as: UTF8.self)),
+            let hash = try? PasswordHash.make(rootPassword, cost: PasswordHash.defaultCost)
+        else { return }
+        root.password = Array(hash.utf8)
+        root.options?.noPassword = false
+        try transaction.put(name, root.encoded(), in: bucket)
     }
 
     private static func dropAlarms(_ transaction: BoltWriteTransaction) throws(BoltError) -> [String] {

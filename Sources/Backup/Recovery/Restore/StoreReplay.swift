@@ -59,6 +59,7 @@ final class StoreReplay {
 
     var revision: Int64 { self.store.revision }
     var isAuthEnabled: Bool { self.store.isAuthEnabled }
+    var rootPasswordHash: String? { (try? self.store.passwordHash(of: "root")).map { String(decoding: $0, as: UTF8.self) } }
     var appliedIndex: UInt64 { self.takesRevisionRecords ? UInt64(clamping: self.revision) : self.store.appliedIndex }
     /// Whether it is time to commit.
     var isBatchFull: Bool { self.backend.pendingBytes >= self.batchBytes }

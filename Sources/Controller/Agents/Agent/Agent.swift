@@ -217,6 +217,7 @@ public struct Agent: Service {
         case .stat(let path): return AgentMessage(try await self.files.stat(path, of: cluster))
         case .read(let path, let offset, let count):
             return AgentMessage(Done(), bytes: try await self.files.read(path, at: offset, count: count, of: cluster))
+        case .keyHash(let member): return AgentMessage(try await self.files.keyHash(of: member, in: cluster))
         default: preconditionFailure("\(request.call) changes something")
         }
     }

@@ -1,5 +1,7 @@
+internal import Backups
 internal import Domain
 internal import Platform
+internal import Recovery
 internal import Runtimes
 
 /// The files of clusters' members on this machine, for a controller elsewhere: read where they are, and written where restored
@@ -37,6 +39,19 @@ struct ClusterFiles: Sendable {
             let file = try disk.open(path, .read)
             defer { try? file.close() }
             return try file.read(at: offset, count: min(count, Self.longest))
+        }
+    }
+
+    /// See ``RemoteRuntime``.
+    func keyHash(of member: String, in cluster: RuntimeConfiguration) async throws(RuntimeError) -> String? {
+        guard let process = try await self.runtime.members(of: cluster).first(where: { $0.place.name == member }),
+            process.pid == nil
+        else { throw RuntimeError(.refused, "\(member) is not a stopped member of \(cluster.name)") }
+        // Not on the thread that serves the WAL archiver: this can take minutes.
+        do {
+            return try await blocking { try KeyHash.ofLiveKeys(inMember: process.place.dataDirectory, disk: self.disk)?.text }
+        } catch {
+            throw RuntimeError(.other, "\(error)")
         }
     }
 

@@ -136,6 +136,13 @@ package struct AgentLink: Sendable {
         try await self.ask(.retire(member: member, label: label), of: cluster, as: String?.self).map { self.here($0) }
     }
 
+    /// See ``RemoteRuntime``.
+    package func keyHash(
+        of member: String, in cluster: RuntimeConfiguration, timeout: Duration
+    ) async throws(RuntimeError) -> String? {
+        try await self.ask(.keyHash(member: member), of: cluster, as: String?.self, acts: false, timeout: timeout)
+    }
+
     /// A path of the agent's machine, as it is known here.
     private func here(_ path: String) -> String { "\(HostPath(host: self.name, path: path))" }
 

@@ -300,3 +300,11 @@ public final class Hosts: Runtime {
         try await link.fill(member, of: cluster, from: origin, with: directory, report: report, through: self.caller)
     }
 }
+
+extension Hosts: RemoteRuntime {
+    package func keyHash(
+        of member: String, in cluster: RuntimeConfiguration, timeout: Duration
+    ) async throws(RuntimeError) -> String? {
+        try await self.link(toMachineOf: member, cluster).keyHash(of: member, in: cluster, timeout: timeout)
+    }
+}

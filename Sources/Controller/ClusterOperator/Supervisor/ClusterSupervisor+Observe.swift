@@ -5,6 +5,7 @@ internal import ClusterObservation
 internal import ClusterState
 internal import ExternalBackups
 internal import ExternalClusters
+internal import MemberAccess
 internal import Resources
 internal import Restores
 internal import Synchronization
@@ -31,8 +32,16 @@ extension ClusterSupervisor {
         }
         observed.identityIDs = await self.stores.observeIdentityIDs(paths)
         observed.hasIdentityMismatch = paths.matchesNoRecipient(observed.identityIDs)
+        if cluster.status.standby != nil, self.replica.hasUsers, let password = await self.rootPassword(of: cluster) {
+            observed.root?.differsFromReplica = await self.replica.refuses(rootPassword: password)
+        }
         await self.addResults(of: cluster, paths, to: &observed)
         return observed
+    }
+
+    /// Nil if the spec names none, or it cannot be read.
+    func rootPassword(of cluster: EtcdCluster) async -> String? {
+        cluster.spec.auth == nil ? nil : try? await self.authorities.rootPasswords(of: cluster).wanted.get()
     }
 
     /// Nil unless the cluster has an election of its writer.

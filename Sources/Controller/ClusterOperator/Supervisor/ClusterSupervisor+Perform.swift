@@ -97,7 +97,8 @@ extension ClusterSupervisor {
             }
         case .restore(let member, let uri, let options):
             try await self.stores.holdingBackups(of: places, and: options.from) {
-                try await self.restorer.restore(member, uri, options, places, report)
+                try await self.restorer.restore(
+                    member, uri, options, places, rootPassword: self.rootPassword(of: cluster), report)
             }
         case .makeAuthority(let ends, let signs):
             try await self.authorities.make(for: cluster, ends: ends, signs: signs)

@@ -83,7 +83,7 @@ final class ClusterSupervisor: Sendable {
         self.archive = ArchiveWorker(archiver: environment.archiver, members: members, disk: stores.disk)
         self.copies = CopyWorkers(stores: stores)
         self.replica = ReplicaKeeper(stores: stores)
-        self.sites = SiteWorker(stores: stores)
+        self.sites = SiteWorker(stores: stores, runtime: runtime as? any RemoteRuntime)
         self.records = RecordKeeper(runtime: runtime, authorities: authorities, stores: stores)
         self.monitor = MemberMonitor(
             members: members, metrics: environment.metrics, workers: workers, comparesData: environment.comparesData,

@@ -67,6 +67,12 @@ import YAML
         #expect(try await desk.cluster("orders", "shop")?.metadata.deletionTimestamp != nil)
     }
 
+    @Test func aStandbysReplicaBelongsToItsNamespace() async throws {
+        let desk = try await Self.desk(orders: Self.bucket + ", standby: {store: {s3: {bucket: etcd, prefix: default/east}}}")
+        let refusal = try await Self.refusal("backup: {store: {directory: {path: ./backups/.replicas/orders}}}", desk)
+        #expect(refusal?.contains("belongs to another namespace") == true, "\(refusal ?? "accepted")")
+    }
+
     private static func restoring(_ from: String) -> String { "bootstrap: {restore: {from: '\(from)'}}" }
 
     @Test(arguments: [

@@ -16,6 +16,12 @@ package enum KeyHash {
         }
     }
 
+    /// The same for the last revision in the data directory of a stopped member.
+    package static func ofLiveKeys(inMember directory: String, disk: any Disk) throws(RecoveryError) -> MemberHash? {
+        let path = "\(directory)/member/snap/db"
+        return try self.ofLiveKeys(path, at: try DatabaseSummary.open(path, disk: disk).revision, disk: disk)
+    }
+
     /// Hashes and counts the keys up to a revision. Blocks; memory stays bounded.
     /// - Parameters:
     ///   - compactRevision: What the member had compacted when it was asked; nil for what the file says.

@@ -24,7 +24,8 @@ extension MembershipRules {
         standby.lagSeconds = self.sourceHead?.lag(at: self.now)?.components.seconds
         standby.isSourceHibernated = self.sourceHead?.record != nil
         standby.missing =
-            (self.sourceEnd != nil ? [] : [self.missingWrites]) + self.missingIdentity + self.missingForPromotion
+            (self.sourceEnd != nil ? [] : [self.missingWrites]) + self.missingIdentity + self.missingVolume
+            + self.missingForPromotion
         self.state.standby = standby
     }
 
@@ -274,6 +275,16 @@ extension RuleContext {
         return ["An identity for \(ids.joined(separator: ", ")) in spec.backup.encryption."]
     }
 
+    /// Not for plans either.
+    fileprivate var missingVolume: [String] {
+        guard self.input.observed.volumes?.controllerMounts?.isDurable(self.input.paths.replicaDirectory) == false else {
+            return []
+        }
+        return [
+            "Everything, if the operator's pod is replaced while the source's store is lost: enable the chart's backupVolume."
+        ]
+    }
+
     /// What a promoted cluster would lack, apart from writes.
     fileprivate var missingForPromotion: [String] {
         let observed = self.input.observed
@@ -303,6 +314,9 @@ extension RuleContext {
             }
         }
         if let failure = observed.root?.failure { missing.append("The root password: \(failure).") }
+        if observed.root?.differsFromReplica == true, let place = self.spec.auth?.place {
+            missing.append("The source's root password: a promotion replaces it with the different one in \(place).")
+        }
         if self.spec.runtime.hosts != nil, case let ready = observed.hosts.count(where: \.isReady), ready < self.spec.replicas {
             missing.append("Hosts for \(self.spec.replicas) members: \(ready) are ready.")
         }

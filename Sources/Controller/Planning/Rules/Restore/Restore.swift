@@ -388,6 +388,9 @@ extension RestoreRules {
                 why: "The restored member is started.")
         }
         guard self.view.isQuorate, let clusterID = self.view.clusterID else {
+            if let refusal = self.userRefusal {
+                self.block("Restore", "\(name) refuses the controller: \(refusal)", until: self.userRemedy)
+            }
             return self.wait("Waiting for the restored member to become the leader.")
         }
         self.beginTimeline(of: clusterID)

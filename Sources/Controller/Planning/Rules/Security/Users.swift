@@ -66,6 +66,7 @@ extension RuleContext {
         guard choice.resolved.isAuthEnabled else { return "" }
         let isRoot = self.spec.auth != nil || self.spec.tls != nil
         return " Authentication is enabled in this data: users and passwords revert to what they were"
+            + (self.spec.auth.map { ", except that root gets the password in \($0.place)" } ?? "")
             + (isRoot ? "." : ", and the cluster has one member until spec.auth provides the root password.")
     }
 }
