@@ -216,6 +216,8 @@ class Host:
             "PATH": f"{SHARED}/bin:/usr/sbin:/usr/bin:/sbin:/bin",
             "HOME": "/var/home",
             "TMPDIR": "/var/tmp",
+            # The ports that a host has given out would otherwise be in /tmp, which all hosts and runs share.
+            "XDG_RUNTIME_DIR": "/run/quorate",
             "NO_COLOR": "1",
             "AWS_EC2_METADATA_DISABLED": "true",
             "AWS_ACCESS_KEY_ID": "test",

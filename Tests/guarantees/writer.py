@@ -173,6 +173,9 @@ class Writer(threading.Thread):
         if is_new or not found.contains(self._confirmed):
             # A new cluster continues the application's data, wherever that was last written.
             previous = self._ledger.last_acknowledged() if is_new else self._confirmed
+            # After a split brain, a site that was given up is compared with the one whose data it has taken.
+            if self._ledger.fences and previous.cluster == self._cluster and found.parent and found.cluster != self._cluster:
+                previous = self._ledger.last_acknowledged(found.cluster)
             self._ledger.transitions.append(Transition(self._cluster, self._clock.now(), previous, found, cluster_id))
             self.former_ids |= {self._cluster_id} - {cluster_id}
             self._confirmed = found

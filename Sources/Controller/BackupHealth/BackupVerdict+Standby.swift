@@ -30,7 +30,8 @@ extension BackupVerdict {
             return finding(
                 .critical, "SourceIsStandby",
                 "The site that writes \(source.path) is a standby too. Name the active site's store in spec.standby. If no site "
-                    + "is active, promote the one with the newest data, with --fenced.")
+                    + "is active, compare the plans of --promote --fenced at both, and approve the one that reaches further: each "
+                    + "restores the other site's backups.")
         }
         if let refusal = source.lastingRefusal(at: now, maxLag: spec.maxLag) {
             let remedy = source.snapshots.isEmpty || source.isCutShort ? kept : ""

@@ -81,6 +81,11 @@ package struct SiteWorker: Sendable {
                 site.source = await self.readSource(
                     source, of: cluster, paths, observed, after: last?.source,
                     isAwaited: work.interval <= .seconds(1))
+                if site.source?.failure != nil, let before = last?.source, before.path == source.path {
+                    site.source?.lastSite = before.site ?? before.lastSite
+                }
+                // A copy may go on showing a hibernation that this site has ended.
+                if let other = site.source?.site, status.site?.hasReleased(other) == true { site.source?.record = nil }
             }
             return (site, .every(work.interval))
         }

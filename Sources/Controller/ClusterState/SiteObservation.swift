@@ -68,6 +68,8 @@ package struct StoreHead: Sendable, Hashable {
     /// The other site's record, and its file name. An active site reads nothing else of a standby's store.
     package var site: SiteRecord?
     package var siteFile: String?
+    /// While the store cannot be read, the record that it had before. It is only for reports, and holds nothing up.
+    package var lastSite: SiteRecord?
     /// When the latest point was last seen to advance while this site ran as `ownClusterID`, by this site's clock.
     package var advancedAt: Timestamp?
     package var ownClusterID: String?

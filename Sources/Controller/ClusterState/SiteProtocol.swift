@@ -188,6 +188,12 @@ extension SiteRecord {
         return Handover(site: other.id, number: handover.number)
     }
 
+    /// Whether this site has released the handover that the other's record shows, so that the other may be running.
+    package func hasReleased(_ other: SiteRecord) -> Bool {
+        guard let handover = other.openHandover, handover.site == self.id else { return false }
+        return self.released.contains { $0.site == other.id && $0.number >= handover.number }
+    }
+
     /// Whether the other site has completed a later promotion, and has not become a standby since.
     package func isOutranked(by other: SiteRecord) -> Bool {
         other.epoch > self.epoch && other.role != .standby && other.role != .promoting

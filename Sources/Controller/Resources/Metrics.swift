@@ -222,8 +222,10 @@ extension EtcdCluster {
         }
     }
 
+    /// None for a standby, which writes no backups.
     private func copySamples(_ value: (BackupCopyStatus) -> Int64?) -> [Metric.Sample] {
-        self.status.backup.copies.compactMap { copy in value(copy).map { self.sample(Double($0), copy.name) } }
+        guard self.status.standby == nil else { return [] }
+        return self.status.backup.copies.compactMap { copy in value(copy).map { self.sample(Double($0), copy.name) } }
     }
 
     /// In seconds since 1970; none for a time that is not known.

@@ -45,6 +45,11 @@ extension EtcdCluster {
         case .applyRetention:
             let edit = annotate(PendingRemoval.approvalAnnotation, "the IDs in status.backup.pendingRemovals")
             return ("quorate backups \(name) --apply-retention", edit)
+        case .planRestore where self.status.standby != nil:
+            return (
+                "quorate restore \(name) --promote",
+                "create an EtcdRestore with spec.clusterRef: \(name) and spec.promote: true, and read its status.report"
+            )
         case .planRestore:
             return (
                 "quorate restore \(name)", "create an EtcdRestore with spec.clusterRef: \(name), and read its status.report"

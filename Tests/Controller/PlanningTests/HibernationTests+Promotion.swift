@@ -42,6 +42,46 @@ extension HibernationTests {
         #expect(missing?.contains { $0.contains("backupVolume") } == !hasVolume)
     }
 
+    @Test func aStandbyWithAnUnknownMemberIsNotPromoted() {
+        var play = self.play(isStandby: true)
+        play.hibernateSource(at: 7)
+        play.promote()
+        var input = play.input
+        input.observed.strangers = ["/data/orders-1 belongs to cluster default/orders"]
+        let decision = decide(input)
+        #expect(decision.action == nil && decision.status.backup.findings.map(\.reason) == ["UnknownMember"])
+        #expect(decision.status.site?.role == .standby && decision.status.operation == nil)
+    }
+
+    @Test(arguments: [SiteRecord.Role.active, .promoting])
+    func aSiteWithAnUnknownMemberKeepsItsRecordAndDoesNotHibernate(role: SiteRecord.Role) throws {
+        var input = self.play(isStandby: true).input
+        try #require(input.observed.site?.stored?.record != nil)
+        input.observed.site?.stored?.record?.role = role
+        input.observed.strangers = ["/data/orders-1 belongs to cluster default/orders"]
+        input.cluster.status = EtcdClusterStatus()
+        input.cluster.spec.hibernated = true
+        let status = decide(input).status
+        #expect(status.site == nil && status.standby == nil && status.hibernation == nil)
+        #expect(status.blocked.contains { $0.action == "Hibernate" && $0.unblockedWhen.contains("--recover") })
+    }
+
+    @Test func anOutageOfTheOtherStoreDoesNotEndASplitBrain() {
+        var play = self.play()
+        play.nameOtherSite(.standby)
+        play.step(for: .seconds(2))
+        var record = SiteRecord()
+        record.role = .active
+        record.epoch = 2
+        play.sites?.source.site = nil
+        play.sites?.source.failure = "timeout"
+        play.sites?.source.lastSite = record
+        play.step()
+        #expect(play.reportsSplitBrain)
+        play.loseSite(keepsData: true)
+        play.expect { $0.isSettled }
+    }
+
     @Test func noEditPromotesAStandby() {
         var play = self.play(isStandby: true)
         play.cluster.spec.standby = nil

@@ -212,6 +212,8 @@ def fail_store(attempt: Attempt) -> None:
 def _fail_store(attempt: Attempt, store: Store) -> None:
     world, how = attempt.world, attempt.arguments["how"]
     others = [other for other in world.stores.values() if isinstance(other, Directory) and other is not store and other.files()]
+    # A store and its mirror have the same ID and contents, so either works in the place of the other.
+    others = [other for other in others if {other.name, store.name} != {"a", "mirror"}]
     if not isinstance(store, Directory) or how == "down":
         store.take_down()
     elif how == "full":

@@ -275,7 +275,7 @@ struct Restore: ControllerCommand {
     private func follow(_ restore: EtcdRestore, isOwn: Bool, in context: Context) async throws {
         guard self.waiting == .wait else {
             let text =
-                "\(restore.reference) approved. The cluster serves its old data until the restore stops it; to wait for the end:  "
+                "\(restore.reference) approved. Any old members serve until the restore stops them; to wait for the end:  "
                 + "quorate restore \(self.cluster) --approve --plan \(restore.metadata.name)"
             return context.print([text], or: restore.document, as: self.format)
         }

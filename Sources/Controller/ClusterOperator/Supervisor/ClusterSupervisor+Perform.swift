@@ -96,9 +96,12 @@ extension ClusterSupervisor {
                 .resolved(try await self.restorer.resolve(question, places, isServing: cluster.status.leader != nil, report))
             }
         case .restore(let member, let uri, let options):
+            // Root gets no password that is not kept, because the spec may name another before the first login.
+            let isReadable = await self.rootPassword(of: cluster) != nil
+            let password = isReadable ? try await self.authorities.keepRootPassword(of: cluster) : nil
             try await self.stores.holdingBackups(of: places, and: options.from) {
                 try await self.restorer.restore(
-                    member, uri, options, places, rootPassword: self.rootPassword(of: cluster), report)
+                    member, uri, options, places, rootPassword: password, report)
             }
         case .makeAuthority(let ends, let signs):
             try await self.authorities.make(for: cluster, ends: ends, signs: signs)

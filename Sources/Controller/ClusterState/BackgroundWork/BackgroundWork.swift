@@ -103,7 +103,8 @@ package struct BackgroundWork: Sendable, Hashable {
         guard status.hibernation != nil || recordsRole else { return nil }
         let isChanging = status.hibernation.map { $0.step != .hibernated } ?? false
         // A standby's record costs one request, and a later promotion is to end soon. A lost site's store is listed for good.
-        let isWatched = observed.site?.source?.site.map { $0.role == .standby || $0.epoch >= status.site?.epoch ?? 0 } ?? false
+        let other = observed.site?.source.flatMap { $0.site ?? $0.lastSite }
+        let isWatched = other.map { $0.role == .standby || $0.epoch >= status.site?.epoch ?? 0 } ?? false
         let watchSeconds = min(30, max(1, (cluster.spec.standby?.maxLag.components.seconds ?? 150) / 5))
         // An automatic restore must not miss a recent promotion.
         let activeSeconds = status.phase == .quorumLost ? 2 : isWatched ? watchSeconds : 60

@@ -33,8 +33,7 @@ extension DecisionBuilder {
                 "Adopt", stranger,
                 until: self.runtime.usesVolumeClaims
                     ? "a new cluster reuses it, or, if its data is not needed, the PVC is deleted"
-                    : "the controller is started with its previous --data-dir, or once with `quorate run "
-                        + "--recover`; or, if the data is not needed, it is moved away")
+                    : Self.takeoverRemedy)
         }
         if self.status.isDormant { self.membership { $0.reportLoss() } } else { self.reportMembers() }
         var status = self.status

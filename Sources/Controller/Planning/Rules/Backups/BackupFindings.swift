@@ -10,6 +10,12 @@ internal import Runtimes
 extension DecisionBuilder {
     /// - Parameter status: The status of this turn, except for its conditions.
     package func backupFindings(_ status: EtcdClusterStatus) -> [BackupFinding] {
+        if let problem = self.unknownMemberOfSite {
+            return [
+                BackupFinding(
+                    .critical, "UnknownMember", problem, condition: .standbyReady)
+            ]
+        }
         if status.isDormant, status.standby != nil {
             // A plan does not read the source.
             if self.input.isPlan, self.cluster.status.standby != nil { return self.cluster.status.backup.findings }

@@ -9,6 +9,11 @@ internal import Runtimes
 extension MembershipRules {
     /// Stops the members for `spec.hibernated`, and keeps every later rule from running until they may start again.
     mutating func hibernate() -> RuleResult? {
+        if self.spec.hibernated, self.status.hibernation == nil, let member = self.unknownMember {
+            self.block(
+                "Hibernate", "a member may be running that the controller does not know: \(member)", until: Self.takeoverRemedy)
+            return self.wait("A member that the controller does not know cannot be stopped.", for: Self.steadyInterval)
+        }
         guard var hibernation = self.status.hibernation ?? self.beginHibernation() else { return nil }
         let result = self.spec.hibernated ? self.stop(&hibernation) : self.wake(&hibernation)
         self.state.hibernation = result == nil ? nil : hibernation

@@ -38,12 +38,15 @@ extension MembershipRules {
         if let record = stored.record {
             let isCurrent =
                 self.status.site.map { $0.id != record.id || $0.sequence > record.sequence || $0 == record } ?? false
-            if !isCurrent, let remains = self.remains(of: record) {
+            if !isCurrent, record.role == .promoting, self.restoration != nil {
+                // A recovered status may be a step behind the promotion that it has.
+                self.state.site = record
+            } else if !isCurrent, record.role == .standby || self.unknownMember == nil, let remains = self.remains(of: record) {
                 let resumed = SiteProtocol.resume(record, with: remains)
                 self.state.site = resumed
                 if resumed.role != .standby { self.state.standby = nil }
             }
-        } else if self.status.site == nil, self.spec.standby != nil {
+        } else if self.status.site == nil, self.spec.standby != nil, self.unknownMember == nil {
             self.state.site = self.firstRecord
         }
         // This site's store was filled from the other one's, with that site's record.
@@ -137,6 +140,25 @@ extension RuleContext {
 
     /// Whether no cluster was created here, or all of it is lost together with the status.
     var hasNoMembers: Bool { self.status.clusterID == nil && self.operation == nil && self.retainedMembers.isEmpty }
+
+    /// A member's directory from before the controller lost its state, which may have a running member: a sentence without its
+    /// full stop. A PVC that is left over has none, and is reused.
+    var unknownMember: String? {
+        self.hasNoMembers && !self.runtime.usesVolumeClaims ? self.input.observed.strangers.first : nil
+    }
+
+    /// What ends ``unknownMember``.
+    static var takeoverRemedy: String {
+        "the controller is started with its previous --data-dir, or once with `quorate run --recover`; or, if the data is not "
+            + "needed, it is moved away"
+    }
+
+    /// Why this site can neither be promoted nor restored; nil if it can.
+    var unknownMemberOfSite: String? {
+        guard self.spec.standby != nil, let member = self.unknownMember else { return nil }
+        return "This site has a member that the controller does not know, and that may be running: \(member). It cannot be "
+            + "promoted or restored until \(Self.takeoverRemedy)."
+    }
 
     /// Whether the site's first store is known to have the record that the status has.
     var isRoleStored: Bool { self.status.site != nil && self.input.observed.site?.stored?.record == self.status.site }

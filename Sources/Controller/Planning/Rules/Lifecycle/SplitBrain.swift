@@ -35,7 +35,9 @@ extension MembershipRules {
         let isActive = head.site.map { $0.role == .active } ?? (head.record == nil)
         let isLevel = head.site.map { $0.epoch == self.status.site?.epoch && $0.id != self.status.site?.id } ?? false
         let cause = isActive && (isWritten || isLevel) ? "the other site is active too" : nil
-        guard let cause = self.laterPromotion ?? cause else { return }
+        let wasActive = head.lastSite.map { $0.role == .active && $0.epoch >= self.status.site?.epoch ?? .max } ?? false
+        let unread = wasActive ? "the other site was active when its store could last be read" : nil
+        guard let cause = self.laterPromotion ?? cause ?? unread else { return }
         self.block(DecisionBuilder.splitBrainAction, "\(cause), so both sites may accept writes", until: self.waysOutOfConflict)
     }
 

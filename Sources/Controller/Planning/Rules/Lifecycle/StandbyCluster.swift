@@ -13,7 +13,10 @@ extension MembershipRules {
         self.followRole()
         if self.status.standby == nil {
             // A site without data is a standby until its store says otherwise.
-            guard self.status.site.map({ $0.role == .standby }) ?? (self.spec.standby != nil && self.hasNoMembers) else {
+            guard
+                self.status.site.map({ $0.role == .standby })
+                    ?? (self.spec.standby != nil && self.hasNoMembers && self.unknownMember == nil)
+            else {
                 return self.reportSplitBrain()
             }
         }
@@ -31,6 +34,7 @@ extension MembershipRules {
 
     /// Keeps a standby from creating or starting members.
     mutating func awaitPromotion() -> RuleResult? {
+        if let problem = self.unknownMemberOfSite { return self.wait(problem, for: Self.steadyInterval) }
         guard self.status.standby != nil else { return self.awaitRole() }
         // A host that was down when this site was superseded may return with its member.
         let hadMembers = self.status.clusterID != nil || self.status.site != nil && !self.retainedMembers.isEmpty
@@ -319,6 +323,9 @@ extension RuleContext {
         }
         if self.spec.runtime.hosts != nil, case let ready = observed.hosts.count(where: \.isReady), ready < self.spec.replicas {
             missing.append("Hosts for \(self.spec.replicas) members: \(ready) are ready.")
+        }
+        if observed.snapshots?.conflict == .missing {
+            missing.append("A backup store of its own: \(self.storePath) is not mounted, or has lost its files.")
         }
         if let failure = observed.storeTrouble?.error.message { missing.append("A backup store of its own: \(failure).") }
         if self.spec.tls != nil, self.spec.tls?.client == nil {

@@ -148,7 +148,7 @@ extension Restoration {
         let omitted = self.omitted.map { " \($0.prefix(1).uppercased())\($0.dropFirst())." }.joined()
         // The range names only the current timeline's revisions.
         let isEarlier = self.undone.isEmpty && revision < self.since
-        let earlier = isEarlier ? " That also goes for any between this point and the last restore." : ""
+        let earlier = isEarlier ? " The point precedes the last restore, so the writes between the two are lost as well." : ""
         let lost = "Writes after that revision \(restored == nil ? "will be" : "are") lost\(known ?? "")."
         return "\(point)\(undone). \(lost)\(earlier)\(omitted)"
     }

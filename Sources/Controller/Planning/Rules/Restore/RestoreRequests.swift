@@ -97,8 +97,12 @@ extension RestoreRules {
         }
         if let message = self.specMismatch(of: restore) { return (.outdated, message) }
         guard !self.hasBegun(restore) else { return nil }
+        if let problem = self.unknownMemberOfSite { return (.outdated, "Nothing was restored. \(problem)") }
         // A restore that has failed must still be replaceable.
         if self.spec.hibernated, self.restoration == nil {
+            if self.status.standby == nil, restore.spec.source.isPromotion || restore.spec.source.isFenced {
+                return (.hibernated, "\(self.name) is the hibernated source here. Make this request at the standby's site.")
+            }
             return (.hibernated, "\(self.name) is hibernated, so nothing is restored. Set spec.hibernated: false first.")
         }
         if restore.isAutomatic {
