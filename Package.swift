@@ -50,7 +50,7 @@ let sources: KeyValuePairs<String, [Module]> = [
             "Recovery",
             "Backups Bolt Digests Domain EtcdWire KineTable KubernetesStorage Platform Store WALArchive WriteAheadLog YAML"),
         Module(
-            "ExternalBackups", "Backups Codecs Digests EtcdWire KubernetesStorage Platform YAML",
+            "ExternalBackups", "Backups Codecs Digests Domain EtcdWire KubernetesStorage Platform YAML",
             isCore ? "" : "Crypto CryptoExtras"),
     ],
     "Runtimes": [
@@ -69,8 +69,8 @@ let sources: KeyValuePairs<String, [Module]> = [
             "Runtimes"),
         Module(
             "ObjectRecovery",
-            "Backups ClusterState Digests Domain EtcdAPI EtcdWire KubernetesStorage Platform Recovery Resources Runtimes",
-            "WALArchive YAML"),
+            "Backups ClusterState Digests Domain EtcdAPI EtcdWire ExternalBackups KubernetesStorage Platform Recovery",
+            "Resources Runtimes WALArchive YAML"),
         Module("WarmReplica", "Backups ControllerRuntime EtcdWire Platform Recovery Resources WALArchive"),
         Module("PlanningCore", "Backups ClusterState Detectors Domain EtcdWire Platform Resources Runtimes"),
         Module("Monitoring", "Detectors Resources YAML"),
@@ -150,7 +150,8 @@ let sources: KeyValuePairs<String, [Module]> = [
             "ClusterObservation ClusterState Domain EtcdAPI EtcdWire Planning Platform Rendering Resources Runtimes YAML"),
         Module(
             "ControlPlane",
-            "Backups ClusterState Codecs Domain ExternalBackups HelperPrograms KubernetesStorage Platform Resources YAML"),
+            "Backups Certificates ClusterState Codecs Domain ExternalBackups HelperPrograms KubernetesStorage Platform",
+            "Resources YAML"),
         Module(
             "ControllerService",
             "APIClient APIServer Agents BackupClients Backups CMalloc Certificates ClusterObservation ClusterOperator",
@@ -278,8 +279,8 @@ let tests: KeyValuePairs<String, [Module]> = [
             "StateStore TestSupport WALArchive WriteAheadLog Logging"),
         Module(
             "ObjectRecoveryTests",
-            "Domain EmbeddedStore EtcdAPI EtcdWire KubernetesStorage ObjectRecovery Platform Recovery Resources TestSupport",
-            "WriteAheadLog YAML"),
+            "Domain EmbeddedStore EtcdAPI EtcdWire ExternalBackups KubernetesStorage ObjectRecovery Platform Recovery",
+            "Resources TestSupport WriteAheadLog YAML"),
         Module("FieldSchemaTests", "FieldSchema YAML"),
         Module("ClusterStateTests", "ClusterState Platform Resources TestSupport"),
         Module("DetectorsTests", "ClusterState Detectors Platform Resources"),
@@ -387,7 +388,8 @@ let tests: KeyValuePairs<String, [Module]> = [
             "EtcdWire FakeKubernetes HTTPServer KubernetesClient KubernetesOperator OfflineBackups PKI Platform Recovery",
             "Rendering Resources Runtimes SupportBundle TestSupport YAML ArgumentParser Logging NIOCore NIOHTTP1 NIOPosix"),
         Module(
-            "ControlPlaneTests", "Backups Codecs ControlPlane Domain ExternalBackups FakeBackupStore Platform Resources YAML"),
+            "ControlPlaneTests",
+            "Backups Certificates Codecs ControlPlane Domain ExternalBackups FakeBackupStore Platform Resources YAML"),
         Module("DrillsTests", "Domain Drills EtcdAPI EtcdWire Linearizability Platform Resources TestSupport YAML"),
         Module("PagesTests", "Drills Pages Platform Resources TestSupport YAML"),
     ],

@@ -36,12 +36,19 @@ package struct EncryptionAtRest: Sendable, Hashable {
     }
 
     /// What to keep for values that a KMS protects; nil if there are none.
-    package var kmsAdvice: String? {
-        let providers = self.keyIDs.filter { $0.hasPrefix("kms:") }
+    package var kmsAdvice: String? { Self.kmsAdvice(for: self.keyIDs) }
+
+    fileprivate static func kmsAdvice(for keyIDs: [String]) -> String? {
+        let providers = Set(keyIDs).filter { $0.hasPrefix("kms:") }.sorted()
         guard !providers.isEmpty else { return nil }
         return "Secrets are encrypted at rest through a KMS (\(providers.joined(separator: ", "))), which Quorate cannot back "
             + "up. Keep its keys, including the rotated ones that older backups need, and the plugin with its credentials."
     }
+}
+
+extension EncryptionConfiguration {
+    /// What to keep for its KMS providers; nil if it has none.
+    package var kmsAdvice: String? { EncryptionAtRest.kmsAdvice(for: self.providers(for: nil).map(\.keyID)) }
 }
 
 extension HostFiles {

@@ -83,6 +83,15 @@ package struct HostFiles: Sendable, Hashable {
         return (files, problems)
     }
 
+    /// The same with the files that the static pod manifests among them need. Blocks.
+    package static func readWithNamedFiles(
+        _ paths: [String], host: String, on disk: any Disk
+    ) -> (files: HostFiles, problems: [String]) {
+        let listed = self.read(paths, host: host, on: disk)
+        let (files, problems) = listed.files.addingNamedFiles(on: disk)
+        return (files, listed.problems + problems)
+    }
+
     /// Writes each file to its path below a new directory, for its owner alone. Blocks.
     ///
     /// The directory must not exist, so it has no symbolic link that could lead out of it.

@@ -1,3 +1,4 @@
+internal import ExternalBackups
 internal import Platform
 package import YAML
 

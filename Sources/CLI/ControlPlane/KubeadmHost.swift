@@ -1,4 +1,5 @@
 package import Domain
+package import ExternalBackups
 internal import Platform
 
 /// A kubeadm control-plane host with a local etcd member, whose data can be replaced.

@@ -1,4 +1,5 @@
 package import Domain
+internal import ExternalBackups
 internal import Glibc
 package import Platform
 internal import Resources

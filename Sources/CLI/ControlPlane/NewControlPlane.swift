@@ -62,12 +62,20 @@ package struct NewControlPlane: Sendable {
         return keys + self.apiServerFiles.filter { $0.hasPrefix("\(Self.root)/") && !$0.hasPrefix("\(StaticPod.directory)/") }
     }
 
-    /// Files that the API server needs, and that kubeadm does not create.
+    /// The stored files that the control plane needs, and that kubeadm does not create.
     var apiServerFiles: [String] {
-        let generated = ["apiserver", "apiserver-etcd-client", "apiserver-kubelet-client", "front-proxy-client"]
-        let known = (generated.flatMap { ["\($0).crt", "\($0).key"] } + Self.authorities + Self.serviceAccountKeys)
-        let paths = Set(self.apiServer?.configurationFiles ?? []).subtracting(known.map { "\(Self.pki)/\($0)" })
+        let keys = (Self.authorities + Self.serviceAccountKeys).map { "\(Self.pki)/\($0)" }
+        let paths = self.files.referencedFiles.union(self.files.requiredFiles.keys).subtracting(keys)
         return paths.filter { self.files.contents[$0] != nil }.sorted()
+    }
+
+    /// The files that the old manifests name, and that neither the backups nor this host have.
+    func lostFiles() throws(CommandError) -> [String] {
+        var lost: [String] = []
+        for path in self.files.requiredFiles.keys.sorted() where self.files.contents[path] == nil {
+            if try !self.system.exists(path) { lost.append(path) }
+        }
+        return lost
     }
 
     /// Refuses a host that belongs to a cluster, or has other keys.

@@ -147,7 +147,8 @@ package struct Protection: Sendable {
         let store = try self.environment.readStore(
             for: draft, identities: self.request.identities.flatMap(\.identities) + (identity?.identities ?? []), key: key)
         var local = ProtectionPlan.LocalFiles(
-            identity: identity, controlPlane: HostFiles.read(self.host.hostFiles, host: "", on: self.system.disk).files,
+            identity: identity,
+            controlPlane: HostFiles.readWithNamedFiles(self.host.hostFiles, host: "", on: self.system.disk).files,
             missing: [], hasPolicyKey: key != nil)
         if case .inherited(let spec) = store.policy {
             let buckets = (spec.backup?.copies ?? []).compactMap(\.store.s3)
@@ -158,7 +159,14 @@ package struct Protection: Sendable {
         }
         var plan = try ProtectionPlan(
             self.request, self.host, local, store, newIdentity: self.newIdentity, isProvisional: isProvisional)
-        let (files, problems) = HostFiles.read(plan.effective.spec.external?.hostFiles ?? [], host: "", on: self.system.disk)
+        let listed = plan.effective.spec.external?.hostFiles ?? []
+        let (files, problems) = HostFiles.readWithNamedFiles(listed, host: "", on: self.system.disk)
+        let protected = ([plan.cluster] + self.host.otherClusters).flatMap { $0.spec.external?.endpoints ?? [] }
+        // Each of several further clusters must be able to go first.
+        let own = plan.cluster.spec.external?.endpoints ?? []
+        if !files.isOtherServer(own), let problem = files.unprotectedServer(besides: protected) {
+            throw CommandError(.unsafe, "\(problem)\nThen run this command again.")
+        }
         plan.warnings += problems.map { "\($0)." }
         plan.warnings += [self.host.encryption?.missingKeys(in: files), self.host.encryption?.kmsAdvice].compactMap(\.self)
         return plan

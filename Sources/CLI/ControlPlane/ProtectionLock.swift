@@ -30,7 +30,10 @@ struct ProtectionLock: Sendable {
     /// - Returns: Nil if this run has the lock.
     func acquire(renewal: Int, replacing expired: Holder? = nil) throws(BackupError) -> Holder? {
         let tag = try self.files.stat(self.name)?.tag
-        if let tag, tag != expired?.tag, let host = try self.otherHost() { return Holder(host: host, tag: tag) }
+        // A host runs one command at a time, so its own earlier run has ended.
+        if let tag, tag != expired?.tag, let host = try self.otherHost(), host != self.host {
+            return Holder(host: host, tag: tag)
+        }
         let node = Node.mapping(["host": .string(self.host), "token": .string(self.token), "renewal": .int(renewal)])
         do throws(BackupError) {
             try self.files.put(self.name, node.json(), if: tag.map { .unchanged($0) } ?? .absent)

@@ -139,7 +139,15 @@ package struct ProtectionService: Sendable {
     }
 
     /// The last step, so that a reboot does not start an installation that was never tested.
-    func enable() throws(CommandError) { try self.system.run(["systemctl", "--quiet", "enable", Self.name]) }
+    func enable() throws(CommandError) {
+        try self.system.run(["systemctl", "--quiet", "enable", Self.name])
+        // Neither systemctl nor install syncs what it creates.
+        let units = "/etc/systemd/system"
+        let directories = ["\(units)/multi-user.target.wants", units, "/etc"] + self.directories.map(parentDirectory)
+        for path in directories where try self.system.exists(path) {
+            try onDisk { () throws(DiskError) in try self.system.disk.syncDirectory(path) }
+        }
+    }
 
     /// Whether the controller's state store outlives a rollback, with the objects that were created in it.
     var keepsState: Bool { self.wasRunning || !self.newState.contains("\(Self.workingDirectory)/controller") }
@@ -174,7 +182,9 @@ package struct ProtectionService: Sendable {
 
     private func write(_ contents: [UInt8], to file: File) throws(CommandError) {
         try self.system.write(contents, to: file.path)
-        if !file.isSecret { try self.system.run(["chmod", "644", file.path]) }
+        guard !file.isSecret else { return }
+        try self.system.run(["chmod", "644", file.path])
+        try onDisk { () throws(DiskError) in try self.system.disk.open(file.path, .readWrite).sync() }
     }
 
     /// Whether a process has the service's capability.

@@ -31,7 +31,8 @@ package struct RestoreReadiness: Sendable {
         let (required, notes) = self.requirements
         let missing = self.missingFiles
         let lost = missing.filter { path in
-            self.local.contents[path]?.isEmpty == false && self.listed.contains { HiddenPaths.isWithin(path, $0) }
+            self.local.contents[path]?.isEmpty == false
+                && (self.listed.contains { HiddenPaths.isWithin(path, $0) } || self.stored.requiredFiles[path] != nil)
         }
         // Another writer's files are not this host's to fix, and it would store them after a takeover.
         guard lost.isEmpty || self.stored.host != self.local.host else {
@@ -67,13 +68,13 @@ package struct RestoreReadiness: Sendable {
 
     private var kubeadmRequirements: (files: [String], notes: [String]) {
         let (pki, etcd) = (NewControlPlane.pki, "\(StaticPod.directory)/etcd.yaml")
-        guard let server = Self.apiServer(in: self.stored) ?? Self.apiServer(in: self.local) else {
+        guard let described = [self.stored, self.local].first(where: { $0.pod("kube-apiserver") != nil }) else {
             let note =
                 "Warning: the backups are from a host without kube-apiserver, so they lack Kubernetes' CAs and keys. To include "
                 + "those, run quorate protect on the control-plane hosts instead."
             return (["\(pki)/etcd/ca.crt"], [note])
         }
-        var files = ["\(pki)/sa.key", "\(pki)/sa.pub", Self.apiServerManifest] + server.configurationFiles.filter(self.isKnown)
+        var files = ["\(pki)/sa.key", "\(pki)/sa.pub", Self.apiServerManifest] + described.requiredFiles.keys
         var (authorities, notes) = (["ca", "front-proxy-ca"], [String]())
         if self.isKnown(etcd) {
             authorities.append("etcd/ca")
@@ -89,6 +90,9 @@ package struct RestoreReadiness: Sendable {
                 "The CA is external: the host has no \(external.joined(separator: ", ")). A new host needs certificates from that "
                     + "CA, unless it has the name and address of \(self.stored.host).")
         }
+        notes += described.otherServers.map {
+            "\($0.resource) are in another etcd cluster, \($0.endpoints.joined(separator: ", ")). Restore its backups too."
+        }
         if external.contains("\(pki)/ca.key") { files += KubeadmHost.kubeconfigs.filter(self.isKnown) }
         return (files, notes)
     }
@@ -96,8 +100,8 @@ package struct RestoreReadiness: Sendable {
     private func isKnown(_ path: String) -> Bool { self.stored.contents[path] != nil || self.local.contents[path] != nil }
 
     private func checkSecrets(_ decrypt: (EncryptionConfiguration) throws -> SecretDecryption) throws -> [String] {
-        let result = try decrypt(Self.configuration(in: self.stored))
-        let own = Self.configuration(in: self.local)
+        let result = try decrypt(self.stored.encryptionConfiguration ?? EncryptionConfiguration())
+        let own = self.local.encryptionConfiguration ?? EncryptionConfiguration()
         // A Secret that the running cluster cannot read either must not cost it its backups.
         if !result.missing.isEmpty, !self.listed.isEmpty, own != result.configuration,
             try decrypt(own).missing.count < result.missing.count
@@ -114,19 +118,4 @@ package struct RestoreReadiness: Sendable {
     }
 
     private static let apiServerManifest = "\(StaticPod.directory)/kube-apiserver.yaml"
-
-    /// Nil if the files have no valid manifest of kube-apiserver.
-    package static func apiServer(in files: HostFiles) -> StaticPod? {
-        files.contents[self.apiServerManifest].flatMap { try? StaticPod($0, path: self.apiServerManifest) }
-    }
-
-    /// The configuration that an API server would have with these files. One that is missing or invalid has no keys.
-    package static func configuration(in files: HostFiles) -> EncryptionConfiguration {
-        var paths = files.encryptionConfigurations.keys.sorted()
-        if let server = self.apiServer(in: files) {
-            paths = [server.flag("encryption-provider-config").flatMap(server.hostPath)].compactMap(\.self)
-        }
-        let valid = paths.compactMap { path in files.contents[path].flatMap { try? EncryptionConfiguration($0, path: path) } }
-        return valid.first ?? EncryptionConfiguration()
-    }
 }

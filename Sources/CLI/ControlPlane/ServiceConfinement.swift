@@ -24,7 +24,7 @@ package struct ServiceConfinement: Sendable {
 
     /// Each is replaced by an empty, read-only file system, so nothing can be backed up into it by mistake.
     private static let emptied = ["/root", "/home", "/run", "/var/lib", "/var/log", "/var/spool", "/var/cache"]
-    /// Secrets in directories that are visible, or may become so.
+    /// Secrets in directories that are visible, or may become so. A single file is visible again once it is replaced.
     private static let secrets = [
         "/root/.ssh", "/etc/ssh", "/etc/shadow", "/etc/shadow-", "/etc/gshadow", "/etc/gshadow-", "/etc/security/opasswd",
         "/etc/sudoers", "/etc/sudoers.d", "/etc/krb5.keytab", "/etc/sssd", "/etc/ssl/private", "/etc/pki/tls/private",
@@ -139,7 +139,10 @@ extension ServiceConfinement {
         // A file in one of these directories may be a link to a hidden one.
         let directories = Set(clusters.flatMap { $0.spec.external?.hostFiles ?? [] } + [ProtectionService.directory]).sorted()
         let files = directories.flatMap { HostFiles.read([$0], host: "", on: disk).files.contents.keys.sorted() }
-        named += (files + ["/etc/resolv.conf"]).map { ($0, false) }
+        let derived = clusters.flatMap {
+            HostFiles.readWithNamedFiles($0.spec.external?.hostFiles ?? [], host: "", on: disk).files.contents.keys.sorted()
+        }
+        named += (files + derived + ["/etc/resolv.conf"]).map { ($0, false) }
         let needs = named.flatMap { path, isWritten -> [Need] in
             let kind: Need.Kind =
                 isWritten ? .writableDirectory : (try? disk.stat(path))?.isDirectory == true ? .directory : .file

@@ -27,29 +27,38 @@ package struct LocalRestoreIO: HostRestoreIO {
     package var now: Timestamp { SystemClock().now() }
 
     package func observe(_ endpoints: String) -> LiveCluster {
-        Self.wait {
-            let access = try EtcdctlOptions.parse(["--endpoints", endpoints]).access(
-                environment: { _ in nil }, disk: RealDisk())
-            let connector = GRPCConnector()
-            let probe = ExternalProbe(connector: connector, credentials: access.credentials, timeout: .seconds(2))
-            let observed = await probe.observe(access.spec, EtcdClusterStatus())
-            let voters = (observed.membership?.members ?? []).filter { !$0.isLearner && !$0.name.isEmpty }
-            var live = LiveCluster()
-            live.fingerprint = observed.fingerprint
-            live.hasQuorum = observed.external?.revision != nil
-            live.voters = voters.flatMap { member in member.peerURLs.map { "\(member.name)=\($0)" } }.joined(separator: ",")
-            live.responding = observed.probes.filter { $0.status != nil }.map(\.name)
-            live.revision = observed.probes.compactMap { $0.status?.header.revision }.max() ?? 0
-            if !live.responding.isEmpty {
-                let prefix = LiveCluster.nodePrefix
-                let request = RangeRequest(
-                    key: prefix, rangeEnd: prefix.dropLast() + [UInt8(ascii: "0")], serializable: true, keysOnly: true)
-                let connection = connector.connect(to: access.spec.endpoints, timeout: .seconds(5), as: access.credentials)
-                live.nodes = (try? await connection.range(request))?.kvs.compactMap { LiveCluster.nodeName(in: $0.key) }
+        Self.wait { () -> LiveCluster in
+            do { return try await Self.observe(endpoints) } catch {
+                var live = LiveCluster()
+                live.failures = ["\(error)"]
+                return live
             }
-            await connector.close()
-            return live
         } ?? LiveCluster()
+    }
+
+    private static func observe(_ endpoints: String) async throws -> LiveCluster {
+        let access = try EtcdctlOptions.parse(["--endpoints", endpoints]).access(
+            environment: { _ in nil }, disk: RealDisk())
+        let connector = GRPCConnector()
+        let probe = ExternalProbe(connector: connector, credentials: access.credentials, timeout: .seconds(2))
+        let observed = await probe.observe(access.spec, EtcdClusterStatus())
+        let voters = (observed.membership?.members ?? []).filter { !$0.isLearner && !$0.name.isEmpty }
+        var live = LiveCluster()
+        live.fingerprint = observed.fingerprint
+        live.hasQuorum = observed.external?.revision != nil
+        live.voters = voters.flatMap { member in member.peerURLs.map { "\(member.name)=\($0)" } }.joined(separator: ",")
+        live.responding = observed.probes.filter { $0.status != nil }.map(\.name)
+        live.revision = observed.probes.compactMap { $0.status?.header.revision }.max() ?? 0
+        if !live.responding.isEmpty {
+            let prefix = LiveCluster.nodePrefix
+            let request = RangeRequest(
+                key: prefix, rangeEnd: prefix.dropLast() + [UInt8(ascii: "0")], serializable: true, keysOnly: true)
+            let connection = connector.connect(to: access.spec.endpoints, timeout: .seconds(5), as: access.credentials)
+            live.nodes = (try? await connection.range(request))?.kvs.compactMap { LiveCluster.nodeName(in: $0.key) }
+        }
+        live.failures = observed.probes.compactMap { probe in probe.failure.map { "\(probe.name): \($0)" } }
+        await connector.close()
+        return live
     }
 
     package func isAPIServerReady(at url: String) -> Bool {

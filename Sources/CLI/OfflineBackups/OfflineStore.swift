@@ -3,6 +3,7 @@ package import Codecs
 package import Domain
 package import ExternalBackups
 package import Platform
+internal import Recovery
 
 /// Opens backup stores in buckets by their URI alone.
 package protocol StoreOpener: BackupStores {
@@ -45,6 +46,20 @@ package struct OfflineStore: Sendable {
             }
             return best
         }
+    }
+}
+
+extension BackupAccess {
+    /// Those in the host files of a backup store; none for any other path. Blocks.
+    /// - Parameter cluster: Nil for the store's only one.
+    package func encryptionConfigurations(
+        in path: String, of cluster: String?
+    ) throws(CommandError) -> [EncryptionConfiguration] {
+        guard !self.identities.isEmpty, let names = (try? BackupSource(store: path, disk: self.disk))?.clusterNames,
+            let name = cluster ?? names.first
+        else { return [] }
+        let store = HostFileStore(of: name, in: try OfflineStore(path, self.opener).files)
+        return try inStore { () throws(BackupError) in try store.encryptionConfigurations(with: self.identities) }
     }
 }
 

@@ -99,7 +99,7 @@ package struct StoreFacts {
 
     var hostFilesFailure: BackupFinding? {
         if let cause = self.hostFiles?.failure {
-            return BackupFinding(.critical, "HostFilesFailed", "spec.external.hostFiles are not backed up: \(cause).")
+            return BackupFinding(.critical, "HostFilesFailed", "The backups lack what a new host needs: \(cause).")
         }
         guard self.hostFiles?.isPending == true else { return nil }
         return BackupFinding(

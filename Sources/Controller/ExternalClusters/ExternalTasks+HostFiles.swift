@@ -27,6 +27,13 @@ struct HostFileState: Sendable {
     var recorded: (record: HostFilesRecord, store: [String])?
     /// With the uptime at which the values were sampled.
     var encryption: (found: EncryptionAtRest, at: Duration)?
+
+    /// Whether kube-apiserver's manifest shows how values are encrypted, so that none need be sampled.
+    var hasManifest: Bool { self.seen?.files.pod("kube-apiserver") != nil }
+    var missingKeys: String? { self.hasManifest ? nil : self.encryption?.found.missingKeys(in: self.stored?.files) }
+    var kmsAdvice: String? {
+        self.hasManifest ? self.seen?.files.encryptionConfiguration?.kmsAdvice : self.encryption?.found.kmsAdvice
+    }
 }
 
 extension ExternalTasks {
@@ -48,7 +55,9 @@ extension ExternalTasks {
             let before = last ?? HostFileState()
             var state = (try? await blocking { self.update(before, cluster, listing) }) ?? before
             let now = self.stores.clock.uptime()
-            if state.encryption.map({ now - $0.at >= Self.sampleInterval }) ?? true, let found = await sample() {
+            if !state.hasManifest, state.encryption.map({ now - $0.at >= Self.sampleInterval }) ?? true,
+                let found = await sample()
+            {
                 state.encryption = (found, now)
             }
             guard !Task.isCancelled else { return (state, .onChange) }
@@ -65,8 +74,8 @@ extension ExternalTasks {
         let backup: ExternalObservation.HostFileBackup =
             state?.failure.map { .failed($0) } ?? (state?.stored == nil ? .pending : .stored)
         observed.external?.hostFiles = isWriter && cluster.spec.external?.hostFiles.isEmpty == false ? backup : nil
-        observed.external?.missingEncryptionKeys = state?.encryption?.found.missingKeys(in: state?.stored?.files)
-        observed.external?.kmsAdvice = state?.encryption?.found.kmsAdvice
+        observed.external?.missingEncryptionKeys = state?.missingKeys
+        observed.external?.kmsAdvice = state?.kmsAdvice
     }
 
     /// Leaves the state in the store for `quorate check`. Blocks.
@@ -74,15 +83,15 @@ extension ExternalTasks {
         var record = HostFilesRecord()
         record.isRequired = cluster.spec.external?.hostFiles.isEmpty == false
         record.failure = before.failure
-        record.missingKeys = before.encryption?.found.missingKeys(in: before.stored?.files)
-        record.kmsAdvice = before.encryption?.found.kmsAdvice
+        record.missingKeys = before.missingKeys
+        record.kmsAdvice = before.kmsAdvice
         let paths = ClusterPaths(cluster)
         let store = Self.destination(paths) + listing.snapshots.suffix(1).map(\.name)
         guard before.recorded?.record != record || before.recorded?.store != store else { return before }
         let writer = paths.snapshotOwner.boundWriter
         let files = FencedFiles(files: try self.stores.files(of: paths.backups), writer: writer, isClaimRequired: true)
         // What an earlier writer found about the keys holds until the cluster responds.
-        if before.encryption == nil, let earlier = try? HostFilesRecord(of: writer.cluster, in: files) {
+        if !before.hasManifest, before.encryption == nil, let earlier = try? HostFilesRecord(of: writer.cluster, in: files) {
             record.missingKeys = earlier.missingKeys
             record.kmsAdvice = earlier.kmsAdvice
         }
@@ -90,6 +99,16 @@ extension ExternalTasks {
         var state = before
         state.recorded = (record, store)
         return state
+    }
+
+    /// Those of the cluster, and of the others that `quorate protect` has set up on this host. Blocks.
+    private func protectedEndpoints(_ cluster: EtcdCluster) -> [String] {
+        let files = HostFiles.read(["/etc/quorate"], host: "", on: self.stores.disk).files.contents
+        let documents = files.filter { $0.key.hasSuffix(".yaml") }.flatMap { Manifest.read($0.value, file: $0.key).documents }
+        let others = documents.compactMap { document -> EtcdCluster? in
+            if case .cluster(let other)? = document.resource, other.spec.backup != nil { other } else { nil }
+        }
+        return ([cluster] + others).flatMap { $0.spec.external?.endpoints ?? [] }
     }
 
     private static func destination(_ paths: ClusterPaths) -> [String] {
@@ -103,15 +122,22 @@ extension ExternalTasks {
         state.failure = nil
         guard let names = cluster.spec.external?.hostFiles, !names.isEmpty else {
             state.stored = nil
+            state.seen = nil
             return state
         }
         let paths = ClusterPaths(cluster)
-        let (files, problems) = HostFiles.read(names, host: self.host, on: self.stores.disk)
+        let (listed, problems) = HostFiles.read(names, host: self.host, on: self.stores.disk)
         // An incomplete set must not become the newest version, which a restore would take for all there is.
         guard problems.isEmpty else {
             state.failure = problems.prefix(3).joined(separator: "; ")
             return state
         }
+        // The others are stored although one that a manifest names is not: they may include a new key.
+        let (files, lacking) = listed.addingNamedFiles(on: self.stores.disk)
+        let isComplete = files.otherServers.isEmpty || files.isOtherServer(cluster.spec.external?.endpoints ?? [])
+        let server = isComplete ? nil : files.unprotectedServer(besides: self.protectedEndpoints(cluster))
+        let causes = lacking.prefix(3) + [server].compactMap(\.self)
+        state.failure = causes.isEmpty ? nil : causes.joined(separator: "; ")
         let since = before.seen.flatMap { $0.files == files ? $0.since : nil } ?? self.stores.clock.now()
         state.seen = (files, since)
         do throws(BackupError) {
@@ -134,7 +160,10 @@ extension ExternalTasks {
             state.confirmedAt = snapshots.last?.name
             // Old versions only take a little space, and the next snapshot tries again.
             let kept = snapshots + listing.others.filter { $0.labels.cluster == cluster.metadata.name }
-            if let oldest = kept.map(\.labels.takenAt).min() { try? store.removeVersions(replacedBefore: oldest) }
+            // While the newest lacks a file, an older one may have the only copy of a key.
+            if lacking.isEmpty, let oldest = kept.map(\.labels.takenAt).min() {
+                try? store.removeVersions(replacedBefore: oldest)
+            }
         } catch {
             state.failure = error.message
         }

@@ -3,6 +3,7 @@ internal import ClusterState
 internal import Domain
 internal import EtcdAPI
 internal import EtcdWire
+internal import ExternalBackups
 internal import Platform
 internal import Recovery
 internal import Resources
@@ -82,6 +83,42 @@ struct HistorySources: Sendable {
         }
         try self.checkRoom(for: status.dbSize)
         return Members(endpoints: endpoints, status: status)
+    }
+
+    /// Nil unless the cluster's host files, as they are now, show how it encrypts at rest.
+    func encryption() async throws -> ObjectEncryption? {
+        guard let paths = self.cluster.spec.external?.hostFiles, !paths.isEmpty, self.cluster.hasTrustedHostFiles else {
+            return nil
+        }
+        let files = try await blocking { HostFiles.readWithNamedFiles(paths, host: "", on: self.running.disk).files }
+        // kube-apiserver's manifest may have been moved aside to stop it.
+        if files.pod("kube-apiserver") == nil, files.encryptionConfigurations.isEmpty { return nil }
+        guard let current = files.encryptionConfiguration else {
+            self.note("kube-apiserver's encryption configuration cannot be read on this host, so nothing is decrypted")
+            return nil
+        }
+        var earlier: [EncryptionConfiguration] = []
+        do { earlier = try await self.storedEncryptionConfigurations() } catch {
+            self.note("only the current keys for encryption at rest are used: \(Self.failure(error).message)")
+        }
+        return ObjectEncryption(current: current, earlier: earlier)
+    }
+
+    /// A store that hangs must not hold up a request which the cluster's own history can answer.
+    private func storedEncryptionConfigurations() async throws -> [EncryptionConfiguration] {
+        let (results, first) = AsyncThrowingStream.makeStream(of: [EncryptionConfiguration].self)
+        Task {
+            do { first.yield(try await blocking { try self.running.storedEncryptionConfigurations() }) } catch {
+                first.finish(throwing: error)
+            }
+        }
+        let timer = Task {
+            try await self.running.clock.sleep(for: Self.archiveTimeout)
+            first.finish(throwing: RecoveryError(.unreachable, "", "the backup store does not respond"))
+        }
+        defer { timer.cancel() }
+        for try await configurations in results { return configurations }
+        throw CancellationError()
     }
 
     /// - Returns: The path of a new snapshot.

@@ -1,7 +1,7 @@
 package import EtcdAPI
 package import EtcdWire
 package import KubernetesStorage
-internal import Recovery
+package import Recovery
 
 /// Reads Kubernetes objects from a running cluster, in requests of bounded size. It never writes.
 package struct LiveObjects: Sendable {
@@ -16,8 +16,10 @@ package struct LiveObjects: Sendable {
 
     private let client: any KeyValueClient
     private let layout: KeyLayout
+    private let decryption: ValueDecryption?
 
-    package init(_ client: any KeyValueClient, _ layout: KeyLayout) {
+    package init(_ client: any KeyValueClient, _ layout: KeyLayout, decryption: ValueDecryption? = nil) {
+        self.decryption = decryption
         self.client = client
         self.layout = layout
     }
@@ -41,7 +43,7 @@ package struct LiveObjects: Sendable {
 
     /// - Parameter revision: 0 for the current one.
     package func value(of key: StorageKey, at revision: Int64 = 0) async throws(EtcdError) -> KeyValue? {
-        try await self.client.range(RangeRequest(key: key.bytes, revision: revision)).kvs.first
+        try await self.client.range(RangeRequest(key: key.bytes, revision: revision)).kvs.first.map(self.decrypted)
     }
 
     /// The current values of those keys that exist. They are all held in memory.
@@ -97,6 +99,11 @@ package struct LiveObjects: Sendable {
             if let key = self.layout.parse(stored.key) { body(key, stored) }
             return true
         }
+    }
+
+    /// Visits the objects of a key's resource in all namespaces, until `shouldContinue` returns false.
+    func forEachObject(like key: StorageKey, _ shouldContinue: (KeyValue) -> Bool) async throws(EtcdError) {
+        try await self.list(Array("\(key.root)\(key.resource.path)/".utf8), shouldContinue: shouldContinue)
     }
 
     /// The matching keys below a prefix; by default, of all resources.
@@ -172,7 +179,9 @@ package struct LiveObjects: Sendable {
         var request = RangeRequest(key: prefix, rangeEnd: KeyRange(prefix: prefix).end ?? [0], limit: limit, keysOnly: keysOnly)
         while true {
             let page = try await self.client.range(request)
-            guard page.kvs.allSatisfy(shouldContinue), page.more, let last = page.kvs.last else { return }
+            guard page.kvs.allSatisfy({ shouldContinue(self.decrypted($0)) }), page.more, let last = page.kvs.last else {
+                return
+            }
             request.key = last.key + [0]
         }
     }
@@ -182,7 +191,11 @@ package struct LiveObjects: Sendable {
         for start in stride(from: 0, to: keys.count, by: count) {
             var request = TxnRequest()
             request.success = keys[start...].prefix(count).map { .range(RangeRequest(key: $0.bytes, keysOnly: keysOnly)) }
-            for case .range(let range) in try await self.client.txn(request).responses { range.kvs.forEach(body) }
+            for case .range(let range) in try await self.client.txn(request).responses {
+                range.kvs.map(self.decrypted).forEach(body)
+            }
         }
     }
+
+    private func decrypted(_ stored: KeyValue) -> KeyValue { self.decryption?(stored) ?? stored }
 }

@@ -11,6 +11,8 @@ struct ObjectVersions {
 
     /// By key, oldest first.
     private var events: [[UInt8]: [WatchEvent]] = [:]
+    /// The digests of the values that are stored encrypted, by revision.
+    private(set) var encryptedDigests: [Int64: [String]] = [:]
     private let condensed: Set<[UInt8]>
     /// For each condensed key: the content of its last version, and how many consecutive versions have had it.
     private var runs: [[UInt8]: (content: ObjectContent, length: Int)] = [:]
@@ -39,7 +41,7 @@ struct ObjectVersions {
             guard change.revision > revisions.lowerBound, change.revision <= revisions.upperBound, wanted.contains(change.key),
                 self.bytes <= Self.maxBytes
             else { return }
-            if change.hasValue, pending.isEmpty { return self.add(change.event) }
+            if change.hasValue, pending.isEmpty { return self.add(change) }
             pending.append(change)
             self.bytes += change.event.kv.value.count
         }
@@ -50,7 +52,7 @@ struct ObjectVersions {
                 size += change.size
                 self.bytes -= change.event.kv.value.count
             }
-            for change in try history.addingValues(to: batch) { self.add(change.event) }
+            for change in try history.addingValues(to: batch) { self.add(change) }
         }
         guard self.bytes <= Self.maxBytes else {
             throw RecoveryError(
@@ -61,6 +63,13 @@ struct ObjectVersions {
 
     /// Oldest first, including deletions. Empty if the key was not read.
     subscript(key: StorageKey) -> [WatchEvent] { self.events[key.bytes] ?? [] }
+
+    private mutating func add(_ change: HistoryReader.Change) {
+        if let value = change.encryptedValue {
+            self.encryptedDigests[change.revision, default: []].append(RecoveryRecord.digest(of: value))
+        }
+        self.add(change.event)
+    }
 
     private mutating func add(_ event: WatchEvent) {
         guard self.bytes <= Self.maxBytes else { return }

@@ -62,11 +62,14 @@ private struct ObjectWork: Sendable {
         defer { scratch.remove() }
         let members = try await self.sources.members()
         let client = self.sources.running.connect(members.endpoints)
-        let live = LiveObjects(client, self.request.layout)
+        let encryption = self.request.verb == .reindex ? nil : try await self.sources.encryption()
+        // These reads are of earlier revisions too.
+        let live = LiveObjects(client, self.request.layout, decryption: encryption?.history)
         let definitions = self.request.namesCustomResource ? try await live.definitions() : []
 
         var files = HistoryInput()
         files.cancellation = self.cancellation
+        files.decryption = encryption?.history
         files.replicaDirectory = self.sources.replicaDirectory
         var isArchived = false
         if try await !self.isInClusterHistory(live, definitions) {
@@ -94,7 +97,8 @@ private struct ObjectWork: Sendable {
             try record.map(reader.pastObjects(undoing:)) ?? reader.pastObjects()
         }
         let recovery = ObjectWriteBack(
-            self.request, past, client: client, clock: self.sources.running.clock, records: records, emit: self.emit
+            self.request, past, client: client, clock: self.sources.running.clock, records: records, encryption: encryption,
+            emit: self.emit
         ) {
             try self.sources.checkQuota(for: $0, members)
         }

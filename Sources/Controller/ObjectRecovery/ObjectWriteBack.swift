@@ -26,14 +26,14 @@ struct ObjectWriteBack: Sendable {
     /// - Parameter checkQuota: Throws unless the database has room for rows of these sizes.
     init(
         _ request: ObjectRequest, _ past: PastObjects, client: any KeyValueClient, clock: any WallClock,
-        records: RecoveryRecords,
+        records: RecoveryRecords, encryption: ObjectEncryption? = nil,
         emit: @escaping @Sendable (ObjectEvent) -> Void, checkQuota: @escaping @Sendable ([Int]) throws -> Void
     ) {
         self.request = request
         self.past = past
-        self.live = LiveObjects(client, request.layout)
+        self.live = LiveObjects(client, request.layout, decryption: encryption?.live)
         self.writer = UndeleteWriter(client: client, clock: clock)
-        self.recorder = RecoveryRecorder(request, in: records, writer: self.writer)
+        self.recorder = RecoveryRecorder(request, in: records, writer: self.writer, encryption: encryption)
         self.emit = emit
         self.checkQuota = checkQuota
     }
@@ -47,6 +47,7 @@ struct ObjectWriteBack: Sendable {
                 roots: self.past.roots, among: self.past.objects, includesEncrypted: self.request.includesEncrypted,
                 checks: checks)
         var current = CurrentObjects()
+        current.encryptsWrites = self.recorder.encryption != nil
         try await self.refresh(&current, planner)
         current.equivalents = try await self.equivalents(of: planner.scope, in: current)
         // An edited object that was deleted with its owner or namespace after the period is restored instead.
@@ -72,6 +73,8 @@ struct ObjectWriteBack: Sendable {
         let leftAlone = (incident?.leftAlone ?? []).filter { !restored.contains($0.object) }
         plan.objects += reverts.items + removals.items + leftAlone
         plan.warnings += current.warnings(onUndeleting: steps) + reverts.warnings
+        let readable = steps.filter { $0.expectedRevision != nil && $0.object.encryptionKey == nil }.map(\.object.key)
+        plan.warnings += try await self.recorder.prepare(toWrite: readable + reverts.mergedKeys)
         plan.warnings += removals.warnings + (incident?.warnings ?? [])
         plan.warnings += current.advice(onUndeleting: planner.scope, roots: self.past.roots, at: plan.revision)
         let encrypted = try await self.missing(planner.possibleDependents.map(\.key))
@@ -87,7 +90,10 @@ struct ObjectWriteBack: Sendable {
         try await removals.check(into: &result)
         result.lost += leftAlone.filter { $0.action == .blocked }
         result.record = await self.recorder.finish()
-        let stillMissing = try await self.missing(incident?.undecided ?? []).count + others.count + encrypted.count
+        // They may be among what was asked for.
+        let undecided = Set(try await self.missing(incident?.undecided ?? []).map(ReportedObject.init))
+        result.lost += leftAlone.filter { undecided.contains($0.object) }
+        let stillMissing = others.count + encrypted.count
         result.stillMissing = stillMissing > 0 ? stillMissing : nil
         self.emit(.result(report: result))
     }
@@ -321,7 +327,7 @@ struct ObjectWriteBack: Sendable {
         var plan = self.makePlan(identifiedBy: reverts.identity)
         plan.objects = reverts.items
         plan.differences = reverts.items.flatMap { $0.differences ?? [] }
-        plan.warnings = reverts.warnings
+        plan.warnings = try await reverts.warnings + self.recorder.prepare(toWrite: reverts.mergedKeys)
         if object.key.isContainer {
             let narrowing = object.key.resource == .namespaces ? "-n \(object.key.name)" : object.key.name
             plan.warnings.append(

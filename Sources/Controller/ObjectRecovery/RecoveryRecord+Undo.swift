@@ -21,7 +21,7 @@ extension RecoveryRecord {
         var incident = Incident(period: period, filter: filter)
         var removed: [StorageKey: KeyValue] = [:]
         for (key, writes) in objects {
-            guard let (before, written) = self.firstSuccess(of: writes, among: versions[key]) else {
+            guard let (before, written) = self.firstSuccess(writes, of: key, among: versions) else {
                 let reason = "the recorded write is not in the history: it failed, or was not archived"
                 incident.leftAlone.append(.init(key, self.footer == nil ? .skip : .blocked, reason: reason))
                 continue
@@ -45,12 +45,16 @@ extension RecoveryRecord {
     }
 
     /// The first version that one of the writes made, and the version that it replaced.
-    private func firstSuccess(of writes: [Write], among events: [WatchEvent]) -> (before: KeyValue?, written: WatchEvent)? {
+    private func firstSuccess(
+        _ writes: [Write], of key: StorageKey, among versions: ObjectVersions
+    ) -> (before: KeyValue?, written: WatchEvent)? {
         var before: KeyValue?
-        for event in events {
+        for event in versions[key] {
+            let digests: [String?] =
+                [event.value.map(Self.digest)] + versions.encryptedDigests[event.kv.modRevision, default: []]
             let candidates = writes.filter { $0.expectedRevision == before?.modRevision ?? 0 }
             if event.kv.modRevision > self.header.startRevision,
-                candidates.contains(where: { $0.digest == event.value.map(Self.digest) })
+                candidates.contains(where: { digests.contains($0.digest) })
             {
                 return (before, event)
             }

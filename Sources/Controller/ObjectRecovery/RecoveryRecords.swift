@@ -145,18 +145,21 @@ struct RecoveryRecords: Sendable {
 actor RecoveryRecorder {
     private let request: ObjectRequest
     private let records: RecoveryRecords
+    nonisolated let encryption: ObjectEncryption?
     /// For reads. Writes go through ``write(_:stopsAtFailure:)``.
     nonisolated let writer: UndeleteWriter
     private var id: String?
 
-    init(_ request: ObjectRequest, in records: RecoveryRecords, writer: UndeleteWriter) {
+    init(_ request: ObjectRequest, in records: RecoveryRecords, writer: UndeleteWriter, encryption: ObjectEncryption?) {
+        self.encryption = encryption
         self.request = request
         self.records = records
         self.writer = writer
     }
 
-    /// Makes the writes durable in the record, and then sends them.
-    func write(_ items: [UndeleteWriter.Item], stopsAtFailure: Bool = false) async throws -> [UndeleteWriter.Outcome] {
+    /// Encrypts the values, makes the writes durable in the record, and then sends them.
+    func write(_ plain: [UndeleteWriter.Item], stopsAtFailure: Bool = false) async throws -> [UndeleteWriter.Outcome] {
+        let items = try await self.encrypted(plain)
         let writes = items.map {
             RecoveryRecord.Write(
                 key: String(decoding: $0.key, as: UTF8.self), expectedRevision: $0.expectedRevision,
@@ -170,6 +173,26 @@ actor RecoveryRecorder {
                 .disk, "", "stopped before a write that could not be recorded: \(error). Fix the controller's disk")
         }
         return try await self.writer.write(items, stopsAtFailure: stopsAtFailure)
+    }
+
+    /// See ``ObjectEncryption/prepare(toWrite:in:isChecked:)``.
+    func prepare(toWrite keys: [StorageKey]) async throws -> [String] {
+        try await self.encryption?.prepare(toWrite: keys, in: self.stored, isChecked: self.checksKeys) ?? []
+    }
+
+    private var stored: LiveObjects { LiveObjects(self.writer.client, self.request.layout) }
+    private var checksKeys: Bool {
+        !self.request.allowsUnusedKey && self.request.skippedChecks?.contains(ObjectCheck.encryptionName) != true
+    }
+
+    private func encrypted(_ items: [UndeleteWriter.Item]) async throws -> [UndeleteWriter.Item] {
+        guard let encryption else { return items }
+        var result = items
+        for (index, item) in items.enumerated() where !item.isRemoval {
+            guard let key = self.request.layout.parse(item.key) else { continue }
+            result[index].value = try await encryption.encrypt(item.value, as: key, in: self.stored, isChecked: self.checksKeys)
+        }
+        return result
     }
 
     /// - Returns: The ID of the record, if there is one.

@@ -1,6 +1,7 @@
 package import Backups
 package import ClusterState
 package import EtcdAPI
+package import ExternalBackups
 package import Platform
 package import Recovery
 package import Resources
@@ -27,6 +28,8 @@ package protocol RunningCluster: Sendable {
     func snapshots() async throws -> (own: [SnapshotManifest], others: [SnapshotManifest])
     /// These snapshots, together with the cluster's WAL archives.
     func backupSource(_ snapshots: [SnapshotManifest], currentTimeline: String?) -> BackupSource
+    /// Those in the backups' host files, as far as this controller can decrypt them. Blocks.
+    func storedEncryptionConfigurations() throws -> [EncryptionConfiguration]
     /// Keeps retention from removing the cluster's backups, and those at `source`, during `work`.
     func holdingBackups(and source: String?, _ work: () async -> Void) async
 }

@@ -38,6 +38,10 @@ struct UndoReverts: Sendable {
     }
 
     var items: [ObjectPlan.Item] { self.steps.map(\.item) }
+    /// The objects that get a value which was readable.
+    var mergedKeys: [StorageKey] {
+        self.steps.filter { $0.item.action == .revert && ObjectMetadata($0.edit.before.value) != nil }.map(\.edit.key)
+    }
     var warnings: [String] { Set(self.steps.flatMap(\.warnings)).sorted() }
     var writeSizes: [Int] { self.steps.filter { $0.item.action == .revert }.map(\.size) }
     private var promised: [Step] { self.steps.filter { [.revert, .unchanged].contains($0.item.action) } }
@@ -135,6 +139,9 @@ struct UndoReverts: Sendable {
                 }
             }
         }
+        let lost = Set(result.lost.map(\.object))
+        result.lost += try await self.live.stuckRollouts(
+            among: self.promised.filter { !lost.contains($0.item.object) }.map(\.edit.key))
     }
 
     /// Why a value shows that the undo did not last. Only the undone fields count.

@@ -325,7 +325,7 @@ private struct Alarm: Sendable {
                 case "ArchiveInterrupted", "ArchiveDisagrees", "ArchiveIncomplete": "Take a snapshot: quorate snapshot \(name)"
                 case "ExistingBackups", "StoreNotOwned", "StoreOwnershipLost", "ArchiveSourceUnreachable", "WriterLost": ""
                 case "HostFilesFailed":
-                    "If the backup store failed, repair it. Otherwise correct spec.external.hostFiles, or let the controller read them."
+                    "If the backup store failed, repair it. Otherwise correct the manifest or spec.external.hostFiles, or let the controller read the files."
                 case "SourceDiffers": "See what the next snapshot is waiting for: quorate plan \(name)"
                 case "DamagedSnapshot": "Take another: quorate snapshot \(name)"
                 case "ArchiveBehind": "Check whether the backup store is full or slow."

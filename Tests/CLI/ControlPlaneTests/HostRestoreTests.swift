@@ -1,4 +1,5 @@
 internal import Backups
+internal import Certificates
 internal import ControlPlane
 internal import Domain
 internal import ExternalBackups
@@ -26,6 +27,32 @@ struct HostRestoreTests {
         #expect(model.data == data && !model.wasStopped && model.host.text(at: RestoreModel.keysPath) == keys)
         #expect(try self.restores() == restores)
         return error?.message ?? ""
+    }
+
+    @Test("An expired certificate of etcd is refused, and a valid one is not", arguments: [false, true])
+    func certificate(isExpired: Bool) throws {
+        let model = try RestoreModel(1, self.files)
+        let end = model.now + Duration.seconds(isExpired ? -60 : 60)
+        let flags = ["--name=cp-1", "--initial-advertise-peer-urls=https://10.0.0.1:2380", "--cert-file=/etc/etcd.crt"]
+        try model.host.put(ModelHost.manifest(ModelHost.etcdArguments + flags), at: "\(StaticPod.directory)/etcd.yaml")
+        try model.host.put(
+            try Authority(name: "etcd", now: end - Duration.seconds(3600), ends: end).certificate, at: "/etc/etcd.crt")
+        guard !isExpired else { return #expect(try self.refusal(on: model).contains("/etc/etcd.crt expired at")) }
+        try model.restore()
+        #expect(model.data != RestoreModel.original)
+    }
+
+    @Test("Data from one upgrade ago is a warning, and older data is refused", arguments: [33, 32])
+    func version(minor: Int) throws {
+        let model = try RestoreModel(1, self.files)
+        let path = "\(StaticPod.directory)/kube-apiserver.yaml"
+        try model.host.put(try #require(model.host.text(at: path)).replacing("3.6.5-0", with: "v1.34.1"), at: path)
+        let map =
+            #"{"apiVersion":"v1","kind":"ConfigMap","metadata":{},"data":{"ClusterConfiguration":"kubernetesVersion: v1.\#(minor).0"}}"#
+        model.values[KubeadmConfiguration.clusterKey] = Array(map.utf8)
+        guard minor == 33 else { return #expect(try self.refusal(on: model).contains("Kubernetes v1.32.0")) }
+        try model.restore()
+        #expect(model.output.contains("kubeadm upgrade apply v1.34.1"))
     }
 
     @Test("The same command with a relative time restores one cluster", arguments: [false, true])

@@ -1,5 +1,6 @@
 internal import ControlPlane
 internal import Domain
+internal import ExternalBackups
 internal import Platform
 internal import Synchronization
 

@@ -13,7 +13,7 @@ struct NewControlPlaneTests {
 
     init() throws {
         let lost = try ModelHost.controlPlane()
-        self.files = HostFiles.read(try KubeadmHost.hostFiles(on: lost), host: "cp-1", on: lost.disk).files
+        self.files = HostFiles.readWithNamedFiles(try KubeadmHost.hostFiles(on: lost), host: "cp-1", on: lost.disk).files
         try self.system.put("new", at: "/mnt/etcd/.restore/member/snap/db")
     }
 

@@ -55,7 +55,7 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
         try plane.put(ModelHost.manifest(ModelHost.etcdArguments + flags), at: "\(StaticPod.directory)/etcd.yaml")
         try plane.put(Self.original, at: "/mnt/etcd/member/snap/db")
         try plane.put(Self.keys("key2"), at: Self.keysPath)
-        self.versions = [HostFiles.read(try KubeadmHost.hostFiles(on: plane), host: "cp-1", on: plane.disk).files]
+        self.versions = [HostFiles.readWithNamedFiles(try KubeadmHost.hostFiles(on: plane), host: "cp-1", on: plane.disk).files]
         self.host = isNew ? ModelHost() : plane
         self.hostName = "cp-\(number)"
         self.now = Timestamp(seconds: 1_800_000_000 + Int64(number))

@@ -13,7 +13,7 @@ struct RestoreReadinessTests {
 
     private func check(secret: String? = nil, change: (inout [String: [UInt8]]) -> Void = { _ in }) throws -> String {
         let listed = try KubeadmHost.hostFiles(on: self.host)
-        let local = HostFiles.read(listed, host: "h1", on: self.host.disk).files
+        let local = HostFiles.readWithNamedFiles(listed, host: "h1", on: self.host.disk).files
         var stored = local.contents
         change(&stored)
         let lines = try RestoreReadiness(stored: HostFiles(host: "h1", contents: stored), local: local, listed: listed).check {
@@ -69,7 +69,7 @@ struct RestoreReadinessTests {
         let (manifest, configuration) = ("\(StaticPod.directory)/haproxy.yaml", "/etc/haproxy/haproxy.cfg")
         try self.host.put("spec: {volumes: [{hostPath: {path: \(configuration)}}]}", at: manifest)
         try self.host.put("frontend", at: configuration)
-        let files = HostFiles.read(try KubeadmHost.hostFiles(on: self.host), host: "", on: self.host.disk).files
+        let files = HostFiles.readWithNamedFiles(try KubeadmHost.hostFiles(on: self.host), host: "", on: self.host.disk).files
         #expect(files.contents[manifest] != nil && files.contents[configuration] != nil && files.distribution == "kubeadm")
     }
 }

@@ -25,6 +25,7 @@ final class ObjectCluster {
     private(set) var revision: Int64 = 1
     /// Whether the writes of recoveries reach the WAL too.
     var archivesRecoveries = false
+    var encryption: ObjectEncryption?
     var records: RecoveryRecords { RecoveryRecords(in: "/cluster", self.disk) }
 
     private init() async throws {
@@ -119,8 +120,10 @@ final class ObjectCluster {
     }
 
     func reader(_ request: ObjectRequest) throws -> ObjectHistoryReader {
-        ObjectHistoryReader(
-            request, history: try HistoryReader(HistoryInput([Self.source]), scratch: "/scratch", disk: self.disk))
+        var input = HistoryInput([Self.source])
+        input.decryption = self.encryption?.history
+        return ObjectHistoryReader(
+            request, history: try HistoryReader(input, scratch: "/scratch", disk: self.disk))
     }
 
     func read(_ request: ObjectRequest) throws -> [ObjectEvent] {
@@ -143,7 +146,9 @@ final class ObjectCluster {
                 #expect(throws: Never.self) { try self.append(.txn(write)) }
             }
         }
-        try await ObjectWriteBack(request, past, client: client, clock: TestClock.skippingSleeps(), records: self.records) {
+        try await ObjectWriteBack(
+            request, past, client: client, clock: TestClock.skippingSleeps(), records: self.records, encryption: self.encryption
+        ) {
             event in
             if case .plan(let plan) = event { reports.withLock { $0.plan = plan } }
             if case .result(let result) = event { reports.withLock { $0.result = result } }

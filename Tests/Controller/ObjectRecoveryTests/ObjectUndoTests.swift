@@ -172,9 +172,9 @@ struct ObjectUndoTests {
             try await cluster.putEncrypted(Self.record)
             expected["secrets/other/db"] = try await cluster.contents()["secrets/other/db"]
             let result = try await cluster.recover(request).result
-            #expect(result?.reverted == 1 && result?.stillMissing == 1 && result?.lost == [])
+            #expect(result?.reverted == 1 && result?.lost.map(\.object.name) == ["db"])
             request.includesEncrypted = true
-            #expect(try await cluster.recover(request).result?.stillMissing == nil)
+            #expect(try await cluster.recover(request).result?.lost == [])
             #expect(try await cluster.contents() == expected)
         }
     }

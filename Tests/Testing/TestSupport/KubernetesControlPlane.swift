@@ -38,7 +38,8 @@ public final class KubernetesControlPlane: Sendable {
     /// - Parameters:
     ///   - etcdURLs: The plaintext client URLs of the etcd cluster that stores the objects.
     ///   - environment: More variables for scripts, as `NAME=value`.
-    public init(etcdURLs: [String], environment: [String] = []) async throws {
+    ///   - serverFlags: More flags of kube-apiserver.
+    public init(etcdURLs: [String], environment: [String] = [], serverFlags: [String] = []) async throws {
         guard let apiServer = KubernetesPrograms.apiServer, let controllerManager = KubernetesPrograms.controllerManager,
             let kubectl = KubernetesPrograms.kubectl
         else { throw TestSupportError("this test \(KubernetesPrograms.requirement)") }
@@ -70,7 +71,7 @@ public final class KubernetesControlPlane: Sendable {
                 "--cert-dir=\(path)", "--authorization-mode=RBAC", "--token-auth-file=\(path)/tokens.csv",
                 "--service-cluster-ip-range=10.96.0.0/16", "--service-account-issuer=https://kubernetes.default.svc",
                 "--service-account-key-file=\(path)/sa.key", "--service-account-signing-key-file=\(path)/sa.key",
-            ])
+            ] + serverFlags)
         try await self.start(
             controllerManager, log: "controller-manager.log", readyWhen: "kubectl get serviceaccount default",
             flags: [

@@ -1,17 +1,17 @@
 package import Backups
 internal import Platform
-internal import YAML
+package import YAML
 
 /// The file that kube-apiserver's `--encryption-provider-config` names.
 package struct EncryptionConfiguration: Sendable, Hashable, CustomStringConvertible {
     /// One way to read a value. A provider with several keys becomes one of these for each.
-    enum Provider: Sendable, Hashable {
+    package enum Provider: Sendable, Hashable {
         case identity
         case key(StorageCipher, name: String, secret: [UInt8])
         case kms(Node)
 
         /// As in the prefix of the values that it writes: `aescbc:v1:key1`.
-        var keyID: String {
+        package var keyID: String {
             switch self {
             case .identity: SecretDecryption.identity
             case .key(let cipher, let name, _): "\(cipher.rawValue):v1:\(name)"
@@ -110,9 +110,7 @@ package struct EncryptionConfiguration: Sendable, Hashable, CustomStringConverti
             for provider in candidates where !result.providers(for: resource).contains(provider) {
                 if let index = result.ruleIndices(for: resource).last {
                     result.rules[index].providers.append(provider)
-                } else if let index = result.rules.firstIndex(where: { $0.providers == [.identity, provider] }),
-                    resource != "*."
-                {
+                } else if let index = result.rules.firstIndex(where: { $0.providers == [.identity, provider] }) {
                     // The name of a KMS provider may appear only once.
                     result.rules[index].resources.append(resource)
                 } else {
@@ -134,7 +132,7 @@ package struct EncryptionConfiguration: Sendable, Hashable, CustomStringConverti
 
     /// The providers that the API server tries, in order.
     /// - Parameter resource: Such as `secrets` or `deployments.apps`. Nil if it is unknown, and any provider may apply.
-    func providers(for resource: String?) -> [Provider] {
+    package func providers(for resource: String?) -> [Provider] {
         guard let resource else { return self.rules.flatMap(\.providers) + [.identity] }
         let indices = self.ruleIndices(for: resource)
         return indices.isEmpty ? [.identity] : indices.flatMap { self.rules[$0].providers }

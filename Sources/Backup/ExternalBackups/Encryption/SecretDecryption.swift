@@ -112,10 +112,8 @@ package struct SecretDecryption: Sendable, Hashable {
     }
 
     private static func resource(of key: [UInt8]) -> String? {
-        guard let resource = StorageKey(key)?.resource else {
-            // The API server's own records belong to the core group, and only a wildcard selects them.
-            return ["/registry/ranges/", "/registry/masterleases/"].contains { key.starts(with: $0.utf8) } ? "*." : nil
-        }
+        // The API server keeps its own records, such as `/registry/ranges`, in plaintext even under `*.*`.
+        guard let resource = StorageKey(key)?.resource else { return nil }
         return resource.kind == nil && resource.group.isEmpty ? nil : resource.description
     }
 

@@ -5,7 +5,7 @@
 #endif
 
 /// A provider of kube-apiserver's encryption at rest whose keys are in the configuration file.
-enum StorageCipher: String, Sendable, CaseIterable {
+package enum StorageCipher: String, Sendable, CaseIterable {
     case aescbc, aesgcm, secretbox
 
     /// In bytes.
@@ -18,6 +18,22 @@ enum StorageCipher: String, Sendable, CaseIterable {
         case .aesgcm: size >= 28
         case .secretbox: size >= 40
         }
+    }
+
+    /// The counterpart of ``decrypt(_:secret:etcdKey:)``, with a random IV or nonce.
+    func encrypt(_ plaintext: [UInt8], secret: [UInt8], etcdKey: [UInt8]) -> [UInt8]? {
+        func random(_ count: Int) -> [UInt8] { (0..<count).map { _ in UInt8.random(in: .min ... .max) } }
+        if self == .secretbox { return XSalsa20Poly1305.seal(plaintext, key: secret, nonce: random(24)) }
+        #if canImport(CryptoExtras)
+            let key = SymmetricKey(data: secret)
+            if self == .aesgcm {
+                return (try? AES.GCM.seal(plaintext, using: key, authenticating: etcdKey).combined).map { Array($0) }
+            }
+            let vector = random(16)
+            return try? vector + AES._CBC.encrypt(plaintext, using: key, iv: .init(ivBytes: vector))
+        #else
+            return nil
+        #endif
     }
 
     /// Nil if the tag or the padding is wrong. Builds without swift-crypto, as of `scripts/test core`, cannot decrypt AES.

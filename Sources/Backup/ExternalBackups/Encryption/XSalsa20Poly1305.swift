@@ -1,4 +1,4 @@
-/// Opens NaCl's `crypto_secretbox`, which swift-crypto lacks. It is not constant-time, and only verifies backups.
+/// NaCl's `crypto_secretbox`, which swift-crypto lacks. It is not constant-time, and serves no one who lacks the key.
 enum XSalsa20Poly1305 {
     /// - Parameters:
     ///   - box: A nonce of 24 bytes, a tag of 16, and the ciphertext.
@@ -6,20 +6,35 @@ enum XSalsa20Poly1305 {
     /// - Returns: Nil if the tag does not match.
     static func open(_ box: [UInt8], key: [UInt8]) -> [UInt8]? {
         guard box.count >= 40, key.count == 32 else { return nil }
-        let nonce = self.words(box[..<24])
+        let ciphertext = box[40...]
+        let stream = self.stream(key: key, nonce: box[..<24], count: 32 + ciphertext.count)
+        guard self.poly1305(ciphertext, key: stream[..<32]) == self.littleEndian(box[24..<40]) else { return nil }
+        return zip(ciphertext, stream[32...]).map { $0 ^ $1 }
+    }
+
+    /// The box that ``open(_:key:)`` takes.
+    static func seal(_ message: [UInt8], key: [UInt8], nonce: [UInt8]) -> [UInt8] {
+        precondition(key.count == 32 && nonce.count == 24, "secretbox has a key of 32 bytes, and a nonce of 24")
+        let stream = self.stream(key: key, nonce: nonce[...], count: 32 + message.count)
+        let ciphertext = zip(message, stream[32...]).map { $0 ^ $1 }
+        let tag = self.poly1305(ciphertext[...], key: stream[..<32])
+        return nonce + (0..<16).map { UInt8(truncatingIfNeeded: tag >> (8 * $0)) } + ciphertext
+    }
+
+    /// At least `count` bytes of the key stream.
+    private static func stream(key: [UInt8], nonce: ArraySlice<UInt8>, count: Int) -> [UInt8] {
+        let nonce = self.words(nonce)
         // HSalsa20 derives a key from the first 16 bytes of the nonce.
         let derived = self.rounds(self.state(key: self.words(key[...]), input: Array(nonce[..<4])))
         var state = self.state(key: [0, 5, 10, 15, 6, 7, 8, 9].map { derived[$0] }, input: [nonce[4], nonce[5], 0, 0])
-        let ciphertext = box[40...]
         var stream: [UInt8] = []
-        while stream.count < 32 + ciphertext.count {
+        while stream.count < count {
             for (mixed, initial) in zip(self.rounds(state), state) {
                 for byte in 0..<4 { stream.append(UInt8(truncatingIfNeeded: (mixed &+ initial) >> (8 * byte))) }
             }
             state[8] &+= 1
         }
-        guard self.poly1305(ciphertext, key: stream[..<32]) == self.littleEndian(box[24..<40]) else { return nil }
-        return zip(ciphertext, stream[32...]).map { $0 ^ $1 }
+        return stream
     }
 
     private static let constants = Self.words(Array("expand 32-byte k".utf8)[...])

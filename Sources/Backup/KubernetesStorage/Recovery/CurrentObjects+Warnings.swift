@@ -53,7 +53,7 @@ extension CurrentObjects {
             if let name = object.encryptionKey {
                 risks.append(
                     "Check that kube-apiserver still has the key \(name), or it cannot list \(key.resource) afterwards.")
-            } else if key.resource.kind == "Secret", format == .plaintext {
+            } else if key.resource.kind == "Secret", format == .plaintext, !self.encryptsWrites {
                 risks.append("Check that kube-apiserver still reads plaintext Secrets, or it cannot list secrets afterwards.")
             }
         }

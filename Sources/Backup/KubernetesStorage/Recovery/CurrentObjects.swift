@@ -13,6 +13,8 @@ package struct CurrentObjects: Sendable {
     private var unreadable: [APIResource: Set<StorageKey>] = [:]
     /// The objects that hold each of ``ObjectSummary/allocations``.
     private var holders: [String: Set<StorageKey>] = [:]
+    /// Whether a readable value gets a provider of the cluster's encryption at rest when it is written.
+    package var encryptsWrites = false
     /// The create revision of each encrypted object that was seen with its earlier value.
     private var recovered: [StorageKey: Int64] = [:]
 

@@ -107,8 +107,11 @@ struct ChangeScan {
         let last = self.period.end.flatMap(listed.times.lastEntry)
         // The closures run for each of millions of changes, so they capture only what they need.
         let (keys, period, visited, times, timeline) = (self.keys, self.period, self.revision, listed.times, path.clusterID)
-        try listed.forEachChange(where: { keys.contains($0) }) { key, change in
-            guard change.revision > visited, change.entry <= last ?? .max else { return }
+        let hidden = try reader.hiddenDeletionStarts(of: keys, in: listed)
+        try listed.forEachChange(where: { keys.contains($0) }) { key, stored in
+            guard stored.revision > visited, stored.entry <= last ?? .max else { return }
+            var change = stored
+            if !hidden.isEmpty, hidden.contains(change.revision) { change.kind = .terminating }
             period.visit(Change(key, change, timeline: timeline), at: times.time(of: change.entry), visit)
         }
         self.advance(to: listed.lastRevision)

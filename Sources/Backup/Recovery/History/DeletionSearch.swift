@@ -14,6 +14,8 @@ struct DeletionSearch {
     var earliest: Int64 = 0
     /// The last path, if its key lists had no deletion. The history in its snapshot is read only if no older path leads there.
     var unreadPath: RecoveryPath?
+    /// Nil unless the keys' values may be encrypted.
+    var decryption: ValueDecryption?
 
     /// - Parameter part: Nil after the oldest one.
     mutating func run(in part: HistoryReader.Part?, lists: KeyListReader?) throws(RecoveryError) -> Deletion? {
@@ -81,13 +83,14 @@ struct DeletionSearch {
 
     private mutating func trace(_ database: PastState?) throws(RecoveryError) -> DeletionTrace {
         guard let database else { return DeletionTrace() }
-        let trace = try DeletionTrace(of: self.keys, in: database)
+        let trace = try DeletionTrace(of: self.keys, in: database, decryption: self.decryption)
         self.earliest = max(self.earliest, trace.earliestDeletion)
         return trace
     }
 
     private mutating func find(in listed: ListedPath, _ lists: KeyListReader?) throws(RecoveryError) -> Deletion? {
         let keys = self.keys
+        let hidden = try lists?.hiddenDeletionStarts(of: keys, in: listed) ?? []
         var seen: Set<[UInt8]> = []
         // The last deletion step that is its key's first listed change. Only the snapshot shows whether it is the first step.
         var uncertain: Int64 = 0
@@ -96,6 +99,7 @@ struct DeletionSearch {
             try listed.forEachChange(where: { keys.contains($0) }) { key, listedChange in
                 var change = HistoryReader.Change(key, listedChange, timeline: listed.path.clusterID)
                 change.time = listed.times.time(of: listedChange.entry)?.roundedUp
+                if hidden.contains(change.revision) { change.kind = .terminating }
                 if seen.insert(key).inserted, change.kind.isDeletion { uncertain = max(uncertain, change.revision) }
                 trace.add(change)
             }
@@ -147,7 +151,7 @@ private struct LogSearch {
         // From the end, in growing pieces: what comes before the candidate is then read only once, by the replay.
         var last = limit
         var count = (limit - index) / 15 + 1
-        let initial = DeletionFilter(keys: self.keys, mayBeLeased: isLeased)
+        let initial = DeletionFilter(keys: self.keys, decryption: self.part.input.decryption, mayBeLeased: isLeased)
         while index < last {
             let start = last - min(count, last - index)
             // Pieces overlap by one entry, so that the checksum chain is also checked where a piece begins with a segment.
@@ -192,7 +196,7 @@ private struct LogSearch {
             for event in replayed.events {
                 var change = HistoryReader.Change(event)
                 change.time = times.time(of: replayed.index)?.roundedUp
-                trace.add(change)
+                trace.add(self.part.input.decryption?(change) ?? change)
             }
         }
         guard var found = trace.last, found.revision != initial.last?.revision else { return nil }
@@ -204,6 +208,7 @@ private struct LogSearch {
 /// Recognizes the entries that may delete a key or mark it as terminating. It must see the entries in their order.
 private struct DeletionFilter {
     let keys: KeyRange
+    let decryption: ValueDecryption?
     /// Revoking a lease deletes keys that the entry does not name.
     var mayBeLeased: Bool
     /// The index of the last entry that matched.
@@ -220,7 +225,8 @@ private struct DeletionFilter {
     private mutating func matches(_ entry: RaftEntry, isRevisionRecord: Bool) -> Bool {
         if isRevisionRecord {
             let events = try? RevisionRecord(decoding: entry.data).events
-            return events?.contains { self.keys.contains($0.kv.key) && KeyChangeKind($0).isDeletion } ?? true
+            return events?.contains { self.keys.contains($0.kv.key) && ($0.type == .delete || self.isTerminating($0.kv)) }
+                ?? true
         }
         guard case .request(let request)? = try? EntryContent(entry) else { return false }
         switch request.operation {
@@ -242,7 +248,11 @@ private struct DeletionFilter {
         case .put(let put):
             guard self.keys.contains(put.key) else { return false }
             if put.lease != 0 { self.mayBeLeased = true }
-            return DeletionTracker.isTerminating(put.value)
+            return self.isTerminating(KeyValue(key: put.key, value: put.value))
         }
+    }
+
+    private func isTerminating(_ stored: KeyValue) -> Bool {
+        DeletionTracker.isTerminating((self.decryption?(stored) ?? stored).value)
     }
 }

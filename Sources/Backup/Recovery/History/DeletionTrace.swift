@@ -35,8 +35,11 @@ struct DeletionTrace {
     init() {}
 
     /// Reads the versions that a database has.
-    init(of keys: KeyRange, in database: PastState) throws(RecoveryError) {
-        try database.forEachVersion(in: keys) { self.addStored(HistoryReader.Change($0)) }
+    init(of keys: KeyRange, in database: PastState, decryption: ValueDecryption? = nil) throws(RecoveryError) {
+        try database.forEachVersion(in: keys) { event in
+            let change = HistoryReader.Change(event)
+            self.addStored(decryption?(change) ?? change)
+        }
         self.last?.database = database
     }
 

@@ -28,6 +28,8 @@ package struct HistoryInput: Sendable, Hashable {
     package var recentKeyLists: [KeyList] = []
     /// Whether to replay the WAL archive even where it has key lists.
     package var ignoresKeyLists = false
+    /// For questions about Kubernetes objects. A database that is built keeps its values as they are stored.
+    package var decryption: ValueDecryption?
     /// A database to continue instead of a snapshot. With it, there need not be any sources or backups.
     ///
     /// The restore is planned as without it, but the snapshot is not read. If the database is beyond the goal, or the planned

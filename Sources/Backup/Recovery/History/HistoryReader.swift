@@ -17,6 +17,8 @@ package final class HistoryReader {
         package var kind: KeyChangeKind
         /// Bytes of the value.
         package var size: Int
+        /// The value as it is stored, if ``event`` has it decrypted.
+        package var encryptedValue: [UInt8]?
         /// Where the WAL archive has the value, if that was not read.
         var location: (timeline: String, entry: UInt64)?
         /// When the WAL archive saw it; nil if it was read from a database or from a member's WAL.
@@ -48,7 +50,7 @@ package final class HistoryReader {
     let live: PastState?
     /// Nil unless the input is a backup store alone.
     var keyLists: KeyListReader?
-    private let input: HistoryInput
+    let input: HistoryInput
     /// Nil if the input has no backups. It is then a single part, which is opened once.
     private let catalog: CatalogSearch?
     private var onlyPart: HistoryPart?
@@ -134,6 +136,12 @@ package final class HistoryReader {
     /// From the live snapshot if its history has the point, and otherwise as a restore would make it.
     /// - Parameter keys: Nil for all. Otherwise the state may lack other keys, and needs no replay where there are key lists.
     package func state(at target: RestoreTarget, of keys: KeySelection? = nil) throws(RecoveryError) -> PastState {
+        var state = try self.storedState(at: target, of: keys)
+        state.decryption = self.input.decryption
+        return state
+    }
+
+    private func storedState(at target: RestoreTarget, of keys: KeySelection?) throws(RecoveryError) -> PastState {
         var timeline: String?
         if case .revision(let revision) = target {
             if let state = self.live?.at(revision) ?? self.lastState?.at(revision) { return state }
@@ -267,7 +275,8 @@ package final class HistoryReader {
 
     /// Nil if the warm replica cannot answer. The search without it then reports any problem of the backups.
     private func searchReplica(_ search: DeletionSearch) -> Deletion? {
-        guard let replica = self.warmBases.replica, let backups = try? self.catalog?.newestPath() else { return nil }
+        guard search.decryption == nil, let replica = self.warmBases.replica, let backups = try? self.catalog?.newestPath()
+        else { return nil }
         return try? search.find(in: replica, and: try self.open(backups))
     }
 
@@ -306,6 +315,7 @@ package final class HistoryReader {
         var state =
             if let found = deletion.database?.at(before) { found } else { try self.state(at: .revision(before), of: keys) }
         state.deletionTime = deletion.time
+        state.decryption = self.input.decryption
         return state
     }
 
@@ -354,8 +364,9 @@ package final class HistoryReader {
         _ initial: DeletionSearch, in period: HistoryPeriod?, _ check: (DeletionTrace) throws(RecoveryError) -> Void
     ) throws(RecoveryError) -> Deletion? {
         var search = initial
+        if self.input.decrypts(search.keys) { search.decryption = self.input.decryption }
         if let live {
-            let trace = try DeletionTrace(of: search.keys, in: live)
+            let trace = try DeletionTrace(of: search.keys, in: live, decryption: search.decryption)
             try check(trace)
             if let found = trace.last { return found }
             search.earliest = trace.earliestDeletion
@@ -384,8 +395,10 @@ package final class HistoryReader {
     /// - Returns: False if the cluster was rolled back in the period, so that its revisions are ambiguous.
     @discardableResult
     package func forEachChange(
-        in keys: KeyRange, during period: HistoryPeriod, substitute: PastState? = nil, _ visit: (Change) -> Void
+        in keys: KeyRange, during period: HistoryPeriod, substitute: PastState? = nil, _ body: (Change) -> Void
     ) throws(RecoveryError) -> Bool {
+        let decryption = self.input.decryption
+        func visit(_ change: Change) { body(decryption?(change) ?? change) }
         var scan = ChangeScan(keys: keys, period: period)
         let endsAtGap = self.catalog?.makeGapTest() ?? { _ in false }
         func isEnough(_ listed: ListedPath) -> Bool { listed.covers(period, endsAtGap: endsAtGap(listed.path)) }
@@ -419,7 +432,7 @@ package final class HistoryReader {
             var change = Change(event)
             change.precedesPeriod = true
             change.compactRevision = snapshot.compactRevision
-            visit(change)
+            visit(self.input.decryption?(change) ?? change)
         }
     }
 }

@@ -18,6 +18,8 @@ package struct PastState: Sendable {
     let disk: any Disk
     /// For the state before a deletion: when the WAL archive saw the deletion, if it has it.
     package var deletionTime: Timestamp?
+    /// Applies to ``read(_:_:)`` and ``forEachChangeSinceCompaction(_:)``.
+    var decryption: ValueDecryption?
 
     /// The last state of a database.
     init(_ database: DatabaseSummary, disk: any Disk) {
@@ -57,7 +59,7 @@ package struct PastState: Sendable {
 
     /// Reads rows in the given order.
     package func read(_ rows: [Row], _ body: (KeyValue) -> Void) throws(RecoveryError) {
-        try self.values(rows.map(\.id)) { body($1) }
+        try self.values(rows.map(\.id)) { body(self.decryption?($1) ?? $1) }
     }
 
     /// Reads the rows that have these keys in bucket `key`, in the given order.
@@ -80,7 +82,11 @@ package struct PastState: Sendable {
 
     /// Visits the changes of all keys since the last compaction, oldest first.
     package func forEachChangeSinceCompaction(_ body: (WatchEvent) -> Void) throws(RecoveryError) {
-        try self.forEachVersion(in: KeyRange(prefix: []), after: self.compactRevision, body)
+        try self.forEachVersion(in: KeyRange(prefix: []), after: self.compactRevision) { stored in
+            var event = stored
+            event.kv = self.decryption?(stored.kv) ?? stored.kv
+            body(event)
+        }
     }
 
     /// Visits the versions that are not compacted, oldest first.

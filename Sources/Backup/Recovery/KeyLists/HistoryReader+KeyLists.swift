@@ -25,6 +25,7 @@ extension HistoryReader {
         try self.keyLists?.readValues(of: changes) { position, stored in
             complete[position].event.kv = stored
             complete[position].location = nil
+            if let decryption = self.input.decryption { complete[position] = decryption(complete[position]) }
         }
         return complete
     }

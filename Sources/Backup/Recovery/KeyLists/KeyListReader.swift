@@ -9,7 +9,7 @@ internal import WriteAheadLog
 /// A list that is missing or cannot be read is no error. Its path is then replayed, which reports any real problem.
 final class KeyListReader {
     private let catalog: CatalogSearch
-    private let input: HistoryInput
+    let input: HistoryInput
     /// Reads the lists. Segments and snapshots are read through the catalog's disk.
     private let disk: any Disk
     private let progress: ProgressReport?

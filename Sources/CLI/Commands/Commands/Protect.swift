@@ -7,6 +7,7 @@ internal import DirectAccess
 internal import Domain
 internal import Glibc
 internal import OfflineBackups
+internal import Platform
 internal import Rendering
 internal import Resources
 
@@ -84,6 +85,10 @@ struct Protect: AsyncParsableCommand {
             try await protection.preview()
             throw CommandError.preview("Nothing was changed. To carry it out, run the same command with --approve.")
         }
+        // The lock ends with this process.
+        let lock = try RealDisk().open("/run/quorate-protect.\(live.request.cluster.metadata.name).lock", .create)
+        guard try lock.tryLock() else { throw CommandError(.unsafe, "another quorate protect is running on this host") }
+        defer { try? lock.close() }
         // A lost SSH connection must not leave the installation half done.
         signal(SIGHUP, SIG_IGN)
         try await RequestCancellation.onSignal {

@@ -64,7 +64,9 @@ struct LiveProtection: Sendable {
     }
 
     /// This host's control-plane files. Blocks.
-    func localFiles() -> HostFiles { HostFiles.read(self.host.hostFiles, host: self.host.name, on: RealDisk()).files }
+    func localFiles() -> HostFiles {
+        HostFiles.readWithNamedFiles(self.host.hostFiles, host: self.host.name, on: RealDisk()).files
+    }
 
     private static func spec(named name: String, on system: any HostSystem) throws(CommandError) -> ProtectionHost.Spec? {
         let leaves = ((try? system.disk.list(ProtectionService.directory)) ?? []).filter { leaf in

@@ -1,5 +1,6 @@
 internal import APIClient
 internal import Domain
+internal import ExternalBackups
 internal import KubernetesStorage
 internal import ObjectRecovery
 internal import OfflineBackups
@@ -34,6 +35,8 @@ extension ObjectSubcommand {
         var sources = HistoryInput(files.from.map(access.path))
         sources.sourceClusterName = try self.options.clusterName ?? access.ownCluster(in: files.from.map(access.path))
         sources.options.timeline = files.timeline
+        let stored = try sources.sources.flatMap { try access.encryptionConfigurations(in: $0, of: sources.sourceClusterName) }
+        sources.decryption = ObjectEncryption(current: EncryptionConfiguration(), earlier: stored)?.history
         var notes: [ObjectEvent] = []
         defer { for note in notes { try? self.print(note, to: output) } }
         let events = try output.run { progress throws(RecoveryError) in

@@ -30,8 +30,3 @@ struct AdditionalPod {
         }
     }
 }
-
-extension StaticPod {
-    /// The host's path of kube-apiserver's encryption configuration.
-    var encryptionConfigurationFile: String? { self.flag("encryption-provider-config").flatMap(self.hostPath) }
-}

@@ -15,7 +15,9 @@ extension HostRestore {
         var excluded: [String]
         var apiServer: StaticPod?
         var encryption: EncryptionPlan
+        /// About whose backups these are, and about what may keep the control plane from starting on them.
         var warnings: [String]
+        var startWarnings: [String]
 
         var members: InitialCluster { InitialCluster(self.restore.members) }
         /// Whether this host begins the restore, or continues one that it began before a failure.
@@ -72,6 +74,7 @@ extension HostRestore {
         case .join(let recorded, let id): (selection, joined) = (recorded, id)
         case .begin: break
         }
+        let expiries = try self.checkCertificates(of: host)
         let (members, excluded) = try self.chooseMembers(pinned: selection.initialCluster, situation)
         selection.initialCluster = members.description
         selection.token = selection.token ?? "restore-\(self.time)"
@@ -97,6 +100,7 @@ extension HostRestore {
         let encryption = try EncryptionPlan(
             for: data, in: self.source, path: path, original: try path.flatMap { try self.io.system.read($0) })
         let warnings = try self.checkOrigin(of: data, encryption.contents, situation)
+        let startWarnings = try expiries + self.checkVersion(of: server, against: encryption.contents)
         if server != nil { try self.requireReadable(encryption) }
 
         var restore = RecordedRestore(
@@ -110,7 +114,7 @@ extension HostRestore {
         }
         let plan = Plan(
             situation: situation, selection: selection, data: data, restore: restore, isJoining: joined != nil,
-            excluded: excluded, apiServer: server, encryption: encryption, warnings: warnings)
+            excluded: excluded, apiServer: server, encryption: encryption, warnings: warnings, startWarnings: startWarnings)
         if self.options.isApproved, lineage.isFallback { try self.requireNoUnrecordedRestore(plan, "it is unavailable") }
         let failure = self.options.isApproved ? try self.record(restore, in: lineage) : nil
         if let failure { try self.requireNoUnrecordedRestore(plan, failure) }
@@ -174,12 +178,13 @@ extension HostRestore {
         }
         self.io.print(plan.data.summary)
         self.io.print(field: "Members", members)
+        self.io.print(field: "No response", live.failures)
         if plan.apiServer == nil {
             self.io.print(field: "Not checked", ["whether the Secrets decrypt: this host has no kube-apiserver"])
         } else {
             self.show(plan.encryption)
         }
-        var warnings = plan.warnings
+        var warnings = plan.warnings + plan.startWarnings
         if plan.selection.target == .latest, live.revision > plan.data.revision {
             let advice = "To keep its writes, first run: sudo quorate snapshot \(self.source.store.cluster) --wait"
             warnings.append(

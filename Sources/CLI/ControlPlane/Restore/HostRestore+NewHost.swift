@@ -37,6 +37,13 @@ extension HostRestore {
         self.io.print(data.summary)
         self.io.print(field: "Member", ["\(node) at \(plane.peerURL)"])
         self.show(encryption)
+        let lost = try plane.lostFiles().map {
+            "the old manifests name \($0), which no backup has. Put it there, or remove its flag from kubeadm's configuration"
+        }
+        let servers = files.otherServers.map {
+            "\($0.resource) are in another etcd cluster, \($0.endpoints.joined(separator: ", ")), which is not restored"
+        }
+        self.io.print(field: "Warning", lost + servers)
         let pods = AdditionalPod.all(in: files)
         self.io.print(
             field: "Not installed",

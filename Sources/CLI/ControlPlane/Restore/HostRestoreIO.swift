@@ -81,6 +81,8 @@ package struct LiveCluster: Sendable {
     package var voters = ""
     /// The names of the members that respond.
     package var responding: [String] = []
+    /// Why the others do not.
+    package var failures: [String] = []
     /// The highest revision of any member.
     package var revision: Int64 = 0
     /// The names of the Kubernetes Nodes; nil if they could not be read.

@@ -25,12 +25,12 @@ extension Rehearsal {
             NewControlPlane.missingFiles(in: $0).isEmpty || ![nil, "kubeadm"].contains($0.distribution)
         }
         if let files { problems = try Self.check(files, in: "\(scratch)/host-files", &result) }
-        let prefix = files.flatMap(RestoreReadiness.apiServer)?.flag("etcd-prefix") ?? "/registry"
+        let prefix = files?.pod("kube-apiserver")?.flag("etcd-prefix") ?? "/registry"
         func read(_ configuration: EncryptionConfiguration) throws -> RestoredObjects {
             try RestoredObjects(
                 in: restored.dataDirectory, prefix: prefix, configuration: configuration, cancellation: self.cancellation)
         }
-        var objects = try read(self.encryption ?? files.map(RestoreReadiness.configuration) ?? EncryptionConfiguration())
+        var objects = try read(self.encryption ?? files?.encryptionConfiguration ?? EncryptionConfiguration())
         let lacking = objects.decryption.missingKeyIDs.joined(separator: ", ")
         guard files != nil || self.encryption != nil || self.apiServer != nil else {
             if !lacking.isEmpty {

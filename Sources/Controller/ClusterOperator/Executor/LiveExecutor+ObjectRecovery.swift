@@ -3,6 +3,7 @@ internal import Backups
 internal import ClusterObservation
 internal import ClusterState
 internal import EtcdAPI
+internal import ExternalBackups
 internal import MemberAccess
 package import ObjectRecovery
 internal import Platform
@@ -64,6 +65,12 @@ private struct ExecutorCluster: RunningCluster {
 
     func backupSource(_ snapshots: [SnapshotManifest], currentTimeline: String?) -> BackupSource {
         self.paths.backupSource(snapshots, current: currentTimeline)
+    }
+
+    func storedEncryptionConfigurations() throws -> [EncryptionConfiguration] {
+        let stores = self.supervisor.stores
+        return try HostFileStore(of: self.resource.metadata.name, in: try stores.files(of: self.paths.backups))
+            .encryptionConfigurations(with: self.paths.identity?.readIfAvailable(stores.disk, stores.buckets) ?? [])
     }
 
     func holdingBackups(and source: String?, _ work: () async -> Void) async {

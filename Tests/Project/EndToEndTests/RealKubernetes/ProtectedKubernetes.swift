@@ -1,3 +1,4 @@
+internal import Platform
 internal import TestSupport
 internal import YAML
 
@@ -7,35 +8,79 @@ struct ProtectedKubernetes {
 
     let controlPlane: KubernetesControlPlane
     private let etcd: EtcdProcess
+    /// The path of kube-apiserver's encryption configuration; nil without encryption at rest.
+    private let encryption: String?
     private(set) var namespace = "default"
 
     /// Starts everything, defines the custom resource `Database`, and stops everything after `body`.
-    static func run(_ body: (ProtectedKubernetes) async throws -> Void) async throws {
+    /// - Parameter isEncrypted: Whether all resources are encrypted at rest.
+    static func run(isEncrypted: Bool = false, _ body: (ProtectedKubernetes) async throws -> Void) async throws {
         let etcd = try await EtcdProcess.start(EtcdBinary.find(.v35))
         let directory = try TemporaryDirectory()
+        let encryption = isEncrypted ? "\(directory.path)/encryption.yaml" : nil
+        var (hostFiles, recipients) = ("", "")
+        if let encryption {
+            try Files.write(Self.configuration(keys: [0]), to: encryption)
+            _ = try await Command.run("/usr/bin/age-keygen", ["-o", "\(directory.path)/key.txt"])
+            let recipient = try await Command.run("/usr/bin/age-keygen", ["-y", "\(directory.path)/key.txt"]).text[...].trimmed
+            hostFiles = ", hostFiles: [\(encryption)]"
+            recipients = ", encryption: {recipients: [\(recipient)], identityFile: ./key.txt}"
+        }
         try Files.write(
             """
             apiVersion: quorate.dev/v1alpha1
             kind: EtcdCluster
             metadata: {name: kubernetes}
             spec:
-              external: {endpoints: ["\(etcd.clientURL)"]}
-              backup: {store: {directory: {path: ./store}}, archive: {}}
+              external: {endpoints: ["\(etcd.clientURL)"]\(hostFiles)}
+              backup: {store: {directory: {path: ./store}}, archive: {}\(recipients)}
             """, to: "\(directory.path)/cluster.yaml")
         let controller = try ControllerProcess("controller", in: directory.path, specs: ["cluster.yaml"])
         defer { withExtendedLifetime(directory) { controller.kill() } }
         try await controller.startAndWait()
         let controlPlane = try await KubernetesControlPlane(
-            etcdURLs: [etcd.clientURL], environment: ["QUORATE_SERVER=\(controller.url)"])
+            etcdURLs: [etcd.clientURL], environment: ["QUORATE_SERVER=\(controller.url)"],
+            serverFlags: encryption.map {
+                ["--encryption-provider-config=\($0)", "--encryption-provider-config-automatic-reload"]
+            } ?? [])
         try await controlPlane.run(
             """
             kubectl create -f -
             quorate wait ec/kubernetes --for=condition=Available
             quorate snapshot kubernetes --wait
             """, input: Self.definition)
-        let cluster = ProtectedKubernetes(controlPlane: controlPlane, etcd: etcd)
+        let cluster = ProtectedKubernetes(controlPlane: controlPlane, etcd: etcd, encryption: encryption)
         try await cluster.wait("crd/databases.example.com", ".status.conditions[?(@.type==\"Established\")].status", is: "True")
         try await body(cluster)
+    }
+
+    /// Has kube-apiserver write with another key, and waits until it does. It goes on reading with the earlier ones.
+    /// - Parameter number: One more than last time. Successive keys are of different providers.
+    func rotateKey(to number: Int) async throws {
+        guard let encryption else { return }
+        try Files.write(Self.configuration(keys: (0...number).reversed()), to: encryption)
+        var attempt = 0
+        // kube-apiserver reads the file once a minute.
+        try await poll(within: .seconds(180), every: .seconds(2), "kube-apiserver writes with key\(number)") {
+            attempt += 1
+            let name = "key-\(number)-\(attempt)"
+            try await self.controlPlane.run("kubectl -n default create secret generic \(name)")
+            return try await self.storedValue("/registry/secrets/default/\(name)").contains(":v1:key\(number):") ? () : nil
+        }
+    }
+
+    func storedValue(_ key: String) async throws -> String { try await self.etcd.etcdctl("get", key, "--print-value-only") }
+
+    private static func configuration(keys: [Int]) -> String {
+        let providers = keys.map { number in
+            let secret = Base64.encode(Array(repeating: UInt8(number + 1), count: 32))
+            return "{\(["aescbc", "aesgcm", "secretbox"][number % 3]): {keys: [{name: key\(number), secret: '\(secret)'}]}}"
+        }
+        return """
+            apiVersion: apiserver.config.k8s.io/v1
+            kind: EncryptionConfiguration
+            resources: [{resources: ['*.*'], providers: [\(providers.joined(separator: ", "))]}]
+            """
     }
 
     /// Creates a namespace, and returns a value whose commands run in it.

@@ -9,18 +9,20 @@ extension EndToEnd {
     struct RandomUndoTests {
         @Test(
             "After an undo, the objects equal those of a run without the period's edits",
-            .enabled(if: ProtectedKubernetes.isAvailable, "\(KubernetesPrograms.requirement)"))
-        func twins() async throws {
+            .enabled(if: ProtectedKubernetes.isAvailable, "\(KubernetesPrograms.requirement)"), arguments: [false, true])
+        func twins(isEncrypted: Bool) async throws {
             func number(_ name: String) -> Int? { ProcessEnvironment.variable(name).flatMap { Int($0) } }
             let first = number("QUORATE_SEED") ?? 1
             let operations = number("QUORATE_UNDO_OPERATIONS") ?? 90
-            try await ProtectedKubernetes.run { cluster in
+            try await ProtectedKubernetes.run(isEncrypted: isEncrypted) { cluster in
                 for seed in first..<first + (number("QUORATE_UNDO_SEEDS") ?? 10) {
                     let settings = "QUORATE_SEED=\(seed) QUORATE_UNDO_SEEDS=1 QUORATE_UNDO_OPERATIONS=\(operations)"
                     print("Undoing random edits with \(settings)")
                     let history = RandomEditHistory(seed: UInt64(seed), operations: operations)
                     do {
-                        for failure in try await self.failures(undoing: history, seed: seed, in: cluster) {
+                        for failure in try await self.failures(
+                            undoing: history, seed: seed, nextKey: seed - first + 1, in: cluster)
+                        {
                             Issue.record("with \(settings): \(failure)")
                         }
                     } catch {
@@ -33,7 +35,7 @@ extension EndToEnd {
 
         /// Returns a report for each object that is wrong after the undo.
         private func failures(
-            undoing history: RandomEditHistory, seed: Int, in cluster: ProtectedKubernetes
+            undoing history: RandomEditHistory, seed: Int, nextKey: Int, in cluster: ProtectedKubernetes
         ) async throws -> [String] {
             var undone = EditedNamespace(try await cluster.addNamespace("undone-\(seed)"))
             var twin = EditedNamespace(try await cluster.addNamespace("twin-\(seed)"))
@@ -45,6 +47,7 @@ extension EndToEnd {
             }
             try await perform(.before)
             let period = try await undone.cluster.period { try await perform(.during) }
+            try await cluster.rotateKey(to: nextKey)
             try await perform(.after)
 
             let before = try await undone.readVerified()
