@@ -4,13 +4,13 @@ internal import YAML
 
 extension LiveObjects {
     /// The reverted StatefulSets that cannot roll out. Their controller waits for each pod to be ready before it replaces any, so
-    /// a pod that the undone edit has broken stays until it is deleted.
+    /// a pod that the undone edit has broken stays until it is deleted. With the `Parallel` policy it waits only for new pods.
     func stuckRollouts(among reverted: [StorageKey]) async throws -> [ObjectPlan.Item] {
         guard let pods = APIResource.builtIn(named: "Pod") else { preconditionFailure("Pod is a built-in kind") }
         var items: [ObjectPlan.Item] = []
         for key in reverted where key.resource.kind == "StatefulSet" {
             guard let stored = try await self.value(of: key), let set = try? DecodedObject(stored.value, revision: nil).node,
-                let wanted = set["status"]?["updateRevision"]?.string
+                set["spec"]?["podManagementPolicy"]?.string != "Parallel", let wanted = set["status"]?["updateRevision"]?.string
             else { continue }
             let prefix = StorageKey(root: key.root, resource: pods, namespace: key.namespace, name: "\(key.name)-").bytes
             let own = try await self.keys(below: prefix) { UInt($0.name.dropFirst(key.name.count + 1)) != nil }

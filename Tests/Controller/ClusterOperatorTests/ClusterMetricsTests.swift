@@ -72,8 +72,6 @@ struct ClusterMetricsTests {
                 time: Timestamp(seconds: 500), restoreMilliseconds: 2500, message: secret)
         ]
         (cluster.status.backup.failedSnapshots, cluster.status.backup.lastFailure) = (2, secret)
-        cluster.status.standby = StandbyStatus()
-        cluster.status.standby?.lagSeconds = 3
         cluster.status.tls = TLSStatus()
         cluster.status.tls?.certificateExpiry = Timestamp(seconds: 900)
         return cluster
@@ -106,6 +104,11 @@ struct ClusterMetricsTests {
     @Test("Every metric that is declared has a value, once a cluster with all of it was looked at")
     func all() {
         self.metrics.show(self.cluster(), self.measured())
+        var standby = self.cluster("orders-west")
+        standby.status.standby = StandbyStatus()
+        standby.status.standby?.lagSeconds = 3
+        self.metrics.show(standby, [:])
+        #expect(!self.lines.contains { $0.hasPrefix("quorate_backup_copy_") && $0.contains("orders-west") })
         #expect(self.declared == Set(Metric.all.map(\.name)))
         // The controller's own turns and its drills fill these.
         let own: Set = ["quorate_reconcile_duration_seconds", "quorate_reconcile_errors_total", "quorate_drill_failed"]

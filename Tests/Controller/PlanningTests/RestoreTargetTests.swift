@@ -48,7 +48,7 @@ struct RestoreTargetTests {
     @Test("A plan for a point before the last restore says that the writes until that restore are lost too")
     func beforeLastRestore() {
         var play = Self.play()
-        let (old, sentence) = (play.status.clusterID, "between this point and the last restore")
+        let (old, sentence) = (play.status.clusterID, "The point precedes the last restore")
         #expect(Self.ask(Self.restore(.revision(25)), &play)?.report?.summary.contains(sentence) == false)
         play.requests.restores[0].spec.approved = true
         #expect(play.run { $0.isSettled && $0.requests.restores.isEmpty && $0.status.clusterID != old })
