@@ -92,11 +92,7 @@ package struct StoredControlPlane: HostRestoreSource {
         request.backups = build.readsOwnData ? nil : source
         request.options = selection.recovery
         request.timeline = build.readsOwnData ? nil : timeline
-        // Several hosts must arrive at one cluster ID, which also depends on compactions and on leases without keys. A watch
-        // does not report those exactly, so only the same snapshot guarantees it.
-        if cluster.members.count == 1, !build.readsOwnData {
-            request.replicaDirectory = self.replicaDirectory
-        }
+        if build.mayUseReplica, !build.readsOwnData { request.replicaDirectory = self.replicaDirectory }
         request.release = build.etcd?.version
         request.lastSeen = max(build.lastSeen, self.listed.snapshots.map(\.contents.reached).max() ?? 0)
         for path in [request.dataDirectory, copy] { try disk.deleteTree(path) }
@@ -115,6 +111,7 @@ package struct StoredControlPlane: HostRestoreSource {
         isBuilt = true
         var data = RestoredMember(scratch: scratch, clusterID: report.clusterID, revision: report.revision)
         data.bump = report.bump
+        data.isFromReplica = report.usesBuiltDatabase
         data.writtenBy = report.writtenBy
         data.snapshot = report.snapshot?.name
         data.timeline = report.snapshot?.labels.clusterID

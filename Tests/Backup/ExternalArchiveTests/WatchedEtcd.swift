@@ -86,6 +86,17 @@ final class WatchedEtcd {
         if let spooled = archiver.spooled { _ = try self.mirror?.send(spooled, isLast: true, now: clock.now()) }
     }
 
+    /// Everything in the archive, which must not use a spool.
+    func archivedEntries() throws -> [RaftEntry] {
+        var entries: [RaftEntry] = []
+        for name in try RealDisk().list(self.root(hasSpool: false)) where name.hasPrefix("\(String(Self.timeline, radix: 16))-")
+        {
+            _ = try LogWalk.run(
+                "\(self.root(hasSpool: false))/\(name)", disk: RealDisk(), visit: { entry, _, _ in entries.append(entry) })
+        }
+        return entries
+    }
+
     func hash() async throws -> MemberHash {
         let response = try await self.client.hashKV(HashKVRequest())
         return MemberHash(

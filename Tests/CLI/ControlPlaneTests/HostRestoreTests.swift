@@ -55,6 +55,28 @@ struct HostRestoreTests {
         #expect(model.output.contains("kubeadm upgrade apply v1.34.1"))
     }
 
+    @Test("Every host uses its replica, and one whose replica differs joins from the snapshot")
+    func replicas() throws {
+        let hosts = try (1...3).map { try RestoreModel($0, self.files) }
+        for (host, replica) in zip(hosts, ["", "damage", ""]) {
+            host.replica = replica
+            try host.restore { $0.selection.target = .revision(7) }
+        }
+        #expect(Set(hosts.map(\.data)).count == 1 && hosts[0].data != RestoreModel.original)
+        #expect(hosts.map { $0.lastBuild?.mayUseReplica } == [true, false, true])
+    }
+
+    @Test("If the first host's replica differs, nobody joins it, and the advised command restores the snapshot")
+    func differingFirstReplica() throws {
+        let hosts = try (1...3).map { try RestoreModel($0, self.files) }
+        for (host, replica) in zip(hosts, ["damage", "", ""]) { host.replica = replica }
+        try hosts[0].restore { $0.selection.target = .revision(7) }
+        #expect(try self.refusal(on: hosts[1]) { $0.selection.target = .revision(7) }.contains("--new-restore"))
+        try hosts[0].restore { ($0.selection.target, $0.beginsNewRestore) = (.revision(7), true) }
+        for host in hosts[1...] { try host.restore { $0.selection.target = .revision(7) } }
+        #expect(Set(hosts.map(\.data)).count == 1 && hosts[0].data != RestoreModel.original)
+    }
+
     @Test("The same command with a relative time restores one cluster", arguments: [false, true])
     func sameCommand(isSimultaneous: Bool) throws {
         let hosts = try (1...3).map { try RestoreModel($0, self.files) }

@@ -40,6 +40,8 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
     /// The last revision in the backups of the original cluster.
     var backedUp: Int64?
     var hasUnacceptedRollback = false
+    /// What the warm replica has besides the backups' data; nil without a replica.
+    var replica: String?
     private(set) var lastBuild: MemberBuild?
     var liveNodes = ["cp-1"]
     var values = ["/registry/namespaces/kube-system": Array(RestoreModel.uid.utf8), "/registry/minions/cp-1": []]
@@ -155,11 +157,14 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
         var revision = self.now.seconds
         if case .revision(let wanted) = request.selection.target { revision = wanted }
         let bump = request.selection.bump ?? self.now.seconds
-        let seed = "\(revision) \(bump) \(request.selection.token ?? "") \(request.selection.initialCluster ?? "")"
+        let replica = request.mayUseReplica ? self.replica : nil
+        let seed =
+            "\(revision) \(bump) \(request.selection.token ?? "") \(request.selection.initialCluster ?? "")\(replica ?? "")"
         var data = RestoredMember(
             scratch: request.isStaged ? KubeadmHost.stagingDirectory(in: request.dataDirectory) : "/var/tmp/preview",
             clusterID: String(CRC32C.checksum(Array(seed.utf8)), radix: 16), revision: revision)
         data.bump = bump
+        data.isFromReplica = replica != nil
         data.snapshot = "s1"
         data.timeline = "f1"
         try self.host.put(data.clusterID, at: "\(data.dataDirectory)/member/snap/db")

@@ -287,14 +287,17 @@ package final class ReplicaDatabase: @unchecked Sendable {
     /// otherwise last as long as the replica, and be in all its checkpoints.
     package func takeUsers(from snapshot: SnapshotManifest, disk: any Disk) throws {
         let source = try DatabaseSummary.open(try snapshot.path, disk: disk).file
-        let later = try self.log.keys(changedAfter: snapshot.lastEntry)
         let own = try DatabaseSummary.open(self.files.database, disk: self.files.disk).file
         // Without history since the snapshot, it is not known which leases have changed.
         let skipped: [Bucket] = self.log.metadata.oldestEntry <= snapshot.lastEntry ? [.key, .meta] : [.key, .meta, .lease]
-        let buckets: [Bucket] =
-            self.log.metadata.hasRevisionRecords ? Bucket.allCases : [.lease, .auth, .authUsers, .authRoles]
-        for bucket in buckets where !skipped.contains(bucket) {
-            let (old, new) = (try own.rows(of: bucket, on: self.files.disk), try source.rows(of: bucket, on: disk))
+        let wanted: [Bucket] = self.log.metadata.hasRevisionRecords ? Bucket.allCases : [.lease, .auth, .authUsers, .authRoles]
+        let buckets = wanted.filter { !skipped.contains($0) }
+        var rows: [String: [[UInt8]: [UInt8]]] = [:]
+        for bucket in buckets { rows[bucket.rawValue] = try source.rows(of: bucket, on: disk) }
+        var later: [String: Set<[UInt8]>] = [:]
+        try self.writing { later = try self.log.amend(after: snapshot.lastEntry, to: rows) }
+        for bucket in buckets {
+            let (old, new) = (try own.rows(of: bucket, on: self.files.disk), rows[bucket.rawValue] ?? [:])
             for key in Set(old.keys).union(new.keys) where old[key] != new[key] {
                 if later[bucket.rawValue]?.contains(key) == true { continue }
                 self.log.add(UndoRecord(entry: snapshot.lastEntry, bucket: bucket.rawValue, key: key, value: old[key]))

@@ -67,9 +67,25 @@ package struct ReplicaFiles: Sendable {
                 try $0.agrees(with: plan, head: $1)
             }
             if copy?.isChecked == false { try self.requireNoDamage(in: path) }
+            if let built = copy?.database, !built.matchesFollower, let snapshot = plan.snapshot,
+                snapshot.labels.unit == .revisions
+            {
+                try self.scheduleCompaction(to: snapshot.contents.compactRevision, in: built.path)
+            }
             return copy?.database
         } catch {
             return nil
+        }
+    }
+
+    /// Gives a copy the compaction that a snapshot has. An external cluster's archive reports a compaction some revisions late,
+    /// and the cluster ID of a restore depends on it. The rows are removed when the database is next opened.
+    private func scheduleCompaction(to revision: Int64, in path: String) throws {
+        guard try DatabaseSummary.open(path, disk: self.disk).compactRevision < revision else { return }
+        let database = try BoltDatabase.open(path, disk: self.disk, options: .replicaCopy)
+        defer { try? database.close() }
+        try database.write { transaction throws(BoltError) in
+            try transaction.put(Array("scheduledCompactRev".utf8), NewClusterWriter.key(revision), in: Array("meta".utf8))
         }
     }
 

@@ -81,19 +81,33 @@ final class UndoLog {
         self.pending = []
     }
 
-    /// The rows that committed entries after this one have changed, by bucket, except those of the bucket `key`.
-    func keys(changedAfter entry: UInt64) throws(BoltError) -> [String: Set<[UInt8]>] {
-        let transaction = try self.database.begin()
-        defer { transaction.rollback() }
-        var keys: [String: Set<[UInt8]>] = [:]
-        var number = self.metadata.nextChunk
-        while number > self.metadata.firstChunk, case let chunk = try self.chunk(number - 1, transaction), chunk.entry > entry {
-            for record in chunk.records where record.entry > entry && record.bucket != "key" {
-                keys[record.bucket, default: []].insert(record.key)
+    /// Changes what the history says that some buckets held after an entry, for the rows that later committed entries have changed.
+    ///
+    /// For example, a snapshot at entry 10 has a lease without keys, which the replica first saw at entry 12. The record that
+    /// removes it moves to entry 10, so that a rewind to entry 11 keeps the lease, as a replay from the snapshot does.
+    /// - Returns: The keys of those rows, by bucket. Their current values stand.
+    func amend(after entry: UInt64, to buckets: [String: [[UInt8]: [UInt8]]]) throws(BoltError) -> [String: Set<[UInt8]>] {
+        var changed: [String: Set<[UInt8]>] = [:]
+        try self.database.write { transaction throws(BoltError) in
+            var first = self.metadata.nextChunk
+            while first > self.metadata.firstChunk, try self.chunk(first - 1, transaction).entry > entry { first -= 1 }
+            for number in first..<self.metadata.nextChunk {
+                var chunk = try self.chunk(number, transaction)
+                let records = chunk.records.flatMap { record -> [UndoRecord] in
+                    guard record.entry > entry, let rows = buckets[record.bucket],
+                        changed[record.bucket, default: []].insert(record.key).inserted, record.value != rows[record.key]
+                    else { return [record] }
+                    var (earlier, later) = (record, record)
+                    earlier.entry = entry
+                    later.value = rows[record.key]
+                    return [earlier, later]
+                }
+                guard records.count > chunk.records.count else { continue }
+                chunk.records = records
+                try transaction.put(ClusterIdentity.bigEndian(number), chunk.checksummed, in: UndoChunk.bucket)
             }
-            number -= 1
         }
-        return keys
+        return changed
     }
 
     private var hasChunks: Bool { self.metadata.firstChunk < self.metadata.nextChunk }

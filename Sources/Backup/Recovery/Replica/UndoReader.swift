@@ -94,10 +94,7 @@ struct UndoReader {
 
     /// Undoes every entry after `target` in a copy of the database.
     func rewind(_ path: String, to target: UInt64, disk: any Disk) throws(BoltError) {
-        var options = BoltDatabase.Options.unsynced
-        // Otherwise the restore's next step would walk the whole tree again to find the free pages.
-        options.syncFreelist = true
-        let database = try BoltDatabase.open(path, disk: disk, options: options)
+        let database = try BoltDatabase.open(path, disk: disk, options: .replicaCopy)
         defer { try? database.close() }
         var number = self.metadata.nextChunk
         var isDone = false
@@ -122,6 +119,16 @@ struct UndoReader {
                 try transaction.set(Self.consistentIndex, to: ClusterIdentity.bigEndian(target), in: "meta")
             }
         }
+    }
+}
+
+extension BoltDatabase.Options {
+    /// For changes to a restore's copy of the replica.
+    static var replicaCopy: Self {
+        var options = Self.unsynced
+        // Otherwise the restore's next step would walk the whole tree again to find the free pages.
+        options.syncFreelist = true
+        return options
     }
 }
 

@@ -78,14 +78,15 @@ extension HostRestore {
         let (members, excluded) = try self.chooseMembers(pinned: selection.initialCluster, situation)
         selection.initialCluster = members.description
         selection.token = selection.token ?? "restore-\(self.time)"
-        let data = try self.build(selection, alone: members.names.count == 1, situation)
+        let data = try self.build(selection, alone: members.names.count == 1, joining: joined, situation)
         var isReady = false
         defer { if !isReady { try? self.io.system.disk.deleteTree(data.scratch) } }
         if let joined, joined != data.clusterID {
             throw CommandError(
                 .unsafe,
                 "the backups give the cluster ID \(data.clusterID) here, not \(joined), so the data would differ from the first "
-                    + "host's. Nothing was changed. Begin again on the first host, with --new-restore")
+                    + "host's. Nothing was changed. Begin again on the first host, with --new-restore. If that cluster serves "
+                    + "already, add this host with kubeadm reset and kubeadm join --control-plane instead")
         }
         if situation.clusterID == data.clusterID { return .alreadyRestored(situation, clusterID: data.clusterID) }
         // A member that has voted must never start again from the restored data.
@@ -140,10 +141,12 @@ extension HostRestore {
     }
 
     /// Restores the backups or, for the only survivor of a quorum loss, its own data: the backups lack the last seconds.
-    private func build(_ selection: HostRestoreOptions.Selection, alone: Bool, _ situation: Situation) throws -> RestoredMember
-    {
+    /// - Parameter clusterID: That of the restore which this host joins.
+    private func build(
+        _ selection: HostRestoreOptions.Selection, alone: Bool, joining clusterID: String?, _ situation: Situation
+    ) throws -> RestoredMember {
         let host = situation.host
-        let request = MemberBuild(
+        var request = MemberBuild(
             selection: selection, name: host.name, peerURLs: host.peerURLs, dataDirectory: host.dataDirectory,
             isStaged: self.options.isApproved, etcd: host.etcd, lastSeen: situation.live.revision,
             isServing: situation.live.hasQuorum)
@@ -162,6 +165,15 @@ extension HostRestore {
                 self.io.note("This member's own data cannot be used: \(error)")
             }
         }
+        // The snapshot is the reference. If the other hosts could not join the last restore, a replica may have been the cause.
+        let isSecondAttempt =
+            clusterID == nil && self.options.beginsNewRestore && situation.lineage.record.pendingRestore != nil
+        request.mayUseReplica = alone || !isSecondAttempt
+        let data = try self.source.build(request)
+        guard data.isFromReplica, let clusterID, data.clusterID != clusterID else { return data }
+        self.io.note("This host's warm replica gives another cluster ID than the first host's data, so the snapshot is read")
+        try self.io.system.disk.deleteTree(data.scratch)
+        request.mayUseReplica = false
         return try self.source.build(request)
     }
 

@@ -105,6 +105,8 @@ package struct MemberBuild: Sendable {
     package var lastSeen: Int64 = 0
     /// Whether a cluster with quorum shares the disk.
     package var isServing = false
+    /// Whether this host's warm replica may take the place of the snapshot.
+    package var mayUseReplica = true
     /// The `member` directory to read a copy of, instead of the backups. Its cluster must have no quorum.
     package var ownData: String?
 
@@ -123,6 +125,7 @@ package struct RestoredMember: Sendable {
     /// Both nil if it was built from the member's own data.
     package var snapshot: String?
     package var timeline: String?
+    package var isFromReplica = false
     /// The lines that describe the recovery point and the sources.
     package var summary: [String] = []
 
