@@ -396,7 +396,7 @@ let tests: KeyValuePairs<String, [Module]> = [
     "Project": [
         Module(
             "EndToEndTests",
-            "BackupClients Backups ControllerRuntime Domain EtcdAPI EtcdClient EtcdWire FakeKubernetes HTTPServer",
+            "BackupClients Backups ControllerRuntime Domain EtcdAPI EtcdClient EtcdWire ExternalBackups FakeKubernetes HTTPServer",
             "KubernetesClient Platform Resources StateStore TestSupport YAML AsyncHTTPClient Logging NIOCore NIOHTTP1",
             "NIOPosix",
             exclude: ["Stored", "ControlPlane/host.sh"]),

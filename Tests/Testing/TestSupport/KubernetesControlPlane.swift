@@ -39,7 +39,10 @@ public final class KubernetesControlPlane: Sendable {
     ///   - etcdURLs: The plaintext client URLs of the etcd cluster that stores the objects.
     ///   - environment: More variables for scripts, as `NAME=value`.
     ///   - serverFlags: More flags of kube-apiserver.
-    public init(etcdURLs: [String], environment: [String] = [], serverFlags: [String] = []) async throws {
+    ///   - runsControllers: Whether to start kube-controller-manager too.
+    public init(
+        etcdURLs: [String], environment: [String] = [], serverFlags: [String] = [], runsControllers: Bool = true
+    ) async throws {
         guard let apiServer = KubernetesPrograms.apiServer, let controllerManager = KubernetesPrograms.controllerManager,
             let kubectl = KubernetesPrograms.kubectl
         else { throw TestSupportError("this test \(KubernetesPrograms.requirement)") }
@@ -72,6 +75,7 @@ public final class KubernetesControlPlane: Sendable {
                 "--service-cluster-ip-range=10.96.0.0/16", "--service-account-issuer=https://kubernetes.default.svc",
                 "--service-account-key-file=\(path)/sa.key", "--service-account-signing-key-file=\(path)/sa.key",
             ] + serverFlags)
+        guard runsControllers else { return }
         try await self.start(
             controllerManager, log: "controller-manager.log", readyWhen: "kubectl get serviceaccount default",
             flags: [
