@@ -28,6 +28,8 @@ package struct StoreRecord: Sendable, Hashable {
     package internal(set) var lease: WriterLease?
     /// Oldest first.
     package internal(set) var restores: [RecordedRestore] = []
+    /// The hosts that stand by, or did so recently. Earlier versions do not report themselves, and drop the list.
+    package internal(set) var passiveHosts: [PassiveHost] = []
     /// Whether the lease is from an earlier version's file, and the cluster IDs that that version's markers accept.
     var isLegacy = false
     var legacyClusterIDs: [String] = []
@@ -131,6 +133,7 @@ extension StoreRecord {
             current: node?["current"].flatMap { ClusterFingerprint($0) }, lease: node?["lease"].flatMap { WriterLease($0) },
             restores: node?["restores"]?.sequence?.compactMap { RecordedRestore($0) } ?? [])
         self.storeID = owners.storeID
+        self.passiveHosts = node?["standbys"]?.sequence?.prefix(PassiveHost.maxCount).compactMap { PassiveHost($0) } ?? []
         // An earlier version drops this record whenever it takes over. Its lease is obsolete once the term has passed it.
         guard self.lease == nil, let legacy = try WriterLease.readLegacy(of: cluster, in: files),
             legacy.owner.term >= owners[legacy.owner.uid]?.term ?? 0
@@ -147,6 +150,7 @@ extension StoreRecord {
         if !self.isLegacy {
             fields["current"] = self.current?.node
             fields["lease"] = self.lease?.node
+            if !self.passiveHosts.isEmpty { fields["standbys"] = .sequence(self.passiveHosts.map(\.node)) }
         }
         fields["restores"] = .sequence(self.restores.map(\.node))
         owners.externalClusters[FileName(cluster).leaf] = .mapping(fields)

@@ -1,5 +1,6 @@
 package import Backups
 internal import EtcdWire
+package import Platform
 
 /// One controller's part in electing the writer of an external cluster's backups. It is stepped every few seconds.
 ///
@@ -42,6 +43,8 @@ package struct WriterElection: Sendable {
         package var cluster: ClusterFingerprint?
         /// The ID of the store that had its cluster's last snapshot; nil if any store will do.
         package var storeID: String?
+        /// Only dates a ``PassiveHost``. No decision about the lease depends on it.
+        package var now = Timestamp(seconds: 0)
 
         package init(_ lease: WriterLease, role: Role?, supersedes: String? = nil) {
             self.lease = lease
@@ -106,6 +109,8 @@ package struct WriterElection: Sendable {
     private var continuity = Continuity.unknown
     /// A passive host writes at least once, and would otherwise find out that it may not when it has to take over.
     private var hasCheckedWriteAccess = false
+    /// The entry with which this host last reported that it stands by; nil since it has held the lease.
+    private var lastReport: PassiveHost?
     /// The uptime of this controller's last renewal.
     private var wroteAt: Duration?
     /// The last record that named a current cluster. It replaces one that is damaged, or that an earlier version has dropped.
@@ -118,6 +123,10 @@ package struct WriterElection: Sendable {
     /// Whether that step made this controller the writer, or a passive host that has seen the store's current cluster. The
     /// controller of a restored copy is passive too, while it waits to replace that cluster or cannot reach its own.
     package private(set) var servesCurrentCluster = false
+    /// The other hosts, if that step made this controller the writer.
+    package private(set) var passiveHosts: [PassiveHost] = []
+    /// Set if that step excluded this controller because a restore has replaced its cluster.
+    package private(set) var missedRestore: MissedRestore?
 
     package init() {}
 
@@ -178,8 +187,18 @@ package struct WriterElection: Sendable {
         self.continuity = .unknown
     }
 
-    /// Lets a passive host take over at once. Call it after the last upload. Blocks.
+    /// Lets a passive host take over at once or, on a passive host, reports that it has stopped. Call it after the last upload.
+    /// Blocks.
     package func release(in files: any BackupFiles) throws(BackupError) {
+        if case .passive(let lease, _)? = self.outcome, let lastReport {
+            return try StoreOwners.update(in: files) { (owners) throws(BackupError) in
+                var record = try StoreRecord(of: lease.owner.cluster, in: owners, files)
+                guard record.passiveHosts.contains(lastReport) else { return false }
+                record.report(lastReport.name, renewals: nil, at: lastReport.time)
+                record.store(of: lease.owner.cluster, in: &owners)
+                return true
+            }
+        }
         guard case .writer(let held, _)? = self.outcome else { return }
         try StoreOwners.update(in: files) { (owners) throws(BackupError) in
             var record = try StoreRecord(of: held.owner.cluster, in: owners, files)
@@ -202,6 +221,8 @@ package struct WriterElection: Sendable {
         let stored = try StoreRecord(of: own.owner.cluster, in: owners, files)
         self.outcome = .noLease
         self.servesCurrentCluster = false
+        self.passiveHosts = []
+        self.missedRestore = nil
         guard case (var record, let term)? = self.repaired(stored, candidate, owners, files), var lease = record.lease,
             lease.owner.cluster == own.owner.cluster
         else { return false }
@@ -214,6 +235,7 @@ package struct WriterElection: Sendable {
             self.continuity = .unknown
             if lease.owner.uid == own.owner.uid, let current = record.current {
                 self.outcome = .excluded(lease, current: current)
+                self.missedRestore = self.seen.flatMap { record.missedRestore(on: own.host, of: $0) }
             }
             return false
         }
@@ -229,10 +251,17 @@ package struct WriterElection: Sendable {
             self.outcome = .passive(followed, liveness)
             self.servesCurrentCluster = admission == .member && self.seen != nil
             // An earlier version's writer renews without a request, and any writer replaces a lease that is missing.
-            let isDue = !stored.isLegacy && stored.lease == lease && lease.requestedRenewals < Self.renewalsPerRequest / 2
+            let isIntact = !stored.isLegacy && stored.lease == lease
+            let isRequestDue = lease.requestedRenewals < Self.renewalsPerRequest / 2
+            let isReportDue = files.limitation == nil && self.isReportDue(under: lease, access: own.access)
+            let isDue = isIntact && (isRequestDue || isReportDue)
             guard isDue || !self.hasCheckedWriteAccess && !owners.isDamaged else { return false }
             if isDue {
-                record.lease?.requestedRenewals = Self.renewalsPerRequest
+                if isRequestDue { record.lease?.requestedRenewals = Self.renewalsPerRequest }
+                if isReportDue {
+                    record.report(own.host, renewals: lease.renewals, at: candidate.now)
+                    self.lastReport = record.passiveHosts.last
+                }
                 record.store(of: own.owner.cluster, in: &owners)
             }
             self.hasCheckedWriteAccess = true
@@ -243,6 +272,7 @@ package struct WriterElection: Sendable {
             // A store that was set back has forgotten terms that the copies still enforce.
             let known = own.owner.uid == lease.owner.uid ? own.owner.term : 0
             lease.owner.term = max(lease.owner.term, term, known, legacy?.owner.term ?? 0) + (legacy == nil ? 1 : 2)
+            if lease.supportsFailover { record.report(lease.host, renewals: nil, at: candidate.now) }
         }
         lease.holder = own.holder
         lease.host = own.host
@@ -257,6 +287,7 @@ package struct WriterElection: Sendable {
             // That restore assumed that this cluster was lost.
             if record.pendingRestore?.replacesRunningCluster == false { record.endPendingRestore(as: .abandoned) }
         }
+        record.prunePassiveHosts(under: lease, at: candidate.now)
         record.isLegacy = false
         record.lease = lease
         record.lease?.position = stored.lease?.position
@@ -272,7 +303,16 @@ package struct WriterElection: Sendable {
         }
         self.outcome = .writer(lease, self.continuity)
         self.servesCurrentCluster = true
+        self.passiveHosts = record.passiveHosts
+        self.lastReport = nil
         return isDue
+    }
+
+    /// A host reports itself only while it could take the writer's place. Without conditional writes it never does, because each
+    /// write can undo another host's.
+    private func isReportDue(under lease: WriterLease, access: WriterLease.Access) -> Bool {
+        guard self.servesCurrentCluster, lease.supportsFailover, access >= lease.access else { return false }
+        return self.lastReport?.renewals.map { lease.renewals &- $0 >= PassiveHost.reportInterval } ?? true
     }
 
     /// Watches another controller's lease.

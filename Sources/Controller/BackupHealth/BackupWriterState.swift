@@ -137,7 +137,11 @@ package struct BackupWriterState {
                 "This controller is a standby, and does not check copies, verification, identities or retention. "
                     + "\(self.status.backup.writerName) does: \(check) there.")
         }
-        guard let failure = self.observed.external?.electionFailure else { return nil }
+        guard let failure = self.observed.external?.electionFailure else {
+            guard !writer.stoppedHosts.isEmpty else { return nil }
+            return BackupFinding(
+                .info, "StandbyStopped", writer.stoppedHosts.map(BackupWriter.stoppedMessage).joined(separator: " "))
+        }
         return BackupFinding(
             .warning, "LeaseRenewalFailed", "This controller cannot renew its lease, so a standby may take over: \(failure)")
     }

@@ -65,9 +65,16 @@ extension ExternalTasks {
             var seen = ElectionObservation.Lease(lease, isPassive: true)
             seen.liveness = .notSeen
             seen.exclusion = ElectionObservation.Exclusion(currentCluster: current.description, token: lease.takeoverToken)
+            seen.exclusion?.missedRestore = state.election.missedRestore.map {
+                .init(advice: $0.advice, awaitsHost: $0.awaitsHost)
+            }
             role.election = .elected(seen)
         case .writer(let lease, let continuity):
-            role.election = .elected(ElectionObservation.Lease(lease, isPassive: false))
+            var seen = ElectionObservation.Lease(lease, isPassive: false)
+            let others = state.election.passiveHosts
+            seen.writer.standbyHosts = others.filter { !$0.isStopped(under: lease) }.map(\.name).sorted()
+            seen.writer.stoppedHosts = others.filter { $0.isStopped(under: lease) }.map(\.name).sorted()
+            role.election = .elected(seen)
             role.continuity = continuity
         }
         return role
@@ -108,6 +115,7 @@ extension ExternalTasks {
             lease, role: status.backup.writer.map { $0.isPassive ? .passive : .writer },
             supersedes: cluster.spec.backup?.supersedes)
         candidate.cluster = observed.fingerprint
+        candidate.now = self.stores.clock.now()
         candidate.storeID = paths.snapshotOwner.hasUsedStore ? status.backup.storeID : nil
         return candidate
     }

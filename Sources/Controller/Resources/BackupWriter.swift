@@ -8,11 +8,19 @@ package struct BackupWriter: Sendable, Hashable {
     package var host: String
     /// Whether the writer is another controller.
     package var isPassive: Bool
+    /// The hosts that have reported to this writer that they stand by, and those that no longer do. Empty on a standby.
+    package var standbyHosts: [String] = []
+    package var stoppedHosts: [String] = []
 
     /// Its reason until the writer is seen to renew the lease.
     package static let notSeenReason = "WriterNotSeen"
     /// The reason of a standby's `BackupReady` while it cannot read or write the lease.
     package static let unavailableReason = "LeaseUnavailable"
+
+    /// The message about one of ``stoppedHosts``.
+    package static func stoppedMessage(_ host: String) -> String {
+        "\(host) no longer stands by: its controller has stopped, or cannot use etcd or the backup store."
+    }
 
     package init(uid: String, term: Int64, host: String, isPassive: Bool) {
         self.uid = uid
@@ -30,6 +38,13 @@ extension BackupWriter: Fielded {
         list.field("term", &self.term, .integer, "The writer's term, which rises with each takeover.")
         list.field("host", &self.host, .text, "The host of the controller that writes the backups.")
         list.field("standby", &self.isPassive, .bool, "Whether that is another controller.")
+        list.field(
+            "standbyHosts", &self.standbyHosts, .list(of: .text), "On the writer: the hosts that are ready to take over.",
+            isOmitted: self.standbyHosts.isEmpty)
+        list.field(
+            "stoppedHosts", &self.stoppedHosts, .list(of: .text),
+            "On the writer: the hosts that no longer report that. Each is listed for a week.",
+            isOmitted: self.stoppedHosts.isEmpty)
     }
 }
 

@@ -27,6 +27,7 @@ private struct Controller: Sendable {
     var term: Int64? { if case .writer(let lease, _)? = self.election.outcome { lease.owner.term } else { nil } }
 
     mutating func step(in files: any BackupFiles, at time: Duration) throws(BackupError) {
+        self.candidate.now = Timestamp(seconds: 1_800_000_000) + time
         try self.election.step(self.candidate, in: files, at: time - self.bootedAt)
         switch self.election.outcome {
         case .writer(let lease, _)?: self.follow(lease, as: .writer)
@@ -84,6 +85,56 @@ struct WriterElectionTests {
         }
         self.run([0, 1, 2], seconds: 300)
         #expect(self.all.map(\.term) == [nil, 1, nil])
+    }
+
+    /// The hosts that a writer reports, with a mark after each that has stopped.
+    private func standbys(of index: Int) -> [String] {
+        guard case .writer(let lease, _)? = self.all[index].election.outcome else { return ["no writer"] }
+        return self.all[index].election.passiveHosts.map { $0.name + ($0.isStopped(under: lease) ? " stopped" : "") }.sorted()
+    }
+
+    @Test("The writer reports its standbys, and one that is lost, shuts down or cannot read the cluster")
+    mutating func standbyReports() throws {
+        self.run([0, 1, 2], seconds: 600)
+        #expect(self.standbys(of: 0) == ["host-b", "host-c"])
+        self.run([0, 1], seconds: 300)
+        #expect(self.standbys(of: 0) == ["host-b", "host-c stopped"])
+        try self.all[1].election.release(in: self.files)
+        self.run([2, 0], seconds: 5)
+        #expect(self.standbys(of: 0) == ["host-b stopped", "host-c"])
+        self.all[2].candidate.lease.access = .withoutQuorum
+        self.run([0, 2], seconds: 300)
+        #expect(self.standbys(of: 0) == ["host-b stopped", "host-c stopped"])
+        self.now += .seconds(7 * 86_400)
+        self.run([0], seconds: 5)
+        #expect(self.standbys(of: 0) == [])
+    }
+
+    @Test("A new writer reports the former one as stopped until it returns, and an outage of the store stops nobody")
+    mutating func formerWriter() {
+        self.run([0, 1, 2], seconds: 60)
+        self.run([1, 2], seconds: 60)
+        #expect(self.standbys(of: 1) == ["host-a stopped", "host-c"])
+        self.run([0, 1, 2], seconds: 5)
+        self.memory.fail { _, _ in .refusal(.unavailable) }
+        self.run([0, 1, 2], seconds: 3600)
+        self.memory.fail(nil)
+        self.run([1], seconds: 5)
+        #expect(self.standbys(of: 1) == ["host-a", "host-c"])
+    }
+
+    @Test("A host that missed a rollback is told how to join it", arguments: [["a", "b", "c"], ["a", "b"], ["a"]])
+    mutating func missedRestore(members: [String]) throws {
+        self.run([0, 1, 2], seconds: 20)
+        var restore = RecordedRestore(clusterID: "c2", replacedClusterID: nil, host: "host-a")
+        restore.members = members.map { "host-\($0)=https://\($0):2380" }.joined(separator: ",")
+        try StoreRecord.record(restore, of: "cp", after: try self.record, in: self.files)
+        self.all[0].candidate.cluster?.clusterID = "c2"
+        self.run([0, 2], seconds: 20)
+        let missed = try #require(self.all[2].election.missedRestore)
+        #expect(missed.awaitsHost == members.contains("c") && self.all[0].election.missedRestore == nil)
+        #expect(missed.advice.contains("restore-host --cluster-id c2 --approve") == (members.count > 1))
+        #expect(missed.advice.contains("kubeadm join") != missed.awaitsHost)
     }
 
     @Test("A standby that may not write fails while the writer is still at work")

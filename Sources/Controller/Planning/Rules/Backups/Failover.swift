@@ -25,6 +25,10 @@ extension BackupRules {
         } else if !writer.isPassive, writer.term != before?.term ?? 0 {
             self.event("BackupsTakenOver", "This controller writes the backups now, in term \(writer.term).", .warning)
         }
+        // A takeover has its own event, which covers the former writer.
+        for host in writer.stoppedHosts where before?.standbyHosts.contains(host) == true {
+            self.event("StandbyStopped", BackupWriter.stoppedMessage(host), .warning)
+        }
         guard writer.isPassive else { return }
         self.state.backup.lastScheduledTime = self.input.observed.snapshots?.snapshots.last?.labels.takenAt
         self.state.backup.nextScheduledTime = nil
