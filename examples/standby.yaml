@@ -6,7 +6,9 @@ metadata:
 spec:
   standby:
     store:                           # the other site's store, or a copy of it; only read
-      s3: {bucket: backups-east}
+      s3:
+        bucket: backups-east
+        credentialsSecret: {name: backups-east}   # without Kubernetes: credentialsFile, or the AWS_ variables
     maxLag: 5m
   backup:
     store:                           # written after the promotion

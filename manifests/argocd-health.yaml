@@ -11,7 +11,11 @@ data:
       if condition.type == "Reconciling" and condition.reason == "AwaitingApproval" then conditions.Paused = condition end
       if condition.status == "True" then conditions[condition.type] = condition end
     end
-    for _, pair in ipairs({{"Paused", "Suspended"}, {"Stalled", "Degraded"}, {"Ready", "Healthy"}, {"Reconciling", "Progressing"}}) do
+    local order = {
+      {"Paused", "Suspended"}, {"Stalled", "Degraded"}, {"Hibernated", "Suspended"}, {"Ready", "Healthy"},
+      {"Reconciling", "Progressing"},
+    }
+    for _, pair in ipairs(order) do
       if conditions[pair[1]] ~= nil then return {status = pair[2], message = conditions[pair[1]].message} end
     end
     return waiting
