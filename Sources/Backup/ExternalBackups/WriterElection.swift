@@ -125,7 +125,7 @@ package struct WriterElection: Sendable {
     package private(set) var servesCurrentCluster = false
     /// The other hosts, if that step made this controller the writer.
     package private(set) var passiveHosts: [PassiveHost] = []
-    /// Set if that step excluded this controller because a restore has replaced its cluster.
+    /// Set if that step excluded this controller because a restore has replaced its cluster, which has no quorum.
     package private(set) var missedRestore: MissedRestore?
 
     package init() {}
@@ -235,7 +235,8 @@ package struct WriterElection: Sendable {
             self.continuity = .unknown
             if lease.owner.uid == own.owner.uid, let current = record.current {
                 self.outcome = .excluded(lease, current: current)
-                self.missedRestore = self.seen.flatMap { record.missedRestore(on: own.host, of: $0) }
+                // A cluster with a quorum has writes that exist nowhere else, and its hosts must not be told to leave it.
+                if let seen, own.access < .quorum { self.missedRestore = record.missedRestore(on: own.host, of: seen) }
             }
             return false
         }
@@ -253,7 +254,7 @@ package struct WriterElection: Sendable {
             // An earlier version's writer renews without a request, and any writer replaces a lease that is missing.
             let isIntact = !stored.isLegacy && stored.lease == lease
             let isRequestDue = lease.requestedRenewals < Self.renewalsPerRequest / 2
-            let isReportDue = files.limitation == nil && self.isReportDue(under: lease, access: own.access)
+            let isReportDue = files.limitation == nil && self.isReportDue(under: lease, for: candidate)
             let isDue = isIntact && (isRequestDue || isReportDue)
             guard isDue || !self.hasCheckedWriteAccess && !owners.isDamaged else { return false }
             if isDue {
@@ -310,8 +311,10 @@ package struct WriterElection: Sendable {
 
     /// A host reports itself only while it could take the writer's place. Without conditional writes it never does, because each
     /// write can undo another host's.
-    private func isReportDue(under lease: WriterLease, access: WriterLease.Access) -> Bool {
-        guard self.servesCurrentCluster, lease.supportsFailover, access >= lease.access else { return false }
+    private func isReportDue(under lease: WriterLease, for candidate: Candidate) -> Bool {
+        guard self.servesCurrentCluster, lease.supportsFailover, candidate.cluster != nil,
+            candidate.lease.access >= max(lease.access, .withoutQuorum)
+        else { return false }
         return self.lastReport?.renewals.map { lease.renewals &- $0 >= PassiveHost.reportInterval } ?? true
     }
 

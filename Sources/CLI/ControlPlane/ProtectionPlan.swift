@@ -150,8 +150,11 @@ package struct ProtectionPlan: Sendable {
     }
 
     private func refusal(_ record: StoreRecord, _ standing: StoreRecord.Standing) -> CommandError {
-        let missed = record.missedRestore(on: self.host.name, of: self.host.fingerprint)
-        if let missed, missed.awaitsHost { return CommandError(.unsafe, missed.advice) }
+        if let missed = record.missedRestore(on: self.host.name, of: self.host.fingerprint), missed.awaitsHost {
+            let access =
+                self.host.spec == nil ? "\nAdd --from \(self.store), and the flags for its credentials and identity." : ""
+            return CommandError(.unsafe, missed.advice + access)
+        }
         let owner = (record.current.map { ", \($0)" } ?? "") + (record.lease.map { ", from \($0.host)" } ?? "")
         let relation =
             switch standing {
@@ -165,7 +168,7 @@ package struct ProtectionPlan: Sendable {
         if standing != .foreign, let token = record.lease?.takeoverToken {
             message += "\nIf it is to replace the other cluster, whose backups then stop, add: --supersedes \(token)"
         }
-        return CommandError(.unsafe, message + (missed.map { "\n\($0.advice)" } ?? ""))
+        return CommandError(.unsafe, message)
     }
 
     // MARK: The policy and the keys

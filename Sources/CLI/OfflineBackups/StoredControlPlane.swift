@@ -48,13 +48,23 @@ package struct StoredControlPlane: HostRestoreSource {
         guard let place = source.snapshots.firstIndex(where: { $0.name == pinned }) else {
             throw CommandError(
                 .failed,
-                "\(self.store.path) does not have the snapshot \(pinned): begin again on the first host, with --new-restore")
+                "\(self.store.path) does not have the snapshot \(pinned). \(MissedRestore.restart)")
         }
         // Another base could give the same keys with other leases, and so another cluster ID.
         let id = source.snapshots[place].labels.clusterID
         source.snapshots =
             Array(source.snapshots[...place]) + source.snapshots[(place + 1)...].filter { $0.labels.clusterID != id }
         return (source, id)
+    }
+
+    /// Whether a later snapshot than the selected one precedes the target. A replica has that one's users and leases.
+    private func skipsSnapshot(_ selection: HostRestoreOptions.Selection) -> Bool {
+        guard let place = self.listed.snapshots.firstIndex(where: { $0.name == selection.snapshot }) else { return false }
+        let timeline = self.listed.snapshots[place].labels.clusterID
+        return self.listed.snapshots[(place + 1)...].contains { later in
+            guard case .revision(let revision) = selection.target else { return later.labels.clusterID == timeline }
+            return later.labels.clusterID == timeline && later.contents.reached <= revision
+        }
     }
 
     package func checkTimeline(of selection: HostRestoreOptions.Selection) throws {
@@ -92,7 +102,9 @@ package struct StoredControlPlane: HostRestoreSource {
         request.backups = build.readsOwnData ? nil : source
         request.options = selection.recovery
         request.timeline = build.readsOwnData ? nil : timeline
-        if build.mayUseReplica, !build.readsOwnData { request.replicaDirectory = self.replicaDirectory }
+        if build.mayUseReplica, !build.readsOwnData, !self.skipsSnapshot(selection) {
+            request.replicaDirectory = self.replicaDirectory
+        }
         request.release = build.etcd?.version
         request.lastSeen = max(build.lastSeen, self.listed.snapshots.map(\.contents.reached).max() ?? 0)
         for path in [request.dataDirectory, copy] { try disk.deleteTree(path) }
@@ -106,7 +118,13 @@ package struct StoredControlPlane: HostRestoreSource {
             try LocalHost().run(["cp", "-a", "--reflink=auto", member, "\(copy)/member"])
         }
         let report = try Output.standard().run { progress throws(RecoveryError) in
-            try Recovery.Restore.run(request, disk: access.disk, progress: progress)
+            do throws(RecoveryError) { return try Recovery.Restore.run(request, disk: access.disk, progress: progress) } catch {
+                // The hash for the cluster ID reads pages that a recently checked replica is otherwise trusted with.
+                guard error.code == .damaged, error.file.hasPrefix(scratch), request.replicaDirectory.take() != nil else {
+                    throw error
+                }
+                return try Recovery.Restore.run(request, disk: access.disk, progress: progress)
+            }
         }
         isBuilt = true
         var data = RestoredMember(scratch: scratch, clusterID: report.clusterID, revision: report.revision)

@@ -179,7 +179,7 @@ package struct DescribeView {
         if let writer = status.writer {
             let standby = "; this controller stands by, and sees changes to the backups up to a minute late"
             lines.append(Self.field("Writer", writer.host + (writer.isPassive ? standby : ""), indent: 2))
-            let others = writer.standbyHosts + writer.stoppedHosts.map { "\($0) (stopped)" }
+            let others = writer.standbyHosts + writer.stoppedHosts.map { "\($0) (stopped reporting)" }
             if !others.isEmpty { lines.append(Self.field("Standbys", others.joined(separator: ", "), indent: 2)) }
         }
         lines.append(Self.field("Schedule", schedule ?? "none, only on request", indent: 2))

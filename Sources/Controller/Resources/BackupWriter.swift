@@ -19,7 +19,7 @@ package struct BackupWriter: Sendable, Hashable {
 
     /// The message about one of ``stoppedHosts``.
     package static func stoppedMessage(_ host: String) -> String {
-        "\(host) no longer stands by: its controller has stopped, or cannot use etcd or the backup store."
+        "\(host) has stopped reporting that it stands by: its controller is down, cannot use etcd or the backup store, or has an earlier version."
     }
 
     package init(uid: String, term: Int64, host: String, isPassive: Bool) {

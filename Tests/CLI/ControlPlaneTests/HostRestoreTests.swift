@@ -77,6 +77,32 @@ struct HostRestoreTests {
         #expect(Set(hosts.map(\.data)).count == 1 && hosts[0].data != RestoreModel.original)
     }
 
+    @Test("A late host joins, unless its member was removed or has run before", arguments: ["", "removed", "has run"])
+    func lateHost(obstacle: String) throws {
+        let hosts = try (1...3).map { try RestoreModel($0, self.files) }
+        for host in hosts[..<2] { try host.restore { $0.selection.target = .revision(7) } }
+        let id = try #require(hosts[0].data)
+        try self.completeRestore(to: id)
+        hosts[2].peers = Array(hosts[..<2])
+        hosts[0].started = obstacle == "has run" ? ["cp-1", "cp-2", "cp-3"] : ["cp-1", "cp-2"]
+        if obstacle == "removed" { hosts[0].voters = RestoreModel.members.replacing("cp-3", with: "cp-4") }
+        guard obstacle.isEmpty else { return #expect(try self.refusal(on: hosts[2]) { $0.clusterID = id }.contains(obstacle)) }
+        // A later restore that was undone does not supersede it.
+        let undone = RecordedRestore(clusterID: "ff", replacedClusterID: id, host: "cp-1")
+        try StoreRecord.record(undone, of: "cp", after: try StoreRecord.read(of: "cp", in: self.files), in: self.files)
+        try StoreRecord.abandon(undone, of: "cp", in: self.files)
+        try hosts[2].restore { $0.clusterID = id }
+        #expect(hosts[2].data == id)
+    }
+
+    /// Lets a writer find the restored cluster with a quorum.
+    private func completeRestore(to id: String) throws {
+        let text = String(decoding: try #require(try self.files.readIfPresent(".owners.json", limit: 1 << 20)), as: UTF8.self)
+        let current = #""current": {"clusterID": "\#(id)"}, "lease": {"cluster": "cp", "uid": "u", "term": 0, "holder": "u"}, "#
+        let completed = text.replacing("pending", with: "completed").replacing(#""restores""#, with: current + #""restores""#)
+        try self.files.put(".owners.json", Array(completed.utf8), if: .always)
+    }
+
     @Test("The same command with a relative time restores one cluster", arguments: [false, true])
     func sameCommand(isSimultaneous: Bool) throws {
         let hosts = try (1...3).map { try RestoreModel($0, self.files) }

@@ -33,6 +33,8 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
     var destination: LineageStore?
     var liveUID = RestoreModel.uid
     var responding = ["cp-1", "cp-2", "cp-3"]
+    var voters = RestoreModel.members
+    var started: [String] = []
     /// Runs before the control plane is stopped.
     var beforeStop: (() throws -> Void)?
     /// The other hosts whose etcd can be reached.
@@ -119,7 +121,8 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
         guard endpoints.hasPrefix("127."), let data else { return live }
         live.fingerprint = ClusterFingerprint(clusterID: data, kubeSystem: Array(self.liveUID.utf8))
         live.hasQuorum = true
-        live.voters = Self.members
+        live.voters = self.voters
+        live.started = self.started
         live.responding = self.responding
         live.nodes = self.liveNodes
         return live

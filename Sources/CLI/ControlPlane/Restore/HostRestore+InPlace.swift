@@ -76,6 +76,7 @@ extension HostRestore {
         }
         let expiries = try self.checkCertificates(of: host)
         let (members, excluded) = try self.chooseMembers(pinned: selection.initialCluster, situation)
+        if let joined { try self.requireVacancy(in: joined, of: members, situation) }
         selection.initialCluster = members.description
         selection.token = selection.token ?? "restore-\(self.time)"
         let data = try self.build(selection, alone: members.names.count == 1, joining: joined, situation)
@@ -85,8 +86,7 @@ extension HostRestore {
             throw CommandError(
                 .unsafe,
                 "the backups give the cluster ID \(data.clusterID) here, not \(joined), so the data would differ from the first "
-                    + "host's. Nothing was changed. Begin again on the first host, with --new-restore. If that cluster serves "
-                    + "already, add this host with kubeadm reset and kubeadm join --control-plane instead")
+                    + "host's. Nothing was changed. \(MissedRestore.restart)")
         }
         if situation.clusterID == data.clusterID { return .alreadyRestored(situation, clusterID: data.clusterID) }
         // A member that has voted must never start again from the restored data.
@@ -165,10 +165,10 @@ extension HostRestore {
                 self.io.note("This member's own data cannot be used: \(error)")
             }
         }
-        // The snapshot is the reference. If the other hosts could not join the last restore, a replica may have been the cause.
-        let isSecondAttempt =
-            clusterID == nil && self.options.beginsNewRestore && situation.lineage.record.pendingRestore != nil
-        request.mayUseReplica = alone || !isSecondAttempt
+        // The snapshot is the reference. A first host's replica may be why nobody could join its last attempt, and hosts that are
+        // given a token compare no cluster ID beforehand.
+        request.mayUseReplica =
+            alone || clusterID != nil || !self.options.beginsNewRestore && self.options.selection.token == nil
         let data = try self.source.build(request)
         guard data.isFromReplica, let clusterID, data.clusterID != clusterID else { return data }
         self.io.note("This host's warm replica gives another cluster ID than the first host's data, so the snapshot is read")

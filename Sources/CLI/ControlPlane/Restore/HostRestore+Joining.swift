@@ -76,7 +76,9 @@ extension HostRestore {
     private func role(joining id: String, in situation: Situation) throws(CommandError) -> Role {
         let restores = situation.lineage.record.restores
         let recorded = restores.last { $0.clusterID == id }
-        if let recorded, let last = restores.last, last.clusterID != id || recorded.state == .abandoned {
+        // A later restore may have been undone.
+        let isCurrent = situation.lineage.record.current?.clusterID == id && situation.lineage.record.pendingRestore == nil
+        if let recorded, let last = restores.last, !isCurrent, last.clusterID != id || recorded.state == .abandoned {
             if situation.clusterID == id, last.state == .abandoned { return .alreadyRestored(clusterID: id) }
             let isJoinable = last.state != .abandoned && HostRestoreOptions.Selection(last) != nil
             let next = "\(last.summary). To join that one, run:\n  \(self.command(["--cluster-id", last.clusterID]))"
@@ -98,6 +100,21 @@ extension HostRestore {
         }
         self.io.print(field: "Joining", [recorded.summary])
         return .join(selection, clusterID: id)
+    }
+
+    /// Refuses to join a serving cluster that has removed this member, or has seen it run. A member that has voted must never
+    /// start again from the restored data.
+    func requireVacancy(in clusterID: String, of members: InitialCluster, _ situation: Situation) throws(CommandError) {
+        let name = situation.host.name
+        guard situation.lineage.record.current?.clusterID == clusterID else { return }
+        let peers = members.names.lazy.filter { $0 != name }.map { self.io.observe(members.clientURLs(of: $0)) }
+        guard let peer = peers.first(where: { $0.hasQuorum && $0.fingerprint?.clusterID == clusterID }) else { return }
+        let isMember = InitialCluster(peer.voters).names.contains(name)
+        guard !isMember || peer.started.contains(name) else { return }
+        let why = isMember ? "has run in it before, and cannot start again with less data" : "has been removed from it"
+        throw CommandError(
+            .unsafe,
+            "cluster \(clusterID) serves, and the member \(name) \(why). Nothing was changed. \(MissedRestore.replacement)")
     }
 
     /// Refuses to begin a second cluster while hosts other than this one are being restored.

@@ -79,6 +79,8 @@ package struct LiveCluster: Sendable {
     package var hasQuorum = false
     /// As etcd's `--initial-cluster`.
     package var voters = ""
+    /// The names of the voters that have run at some time. A restored member has no client URLs until then.
+    package var started: [String] = []
     /// The names of the members that respond.
     package var responding: [String] = []
     /// Why the others do not.
