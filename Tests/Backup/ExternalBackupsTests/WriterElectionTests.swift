@@ -3,6 +3,7 @@ internal import ExternalBackups
 internal import FakeBackupStore
 internal import Platform
 internal import Synchronization
+internal import TestSupport
 internal import Testing
 
 /// A controller as far as the election concerns it: it steps, and then acts in the role and the term of the outcome.
@@ -121,6 +122,16 @@ struct WriterElectionTests {
         self.memory.fail(nil)
         self.run([1], seconds: 5)
         #expect(self.standbys(of: 1) == ["host-a", "host-c"])
+    }
+
+    @Test("The record that commit a50b144 stored is read whole")
+    func storedSample() throws {
+        let text = TemporaryDirectory.readText(Repository.path("Tests/Project/EndToEndTests/Stored/a50b144.owners.json"))
+        try self.files.put(".owners.json", Array(text.utf8), if: .always)
+        let record = try StoreRecord.read(of: "control-plane", in: self.files)
+        let lease = try #require(record.lease)
+        #expect(lease.host == "h1" && record.restores.map(\.state) == [.completed, .completed])
+        #expect(record.passiveHosts.map { "\($0.name) \($0.isStopped(under: lease))" } == ["h2 false", "h3 true"])
     }
 
     @Test("A host that missed a rollback is told how to join it", arguments: [["a", "b", "c"], ["a", "b"], ["a"]])
