@@ -31,8 +31,8 @@ package struct EncryptionAtRest: Sendable, Hashable {
             missing = missing.filter(decryption.missingKeyIDs.contains)
         }
         guard !missing.isEmpty else { return nil }
-        return "Secrets are encrypted at rest with \(missing.joined(separator: ", ")), and no backup has the encryption "
-            + "configuration. If the hosts are lost, they cannot be decrypted."
+        return "Secrets are encrypted at rest with \(missing.joined(separator: ", ")), and this host's host files have "
+            + "no encryption configuration with that key. Unless an earlier backup has one, they cannot be decrypted if the hosts are lost."
     }
 
     /// What to keep for values that a KMS protects; nil if there are none.

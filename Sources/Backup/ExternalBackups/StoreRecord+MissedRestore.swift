@@ -1,44 +1,64 @@
 extension StoreRecord {
-    /// The restore that has produced the current cluster, if a host still runs one that was replaced.
-    /// - Parameter cluster: The cluster at that host's endpoints.
-    /// - Returns: Also nil if the restore was not made by `restore-host`, so that its members are not known.
-    package func missedRestore(on host: String, of cluster: ClusterFingerprint) -> MissedRestore? {
-        guard self.standing(of: cluster) == .replaced,
-            let restore = self.restores.last(where: { $0.clusterID == self.current?.clusterID }), !restore.members.isEmpty
+    /// The restore that has produced the current cluster; nil unless `restore-host` made it, so that its members are known.
+    private var currentRestore: RecordedRestore? {
+        self.restores.last { $0.clusterID == self.current?.clusterID }.flatMap { $0.members.isEmpty ? nil : $0 }
+    }
+
+    /// The restore of the current cluster, if a host's member belongs to a cluster that was replaced.
+    /// - Parameter clusterID: Of the cluster that was last seen at the host's endpoints. An etcd that starts without quorum serves
+    ///   no client, so it may not be observable any more.
+    package func missedRestore(on host: String, lastSeen clusterID: String) -> MissedRestore? {
+        guard let restore = self.currentRestore, clusterID != restore.clusterID, clusterID != self.pendingRestore?.clusterID,
+            self.restores.contains(where: { $0.replacedClusterID == clusterID })
         else { return nil }
-        func names(_ members: String) -> Set<String> {
-            Set(members.split(separator: ",").map { String($0.prefix { $0 != "=" }) })
-        }
-        let (restored, present) = (names(restore.members), names(self.lease?.members ?? ""))
-        let joinable = restored.count == 1 ? [] : present.isEmpty ? restored : restored.intersection(present)
-        return MissedRestore(restore: restore, host: host, joinable: joinable.sorted())
+        return MissedRestore(restore: restore, host: host.lowercased())
+    }
+
+    /// One for each restored member that the current cluster still waits for.
+    /// - Parameter peerURLs: Of that cluster's members that have never started. etcd lists those without a name.
+    package func missedRestores(ofUnstarted peerURLs: [String]) -> [MissedRestore] {
+        guard let restore = self.currentRestore else { return [] }
+        let names = restore.memberURLs.filter { peerURLs.contains($0.peerURL) }.map(\.name)
+        return Set(names).sorted().map { MissedRestore(restore: restore, host: $0) }
     }
 }
 
-/// A completed restore whose cluster one host's member does not belong to.
+extension RecordedRestore {
+    fileprivate var memberURLs: [(name: String, peerURL: String)] {
+        self.members.split(separator: ",").map { (String($0.prefix { $0 != "=" }), String($0.drop { $0 != "=" }.dropFirst())) }
+    }
+}
+
+/// A completed restore that one host has not joined.
 package struct MissedRestore: Sendable, Hashable {
     /// The remedy for a host that cannot join a restored cluster which serves.
     package static let replacement =
-        "To add this host, run kubeadm reset, which deletes its etcd data, and then kubeadm join --control-plane"
+        "To add this host anew, run kubeadm reset, which deletes its etcd data, delete its Node, and run kubeadm join "
+        + "--control-plane. Then give its kube-apiserver the flags and files that the others have, such as for encryption at rest"
     /// The remedy for a host that cannot build the first host's data.
     package static let restart =
-        "If the restored cluster does not serve yet, begin again on the first host, with --new-restore. Otherwise: \(replacement)"
+        "If the restored cluster does not serve yet, begin again on the first host, with --new-restore. \(replacement)"
 
     let restore: RecordedRestore
-    let host: String
-    /// The members that were restored together, and have not been removed since.
-    let joinable: [String]
+    /// kubeadm names a member after its host, unless told otherwise.
+    package let host: String
 
-    /// Whether the restored cluster is known to have a member for this host. kubeadm names it after the host, unless told otherwise.
-    package var awaitsHost: Bool { self.joinable.contains(self.host.lowercased()) }
+    /// The members that were restored together; none for a single one, which nobody joins.
+    private var members: [String] {
+        let names = Set(self.restore.memberURLs.map(\.name))
+        return names.count > 1 ? names.sorted() : []
+    }
 
-    /// What happened, and what to run. It ends with a command, and so without a full stop.
+    /// Whether the host is known to be one of the restored members.
+    package var awaitsHost: Bool { self.members.contains(self.host) }
+
+    /// What happened, and what to run, without the last full stop.
     package var advice: String {
         let what = "the restore that \(self.restore.host) began\(self.restore.time.map { " at \($0)" } ?? "")"
         let join = "sudo quorate restore-host --cluster-id \(self.restore.clusterID) --approve"
-        if self.awaitsHost { return "This host still has the data from before \(what). To join it, run: \(join)" }
+        if self.awaitsHost { return "\(self.host) has not been seen to join \(what). To join it, run on \(self.host): \(join)" }
         let other = "The store's cluster is from \(what). \(Self.replacement)"
-        guard !self.joinable.isEmpty else { return other }
-        return "\(other). If its member is one of \(self.joinable.joined(separator: ", ")), run this instead: \(join)"
+        guard !self.members.isEmpty else { return other }
+        return "\(other). If its member is one of \(self.members.joined(separator: ", ")), run this instead: \(join)"
     }
 }

@@ -43,6 +43,8 @@ package struct WriterElection: Sendable {
         package var cluster: ClusterFingerprint?
         /// The ID of the store that had its cluster's last snapshot; nil if any store will do.
         package var storeID: String?
+        /// Of that cluster's members that have never started.
+        package var unstartedPeerURLs: [String] = []
         /// Only dates a ``PassiveHost``. No decision about the lease depends on it.
         package var now = Timestamp(seconds: 0)
 
@@ -125,8 +127,8 @@ package struct WriterElection: Sendable {
     package private(set) var servesCurrentCluster = false
     /// The other hosts, if that step made this controller the writer.
     package private(set) var passiveHosts: [PassiveHost] = []
-    /// Set if that step excluded this controller because a restore has replaced its cluster, which has no quorum.
-    package private(set) var missedRestore: MissedRestore?
+    /// The hosts that have not joined the restore of the current cluster, as far as this one can tell.
+    package private(set) var missedRestores: [MissedRestore] = []
 
     package init() {}
 
@@ -222,12 +224,13 @@ package struct WriterElection: Sendable {
         self.outcome = .noLease
         self.servesCurrentCluster = false
         self.passiveHosts = []
-        self.missedRestore = nil
+        self.missedRestores = []
         guard case (var record, let term)? = self.repaired(stored, candidate, owners, files), var lease = record.lease,
             lease.owner.cluster == own.owner.cluster
         else { return false }
         let isHolder = lease.holder == own.holder && term <= lease.owner.term
         let admission = self.admission(of: candidate, to: record, lease, isHolder: isHolder)
+        if lease.owner.uid == own.owner.uid { self.missedRestores = self.missedRestores(in: record, candidate) }
         defer { if record.current != nil, !record.isLegacy { self.remembered = record } }
         if admission == .refused {
             // If the current cluster returns to these endpoints, it may have been restored.
@@ -235,8 +238,6 @@ package struct WriterElection: Sendable {
             self.continuity = .unknown
             if lease.owner.uid == own.owner.uid, let current = record.current {
                 self.outcome = .excluded(lease, current: current)
-                // A cluster with a quorum has writes that exist nowhere else, and its hosts must not be told to leave it.
-                if let seen, own.access < .quorum { self.missedRestore = record.missedRestore(on: own.host, of: seen) }
             }
             return false
         }
@@ -307,6 +308,15 @@ package struct WriterElection: Sendable {
         self.passiveHosts = record.passiveHosts
         self.lastReport = nil
         return isDue
+    }
+
+    private func missedRestores(in record: StoreRecord, _ candidate: Candidate) -> [MissedRestore] {
+        if let cluster = candidate.cluster, record.standing(of: cluster.ignoringAuthorities) == .current {
+            return record.missedRestores(ofUnstarted: candidate.unstartedPeerURLs)
+        }
+        // A cluster with a quorum has writes that exist nowhere else, and its hosts must not be told to leave it.
+        guard candidate.lease.access < .quorum, let id = self.seen?.clusterID ?? candidate.lease.clusterID else { return [] }
+        return record.missedRestore(on: candidate.lease.host, lastSeen: id).map { [$0] } ?? []
     }
 
     /// A host reports itself only while it could take the writer's place. Without conditional writes it never does, because each

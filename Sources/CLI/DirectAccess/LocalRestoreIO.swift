@@ -47,7 +47,7 @@ package struct LocalRestoreIO: HostRestoreIO {
         live.fingerprint = observed.fingerprint
         live.hasQuorum = observed.external?.revision != nil
         live.voters = voters.flatMap { member in member.peerURLs.map { "\(member.name)=\($0)" } }.joined(separator: ",")
-        live.started = voters.filter { !$0.clientURLs.isEmpty }.map(\.name)
+        live.unstartedPeerURLs = (observed.membership?.members ?? []).filter(\.clientURLs.isEmpty).flatMap(\.peerURLs)
         live.responding = observed.probes.filter { $0.status != nil }.map(\.name)
         live.revision = observed.probes.compactMap { $0.status?.header.revision }.max() ?? 0
         if !live.responding.isEmpty {

@@ -36,7 +36,7 @@ package struct BackupWriterState {
 
     var findings: [BackupFinding] {
         let single = [
-            self.firstStore, self.rollback, self.verification, self.heartbeat, self.election, self.retentionDiffers,
+            self.firstStore, self.missedRestore, self.rollback, self.verification, self.heartbeat, self.election, self.retentionDiffers,
             self.policyDiffers, self.replayMismatch, self.replicaFailure,
         ]
         return single.compactMap(\.self) + self.copies + self.retention
@@ -123,6 +123,15 @@ package struct BackupWriterState {
 
     private var rollback: BackupFinding? {
         self.rollbackNotice.map { BackupFinding(.critical, "NotAccepted", $0, condition: .rollbackDetected) }
+    }
+
+    /// A host that has not joined a rollback. Its own controller cannot take over, unless it reaches the other members.
+    private var missedRestore: BackupFinding? {
+        guard let lease = self.observed.external?.election?.lease, lease.exclusion == nil, !lease.missedRestores.isEmpty else {
+            return nil
+        }
+        let severity: BackupFinding.Severity = lease.missedRestores.contains(where: \.isOwn) ? .critical : .warning
+        return BackupFinding(severity, "RestoreNotJoined", lease.missedRestores.map(\.advice).joined(separator: " ; "))
     }
 
     /// What a standby leaves to the writer, or why the writer cannot renew its lease.

@@ -14,7 +14,6 @@ package enum ElectionObservation: Sendable, Hashable {
         package var currentCluster: String
         /// The value of `spec.backup.supersedes` that takes the store over.
         package var token: String
-        package var missedRestore: MissedRestore?
 
         package init(currentCluster: String, token: String) {
             self.currentCluster = currentCluster
@@ -22,15 +21,18 @@ package enum ElectionObservation: Sendable, Hashable {
         }
     }
 
-    /// Says that a restore without this host has produced the store's current cluster.
+    /// Says that a host has not joined the restore that produced the store's current cluster.
     package struct MissedRestore: Sendable, Hashable {
         /// How to join that cluster.
-        var advice: String
-        /// Whether this host is known to be one of its members, so that no other remedy applies.
+        package var advice: String
+        /// Whether it is this host.
+        package var isOwn: Bool
+        /// Whether the host is known to be one of its members, so that no other remedy applies.
         var awaitsHost: Bool
 
-        package init(advice: String, awaitsHost: Bool) {
+        package init(advice: String, isOwn: Bool, awaitsHost: Bool) {
             self.advice = advice
+            self.isOwn = isOwn
             self.awaitsHost = awaitsHost
         }
     }
@@ -47,6 +49,7 @@ package enum ElectionObservation: Sendable, Hashable {
         package var liveness = Liveness.renewing
         package var supportsFailover = true
         package var exclusion: Exclusion?
+        package var missedRestores: [MissedRestore] = []
         /// Where the writer's backups stand, all hexadecimal.
         package var clusterID: String?
         package var timelineID: String?
@@ -59,12 +62,13 @@ package enum ElectionObservation: Sendable, Hashable {
         /// Says that the cluster at the endpoints is not the store's current one, and what to do; nil if it is.
         package var exclusionMessage: String? {
             guard let exclusion else { return nil }
-            if let missed = exclusion.missedRestore, missed.awaitsHost { return missed.advice }
+            let missed = self.missedRestores.first(where: \.isOwn)
+            if let missed, missed.awaitsHost { return missed.advice }
             let host = self.writer.host.isEmpty ? "" : ", last written from \(self.writer.host)"
             return "This cluster is not backed up: its store has the backups of another cluster, "
                 + "\(exclusion.currentCluster)\(host). Restore those, or give this cluster its own store in spec.backup.store; "
                 + "or, to end that cluster's backups and take the store over, set spec.backup.supersedes: \(exclusion.token)"
-                + (exclusion.missedRestore.map { "\n\($0.advice)" } ?? "")
+                + (missed.map { "\n\($0.advice)" } ?? "")
         }
 
         /// Whether the lease describes another controller's work, which a cluster with this status is to follow.

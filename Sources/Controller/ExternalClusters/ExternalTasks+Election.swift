@@ -65,9 +65,6 @@ extension ExternalTasks {
             var seen = ElectionObservation.Lease(lease, isPassive: true)
             seen.liveness = .notSeen
             seen.exclusion = ElectionObservation.Exclusion(currentCluster: current.description, token: lease.takeoverToken)
-            seen.exclusion?.missedRestore = state.election.missedRestore.map {
-                .init(advice: $0.advice, awaitsHost: $0.awaitsHost)
-            }
             role.election = .elected(seen)
         case .writer(let lease, let continuity):
             var seen = ElectionObservation.Lease(lease, isPassive: false)
@@ -76,6 +73,12 @@ extension ExternalTasks {
             seen.writer.stoppedHosts = others.filter { $0.isStopped(under: lease) }.map(\.name).sorted()
             role.election = .elected(seen)
             role.continuity = continuity
+        }
+        if var seen = role.election?.lease {
+            seen.missedRestores = state.election.missedRestores.map {
+                .init(advice: $0.advice, isOwn: $0.host == self.host.lowercased(), awaitsHost: $0.awaitsHost)
+            }
+            role.election = .elected(seen)
         }
         return role
     }
@@ -115,6 +118,7 @@ extension ExternalTasks {
             lease, role: status.backup.writer.map { $0.isPassive ? .passive : .writer },
             supersedes: cluster.spec.backup?.supersedes)
         candidate.cluster = observed.fingerprint
+        candidate.unstartedPeerURLs = (observed.membership?.members ?? []).filter(\.clientURLs.isEmpty).flatMap(\.peerURLs)
         candidate.now = self.stores.clock.now()
         candidate.storeID = paths.snapshotOwner.hasUsedStore ? status.backup.storeID : nil
         return candidate

@@ -142,17 +142,17 @@ struct WriterElectionTests {
         try StoreRecord.record(restore, of: "cp", after: try self.record, in: self.files)
         self.all[0].candidate.cluster?.clusterID = "c2"
         self.run([0, 2], seconds: 20)
-        #expect(self.all[2].election.missedRestore == nil, "its cluster has a quorum")
-        self.all[2].candidate.lease.access = .withoutQuorum
+        #expect(self.all[2].election.missedRestores == [], "its cluster has a quorum")
+        // After a reboot, its etcd serves no client.
+        self.all[2].election = WriterElection()
+        self.all[2].candidate.cluster = nil
+        self.all[2].candidate.lease.access = .unreachable
+        self.all[0].candidate.unstartedPeerURLs = ["https://c:2380"]
         self.run([0, 2], seconds: 5)
-        let missed = try #require(self.all[2].election.missedRestore)
-        #expect(missed.awaitsHost == members.contains("c") && self.all[0].election.missedRestore == nil)
+        let missed = try #require(self.all[2].election.missedRestores.first)
+        #expect(missed.awaitsHost == members.contains("c") && missed.advice.contains("kubeadm join") != missed.awaitsHost)
         #expect(missed.advice.contains("restore-host --cluster-id c2 --approve") == (members.count > 1))
-        #expect(missed.advice.contains("kubeadm join") != missed.awaitsHost)
-
-        self.all[0].candidate.lease.members = "host-a=https://a:2380"
-        self.run([0, 2], seconds: 5)
-        #expect(self.all[2].election.missedRestore?.awaitsHost == false, "it has been removed")
+        #expect(self.all[0].election.missedRestores == (missed.awaitsHost ? [missed] : []))
     }
 
     @Test("A standby that may not write fails while the writer is still at work")

@@ -84,8 +84,9 @@ struct HostRestoreTests {
         let id = try #require(hosts[0].data)
         try self.completeRestore(to: id)
         hosts[2].peers = Array(hosts[..<2])
-        hosts[0].started = obstacle == "has run" ? ["cp-1", "cp-2", "cp-3"] : ["cp-1", "cp-2"]
-        if obstacle == "removed" { hosts[0].voters = RestoreModel.members.replacing("cp-3", with: "cp-4") }
+        // etcd lists a member that has never started without its name.
+        if obstacle != "has run" { hosts[0].voters = RestoreModel.members.replacing(",cp-3=https://10.0.0.3:2380", with: "") }
+        if obstacle.isEmpty { hosts[0].unstartedPeerURLs = ["https://10.0.0.3:2380"] }
         guard obstacle.isEmpty else { return #expect(try self.refusal(on: hosts[2]) { $0.clusterID = id }.contains(obstacle)) }
         // A later restore that was undone does not supersede it.
         let undone = RecordedRestore(clusterID: "ff", replacedClusterID: id, host: "cp-1")

@@ -34,7 +34,7 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
     var liveUID = RestoreModel.uid
     var responding = ["cp-1", "cp-2", "cp-3"]
     var voters = RestoreModel.members
-    var started: [String] = []
+    var unstartedPeerURLs: [String] = []
     /// Runs before the control plane is stopped.
     var beforeStop: (() throws -> Void)?
     /// The other hosts whose etcd can be reached.
@@ -122,7 +122,7 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
         live.fingerprint = ClusterFingerprint(clusterID: data, kubeSystem: Array(self.liveUID.utf8))
         live.hasQuorum = true
         live.voters = self.voters
-        live.started = self.started
+        live.unstartedPeerURLs = self.unstartedPeerURLs
         live.responding = self.responding
         live.nodes = self.liveNodes
         return live

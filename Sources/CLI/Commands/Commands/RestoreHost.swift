@@ -197,7 +197,7 @@ struct RestoreHost: AsyncParsableCommand {
             access.identityFiles + [self.keyring.spec, self.keyring.s3Cacert, self.keyring.s3Credentials].compactMap(\.self)
         // The other commands do not take the bucket's settings from a spec in /etc/quorate.
         if self.keyring.spec == nil { explicit.keyring.copy = nil }
-        explicit.keyring.s3Endpoint = access.bucketSettings?.endpoint
+        explicit.keyring.s3Endpoint = access.bucketSettings.flatMap { $0.endpoint.isEmpty ? nil : $0.endpoint }
         explicit.keyring.s3Cacert = self.keyring.s3Cacert ?? access.bucketSettings?.caFile
         explicit.keyring.s3Credentials = self.keyring.s3Credentials ?? access.bucketSettings?.credentialsFile
         let path = SnapshotLocation.isInBucket(store.path) ? store.path : absolutePath(store.path)

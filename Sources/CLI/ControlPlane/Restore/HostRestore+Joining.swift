@@ -109,8 +109,8 @@ extension HostRestore {
         guard situation.lineage.record.current?.clusterID == clusterID else { return }
         let peers = members.names.lazy.filter { $0 != name }.map { self.io.observe(members.clientURLs(of: $0)) }
         guard let peer = peers.first(where: { $0.hasQuorum && $0.fingerprint?.clusterID == clusterID }) else { return }
+        guard !situation.host.peerURLs.contains(where: peer.unstartedPeerURLs.contains) else { return }
         let isMember = InitialCluster(peer.voters).names.contains(name)
-        guard !isMember || peer.started.contains(name) else { return }
         let why = isMember ? "has run in it before, and cannot start again with less data" : "has been removed from it"
         throw CommandError(
             .unsafe,

@@ -79,8 +79,8 @@ package struct LiveCluster: Sendable {
     package var hasQuorum = false
     /// As etcd's `--initial-cluster`.
     package var voters = ""
-    /// The names of the voters that have run at some time. A restored member has no client URLs until then.
-    package var started: [String] = []
+    /// Of the members that have never run. They have no client URLs, and may be listed without a name.
+    package var unstartedPeerURLs: [String] = []
     /// The names of the members that respond.
     package var responding: [String] = []
     /// Why the others do not.
