@@ -40,6 +40,37 @@ extension EndToEnd {
             }
         }
 
+        @Test(
+            "A host that was down during a rollback from a replica joins with the command that check prints",
+            .enabled(if: isLongRun))
+        func lateHost() async throws {
+            try await KubeadmSite.run { site in
+                let hosts = try await site.addCluster("cp-1", "cp-2", "cp-3")
+                _ = try await self.protect(hosts[0])
+                try await hosts[0].run("sed -i 's/^    archive: {}/&\\n    replica: {}/' /etc/quorate/control-plane.yaml")
+                try await hosts[2].run("quorate protect --store \(Self.store) --identity \(Self.identity) --approve")
+                let replica = "quorate get ec control-plane -o jsonpath={.status.backup.replica.revision}"
+                try await hosts[0].wait(until: "test \"$(\(replica))\" -gt 0")
+                let revision = try #require(
+                    try await self.json("ctl put /kept 1 -w json", on: hosts[0])["header"]?["revision"]?.int)
+                try await hosts[0].run("ctl put /mistake 1")
+                try await hosts[0].wait(until: "test \"$(\(replica))\" -gt \(revision)")
+                try await hosts[2].run("kill -KILL $(cat /run/test/etcd.pid /run/test/quorate.pid)")
+
+                let restore =
+                    "quorate restore-host --from \(Self.store) --identity \(Self.identity) --to-revision \(revision) --approve"
+                #expect(try await hosts[0].run(restore).contains("warm replica"))
+                #expect(try await !hosts[1].run(restore).contains("warm replica"))
+                try await hosts[2].run("systemctl start kubelet; systemctl start quorate")
+                let advice =
+                    "{ quorate check control-plane || true; } | grep -o 'sudo quorate restore-host --cluster-id .* --approve'"
+                for host in [hosts[0], hosts[2]] { try await host.wait(until: advice) }
+                try await hosts[2].run(try self.command("sudo", in: try await hosts[2].run(advice)))
+                #expect(try await hosts[2].run("ctl get /kept --print-value-only; ctl get /mistake") == "1\n")
+                for host in [hosts[0], hosts[2]] { try await host.wait(until: "! \(advice)") }
+            }
+        }
+
         @Test("A rehearsal leaves no process or key behind when it is interrupted or killed", .enabled(if: isLongRun))
         func interruption() async throws {
             try await KubeadmSite.run { site in
