@@ -150,7 +150,9 @@ package struct ProtectionPlan: Sendable {
     }
 
     private func refusal(_ record: StoreRecord, _ standing: StoreRecord.Standing) -> CommandError {
-        if standing == .replaced, let missed = record.missedRestore(on: self.host.name, lastSeen: self.host.fingerprint.clusterID), missed.awaitsHost {
+        if standing == .replaced,
+            let missed = record.missedRestore(on: self.host.name, lastSeen: self.host.fingerprint.clusterID), missed.awaitsHost
+        {
             let access =
                 self.host.spec == nil ? "\nAdd --from \(self.store), and the flags for its credentials and identity." : ""
             return CommandError(.unsafe, missed.advice + access)

@@ -1,5 +1,6 @@
 package import Platform
 package import Resources
+internal import YAML
 
 /// What would be done, step by step, and what would not.
 package enum PlanView {
@@ -27,6 +28,26 @@ package enum PlanView {
         }
         return lines
     }
+
+    /// The risks, and then every object with its changed fields.
+    package static func lines(_ diffs: [ObjectDiff], style: Style = .plain) -> [String] {
+        let namesNamespaces = Set(diffs.map(\.namespace)).count > 1
+        func name(_ diff: ObjectDiff) -> String { diff.reference + (namesNamespaces ? " in \(diff.namespace)" : "") }
+        // A restore loses data, and the rest only protection.
+        let ordered = diffs.filter { $0.kind == EtcdRestore.kind } + diffs.filter { $0.kind != EtcdRestore.kind }
+        var lines = ordered.flatMap { diff in diff.risks.map { "  \(style.paint("\(name(diff)): \($0).", .red))" } }
+        if !lines.isEmpty { lines = [style.paint("Can lose data or protection", .bold)] + lines + [""] }
+        for diff in diffs {
+            lines.append("\(name(diff)) \(diff.isChange ? "would be \(diff.outcome.rawValue)" : "is unchanged")")
+            lines += diff.fields.map { field in
+                guard let new = field.new else { return "  \(field.path): removed" }
+                return "  \(field.path): " + [field.old, new].compactMap { $0.map(self.text) }.joined(separator: " -> ")
+            }
+        }
+        return lines
+    }
+
+    private static func text(_ value: Node) -> String { String(decoding: value.json(), as: UTF8.self) }
 
     /// Below zero there is no quorum to lose.
     private static func tolerance(_ members: Int) -> String {

@@ -36,7 +36,8 @@ package struct BackupWriterState {
 
     var findings: [BackupFinding] {
         let single = [
-            self.firstStore, self.missedRestore, self.rollback, self.verification, self.heartbeat, self.election, self.retentionDiffers,
+            self.firstStore, self.missedRestore, self.rollback, self.verification, self.heartbeat, self.election,
+            self.retentionDiffers,
             self.policyDiffers, self.replayMismatch, self.replicaFailure,
         ]
         return single.compactMap(\.self) + self.copies + self.retention

@@ -127,7 +127,7 @@ public enum Planner {
         if steps.isEmpty {
             return blocked.isEmpty
                 ? isAsFile
-                    ? "Nothing to do: the cluster matches its spec." : "Nothing to do for the cluster's current spec."
+                    ? Plan.nothingToDo : "Nothing to do for the cluster's current spec."
                 : "Nothing can be done now: \(blocked[0].action) is blocked (\(blocked[0].reason))."
         }
         let worst = steps.map(\.risk).max { $0.rank < $1.rank } ?? .none

@@ -16,6 +16,20 @@ public struct Plan: Sendable, Hashable {
     }
 }
 
+extension Plan {
+    /// The summary of a plan without steps, for a cluster that is ready.
+    package static let nothingToDo = "Nothing to do: the cluster matches its spec."
+
+    /// Corrects the summary for changes that no step shows: fields that are only stored, and requests.
+    package mutating func account(for diffs: [ObjectDiff]) {
+        let changed = diffs.filter(\.isChange)
+        guard !changed.isEmpty else { return }
+        self.summary = self.summary.replacing(Self.nothingToDo, with: "The spec needs no steps.")
+        let requests = changed.filter { $0.cluster != nil && $0.kind != EtcdCluster.kind }.map(\.reference)
+        if !requests.isEmpty { self.summary += " The steps of \(requests.joined(separator: ", ")) are not planned here." }
+    }
+}
+
 /// One thing that the controller would do.
 public struct PlanStep: Sendable, Hashable {
     public enum Risk: String, Sendable, Hashable, CaseIterable {

@@ -69,11 +69,12 @@ def _plan_and_apply(attempt: Attempt) -> Result:
         if hidden:
             detail = f"applying created {hidden[0]['metadata']['name']}, and the plan was: {plan.output.strip()[:200]}"
             attempt.world.report(4, "plan-is-incomplete:request", detail)
-        elif plan.output.count("\n") <= 1 and "Nothing to do" in plan.output and after and after["spec"] != before["spec"]:
-            changed = sorted(
+        elif after:
+            changed = [
                 name for name in {*before["spec"], *after["spec"]} if before["spec"].get(name) != after["spec"].get(name)
-            )
-            attempt.world.report(4, "plan-is-incomplete:field", f"the plan had nothing to do, and applying changed {changed}")
+            ]
+            if unnamed := sorted(name for name in changed if f"spec.{name}" not in plan.output):
+                attempt.world.report(4, "plan-is-incomplete:field", f"applying changed {unnamed}, which the plan does not name")
     return result
 
 

@@ -32,7 +32,7 @@ public struct ClusterPlans: Sendable {
     ///   - cluster: As it is stored, or as it would be.
     ///   - proposed: Another spec to plan for: what a file says of the cluster is not asked about then.
     public func plan(for cluster: EtcdCluster, proposed: EtcdClusterSpec? = nil) async throws -> Plan {
-        var warnings = proposed.map(cluster.warnings(changingTo:)) ?? []
+        var warnings: [String] = []
         let inForce = cluster.effective.spec
         var cluster = cluster
         if let proposed {

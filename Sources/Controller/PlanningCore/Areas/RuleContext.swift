@@ -14,7 +14,7 @@ package struct RuleResult {
     package var requeueAfter: Duration
 
     package static let idle = RuleResult(
-        why: "Nothing to do: the cluster matches its spec.", requeueAfter: DecisionBuilder.steadyInterval)
+        why: Plan.nothingToDo, requeueAfter: DecisionBuilder.steadyInterval)
 }
 
 /// What the rules of all areas add to a decision.

@@ -31,6 +31,20 @@ struct SpecFieldTests {
         #expect(invalid.map(\.path) == [])
     }
 
+    @Test("A plan names each changed field, in both directions", arguments: runtimes)
+    func planned(runtime: String) {
+        for change in FieldChange.all {
+            guard let before = Self.cluster(runtime, [change.given]), let after = Self.cluster(runtime, change.patches),
+                before.spec != after.spec
+            else { continue }
+            let path = "spec.\(change.path)."
+            for diff in [ObjectDiff(from: before, to: after), ObjectDiff(from: after, to: before)] {
+                #expect(
+                    diff.fields.contains { "\($0.path).".hasPrefix(path) || path.hasPrefix("\($0.path).") }, "\(change.path)")
+            }
+        }
+    }
+
     @Test("A change to a running cluster is refused, or makes a difference", arguments: runtimes)
     func changes(runtime: String) throws {
         var running: [String: ModelRun] = [:]

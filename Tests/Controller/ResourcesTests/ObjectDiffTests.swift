@@ -1,0 +1,52 @@
+import Resources
+import Testing
+
+@Suite("What applying a manifest changes")
+struct ObjectDiffTests {
+    private static func cluster(_ fields: String) throws -> EtcdCluster {
+        let text = "apiVersion: quorate.dev/v1alpha1\nkind: EtcdCluster\nmetadata: {name: c}\nspec: {\(fields)}"
+        let resource = Manifest.read(Array(text.utf8), file: "spec").resources.first?.resource
+        let cluster: EtcdCluster? = if case .cluster(let cluster)? = resource { cluster } else { nil }
+        return try #require(cluster, "\(fields)")
+    }
+
+    @Test(
+        "Less protection is a risk, and more is not",
+        arguments: [
+            ("backup: {}", "", "spec.backup is removed"),
+            ("backup: {schedule: '0 * * * *'}", "backup: {}", "spec.backup.schedule"),
+            ("backup: {archive: {}}", "backup: {}", "point-in-time recovery"),
+            ("backup: {copies: [{name: far, store: {directory: {path: /far}}}]}", "backup: {}", "spec.backup.copies"),
+            ("backup: {retention: {keepLast: 9}}", "backup: {retention: {keepLast: 2}}", "keepLast is lowered"),
+            ("backup: {}", "backup: {suspend: true}", "suspend"),
+            ("auth: {rootPasswordFile: /root}", "", "auth disable"), ("", "deletionPolicy: Delete", "deletionPolicy"),
+        ])
+    func risks(stronger: String, weaker: String, risk: String) throws {
+        let (stronger, weaker) = (try Self.cluster(stronger), try Self.cluster(weaker))
+        #expect(ObjectDiff(from: stronger, to: weaker).risks.contains { $0.contains(risk) })
+        #expect(ObjectDiff(from: weaker, to: stronger).risks == [])
+    }
+
+    @Test("Only an unchanged object leaves a plan with nothing to do")
+    func summary() throws {
+        let cluster = try Self.cluster("")
+        var labeled = cluster
+        labeled.metadata.labels["team"] = "shop"
+        let snapshot = EtcdSnapshot(metadata: ObjectMeta(name: "s"), spec: EtcdSnapshotSpec(clusterRef: "c"))
+        let restore = EtcdRestore(metadata: ObjectMeta(name: "r"), spec: EtcdRestoreSpec(clusterRef: "c"))
+        var approved = restore
+        approved.spec.approved = true
+        func summary(_ diff: ObjectDiff) -> String {
+            var plan = Plan(steps: [], blocked: [], summary: Plan.nothingToDo)
+            plan.account(for: [diff])
+            return plan.summary
+        }
+        #expect(summary(ObjectDiff(from: cluster, to: cluster)) == Plan.nothingToDo)
+        #expect(summary(ObjectDiff(from: cluster, to: labeled)) == "The spec needs no steps.")
+        #expect(summary(ObjectDiff(from: nil, to: snapshot)).contains("etcdsnapshot/s"))
+        #expect(summary(ObjectDiff(from: restore, to: approved)).contains("etcdrestore/r"))
+        let risky =
+            [(nil, restore), (nil, approved), (restore, approved), (approved, approved)] as [(EtcdRestore?, EtcdRestore)]
+        #expect(risky.map { ObjectDiff(from: $0, to: $1).risks.count } == [0, 1, 1, 0])
+    }
+}
