@@ -46,15 +46,22 @@ allowedLocations: []
 allowedHeartbeats: []
 
 # For backup stores that are directories, and for the replicas of standby clusters. The operator runs only where this volume can
-# be mounted: disable it if all clusters use buckets and none is a standby. helm uninstall keeps it.
+# be mounted: disable it if all clusters use buckets and none is a standby. helm uninstall, Argo CD and Flux keep it.
 backupVolume:
   enabled: true
   size: 10Gi
   storageClass: ""
   accessMode: ReadWriteOnce
 
-# The CRDs, and the roles that let view, edit and admin use them. helm uninstall keeps both, and with them all clusters.
-# They are skipped if another release owns them.
+# Limits for warm replicas and WAL spools, so that no namespace fills the operator's disk or has its pod evicted.
+diskQuota:
+  # How much ephemeral storage they may use together. When null, 20Gi. It is at most half of the pod's ephemeral-storage limit.
+  size: null
+  # The percentage of that, and of backupVolume, that one namespace may use. When null, 50, or 100 with one watched namespace.
+  namespacePercent: null
+
+# The CRDs, and the roles that let view, edit and admin use them. helm uninstall, Argo CD and Flux keep both, and with them all
+# clusters. They are skipped if another release owns them.
 crds:
   install: true
 

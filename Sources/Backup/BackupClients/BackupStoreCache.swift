@@ -8,6 +8,8 @@ internal import WALArchive
 /// Opens backup stores, and keeps one client for each.
 package final class BackupStoreCache: BackupStores {
     package static let shared = BackupStoreCache()
+    /// For stores of specs that were not admitted. ``shared`` would remember their settings for other readers of the same URI.
+    package static let unadmitted = BackupStoreCache()
 
     private struct State {
         var files: [BackupLocation: any BackupFiles] = [:]

@@ -66,7 +66,9 @@ package enum Controller {
         let everywhere = stores.disk(over: paced, scratch: "\(directory)/fetched")
         let archives = LogArchives(disk: everywhere, clock: clock, buckets: stores) { log.notice("\($0)") }
         let runtime = ChosenRuntime(processes: self.processes(disk, clock), hosts: hosts, pods: pods)
-        let (executor, observer) = self.executorAndObserver(connector, runtime, everywhere, archives, authorities, options)
+        let (executor, observer) = self.executorAndObserver(
+            connector, runtime, everywhere, archives, authorities, options, quota: deployment?.diskQuota(on: disk),
+            state: memory.kubernetes)
         let controller = ClusterController(
             client: memory.client, executor: executor, clock: clock, baseDirectory: options.baseDirectory,
             zones: { Zones(disk: disk).rules($0) }, metrics: metrics, log: log)
@@ -177,14 +179,15 @@ package enum Controller {
 
     private static func executorAndObserver(
         _ connector: GRPCConnector, _ runtime: ChosenRuntime, _ disk: any Disk, _ archives: LogArchives,
-        _ authorities: ClusterAuthorities, _ options: RunOptions
+        _ authorities: ClusterAuthorities, _ options: RunOptions, quota: DiskQuota?, state: KubernetesState?
     ) -> (LiveExecutor, LiveObserver) {
         let (stores, clock) = (BackupStoreCache.shared, SystemClock())
         let executor = LiveExecutor(
             runtime: runtime, connector: connector, archives: archives, authorities: authorities, clock: clock, disk: disk,
             buckets: stores, metrics: HTTPMetricsReader()
         ).withBackgroundWork(
-            on: ProcessEnvironment.hostName, allowedHeartbeats: options.kubernetes?.allowedHeartbeats, HeartbeatClient.request)
+            on: ProcessEnvironment.hostName, allowedHeartbeats: options.kubernetes?.allowedHeartbeats, HeartbeatClient.request
+        ).isolatingTenants(quota: quota, permission: state?.permission)
         var observer = LiveObserver(
             runtime: runtime, connector: connector, archives: archives, authorities: authorities, clock: clock, disk: disk,
             buckets: stores)
@@ -340,7 +343,7 @@ package enum Controller {
         let directory = "\(options.dataDirectory)/\(deployment == nil ? "store" : "kubernetes")"
         do {
             let store = try await EmbeddedStore.open(directory: directory, configuration: configuration)
-            let state = deployment?.store(over: store)
+            let state = deployment?.store(over: store) { try BackupStoreCache.unadmitted.files(of: $0) }
             let kept = CompactingStore(state?.held ?? store, prefix: ObjectKey.root, clock: clock, log: log)
             return Memory(client: kept, isAlone: true, kubernetes: state) { try? await store.close() }
         } catch {

@@ -1,4 +1,4 @@
-internal import Backups
+package import Backups
 internal import ClusterState
 internal import Domain
 internal import Platform
@@ -7,8 +7,9 @@ internal import Runtimes
 
 /// Which backup stores and files a namespace may name, where one operator serves several with its own keys and disk.
 ///
-/// A location belongs to the first namespace that used it, also after that cluster is deleted. A restore reads only locations
-/// of its own namespace, unless their owner shares them, an administrator grants them, or the cluster brings its own keys.
+/// A location belongs to the first namespace that used it, also after that cluster is deleted, but none can claim the default
+/// locations of another. A restore or a standby reads only locations of its own namespace, unless their owner shares them, an
+/// administrator grants them, or the cluster brings its own keys.
 public struct LocationPolicy: Sendable {
     /// An administrator's permission for one namespace, or with `*` for all: `shop=s3://bucket/prefix`.
     public struct Grant: Sendable, Hashable {
@@ -88,10 +89,16 @@ public struct LocationPolicy: Sendable {
     public func refusals(of cluster: EtcdCluster, _ usage: Usage) -> [(field: String, message: String)] {
         let namespace = cluster.metadata.namespace
         var refusals = self.locations(of: cluster).compactMap { field, path -> (String, String)? in
-            guard !self.isGranted(path, to: namespace), let obstacle = self.obstacle(to: path, for: namespace, usage) else {
-                return nil
+            guard !self.isGranted(path, to: namespace) else { return nil }
+            if let obstacle = self.obstacle(to: path, for: namespace, usage) {
+                return (field, "\(path) \(obstacle). Choose another, or \(Self.remedy(path, namespace))")
             }
-            return (field, "\(path) \(obstacle). Choose another, or \(Self.remedy(path, namespace))")
+            guard self.intrudes(path, for: namespace, usage) else { return nil }
+            let own = BucketKind(uri: path) == nil ? "./backups/\(namespace).NAME" : "a prefix under \(namespace)/"
+            let message =
+                "\(path) overlaps the default backup locations of another namespace, and is accepted only once backups of "
+                + "namespace \(namespace) are found there. Use \(own), or \(Self.remedy(path, namespace))"
+            return (field, message)
         }
         // A name may mean an EtcdSnapshot, so it is admitted. See RestoreSource.refusedPathAnnotation.
         let isName = cluster.spec.bootstrap?.restore?.snapshotName != nil
@@ -100,28 +107,38 @@ public struct LocationPolicy: Sendable {
         {
             refusals.append(("spec.bootstrap.restore.from", refusal))
         }
-        if let source = ClusterPaths(cluster, base: self.base).standbySource,
-            let refusal = self.refusal(ofSource: source.path, in: namespace, for: cluster, usage)
+        if let source = self.standbySource(of: cluster),
+            let refusal = self.refusal(ofSource: source, in: namespace, for: cluster, usage)
         {
             refusals.append(("spec.standby.store", refusal))
         }
         return refusals
     }
 
+    /// The path or URI of the store in `spec.standby`.
+    package func standbySource(of cluster: EtcdCluster) -> String? {
+        cluster.spec.standby == nil ? nil : ClusterPaths(cluster, base: self.base).standbySource?.path
+    }
+
+    /// The stores of a cluster that are refused only because they overlap another namespace's default locations, each with the
+    /// location to claim. After a total loss, only the store itself shows that the namespace has used it before.
+    package func unverifiedStores(of cluster: EtcdCluster, _ usage: Usage) -> [(store: BackupLocation, path: String)] {
+        let namespace = cluster.metadata.namespace
+        return ClusterPaths(cluster, base: self.base).stores.map { ($0.store, Self.canonical($0.store.path)) }.filter {
+            _, path in
+            !self.isGranted(path, to: namespace) && self.obstacle(to: path, for: namespace, usage) == nil
+                && self.intrudes(path, for: namespace, usage)
+        }
+    }
+
     /// Why a restore in a namespace may not read a source; nil if it may.
     /// - Parameter cluster: The one that is restored, if it exists.
     public func refusal(ofSource from: String, in namespace: String, for cluster: EtcdCluster?, _ usage: Usage) -> String? {
         // The restore itself says what is wrong with it.
-        guard let parsed = try? SnapshotLocation.parse(from).path else { return nil }
-        // An earlier state of a bucket belongs to whom the bucket belongs.
-        let given = SnapshotLocation.splitTime(from: parsed).uri
+        guard let given = Self.givenPath(from) else { return nil }
         guard !given.split(separator: "/").contains("..") else { return "\(from) must not contain .." }
         let path = Self.canonical(given)
-        let sharers = usage.clusters.filter { $0.spec.backup?.sharedWith.contains(namespace) == true }
-        let isShared = sharers.flatMap { ClusterPaths($0, base: self.base).stores }.contains {
-            Self.isWithin(path, Self.canonical($0.store.path))
-        }
-        if isShared || self.isGranted(path, to: namespace) { return nil }
+        if self.sharer(of: path, with: namespace, usage) != nil || self.isGranted(path, to: namespace) { return nil }
         let remedy = Self.remedy(path, namespace)
         if let obstacle = self.obstacle(to: path, for: namespace, usage) {
             return "\(path) \(obstacle). Its owner can add \(namespace) to spec.backup.sharedWith, or \(remedy)"
@@ -143,26 +160,75 @@ public struct LocationPolicy: Sendable {
                 + "bucket in spec.backup.store.s3.credentialsSecret, or \(remedy)"
     }
 
+    /// The canonical path of a source; nil if it is malformed.
+    static func sourcePath(_ from: String) -> String? { Self.givenPath(from).map(Self.canonical) }
+
+    private static func givenPath(_ from: String) -> String? {
+        // An earlier state of a bucket belongs to whom the bucket belongs.
+        (try? SnapshotLocation.parse(from).path).map { SnapshotLocation.splitTime(from: $0).uri }
+    }
+
+    /// The canonical paths of a cluster's first store and copies.
+    func storePaths(of cluster: EtcdCluster) -> [String] {
+        ClusterPaths(cluster, base: self.base).stores.map { Self.canonical($0.store.path) }
+    }
+
+    /// The cluster that shares a path with a namespace, and its store that has the path.
+    func sharer(of path: String, with namespace: String, _ usage: Usage) -> (cluster: EtcdCluster, store: String)? {
+        for cluster in usage.clusters where cluster.spec.backup?.sharedWith.contains(namespace) == true {
+            if let store = self.storePaths(of: cluster).first(where: { Self.isWithin(path, $0) }) { return (cluster, store) }
+        }
+        return nil
+    }
+
+    /// Whether a location would be a new claim on the default locations of another namespace, which need not exist yet. Those
+    /// are `NAMESPACE/` in any bucket, and `NAMESPACE.NAME` in `./backups` and in its directories for spools and replicas.
+    ///
+    /// The namespace `default` has `NAME` there instead. That is not reserved in `./backups` itself, where any namespace may
+    /// choose a plain name.
+    private func intrudes(_ path: String, for namespace: String, _ usage: Usage) -> Bool {
+        guard !usage.owners.contains(where: { $0.value == namespace && Self.isWithin(path, $0.key) }) else { return false }
+        func isOther(_ name: Substring) -> Bool { name != namespace && isLabel(name, isLowercase: true) }
+        if let kind = BucketKind(uri: path) {
+            let prefix = path.dropFirst(kind.uriPrefix.count).split(separator: "/").dropFirst()
+            return prefix.first.map(isOther) ?? true
+        }
+        let backups = Self.canonical("\(self.base)/backups")
+        for parent in ["\(backups)/.spool", "\(backups)/.replicas", backups] where Self.overlaps(path, parent) {
+            guard let name = path.dropFirst(parent.count).split(separator: "/").first else { return true }
+            let parts = name.split(separator: ".", omittingEmptySubsequences: false)
+            if parts.count == 1 { return parent != backups && namespace != "default" }
+            return parts.count == 2 && isOther(parts[0]) && isLabel(parts[1], isLowercase: true)
+        }
+        return false
+    }
+
+    func belongsToOther(_ path: String, than namespace: String, _ usage: Usage) -> Bool {
+        usage.owners.contains { $0.value != namespace && Self.overlaps(path, $0.key) }
+    }
+
     private func isGranted(_ path: String, to namespace: String) -> Bool {
         self.grants.contains { [namespace, "*"].contains($0.namespace) && Self.isWithin(path, Self.canonical($0.location)) }
     }
 
     /// It does not name the other namespace.
     private func obstacle(to path: String, for namespace: String, _ usage: Usage) -> String? {
-        func overlaps(_ other: String) -> Bool { Self.isWithin(path, other) || Self.isWithin(other, path) }
+        func overlaps(_ other: String) -> Bool { Self.overlaps(path, other) }
         // The copies that drills make of a namespace's clusters have their backups there.
         let drills = Self.canonical("\(self.base)/drill-stores")
         if self.reserved.contains(where: overlaps) || overlaps(drills) && !Self.isWithin(path, "\(drills)/\(namespace)") {
             return "is reserved for the operator"
         }
-        return usage.owners.contains { $0.value != namespace && overlaps($0.key) } ? "belongs to another namespace" : nil
+        return self.belongsToOther(path, than: namespace, usage) ? "belongs to another namespace" : nil
     }
 
     private static func remedy(_ path: String, _ namespace: String) -> String {
         "an administrator can start the operator with --allow-location \(namespace)=\(path)"
     }
 
-    private static func isWithin(_ path: String, _ other: String) -> Bool {
+    static func overlaps(_ path: String, _ other: String) -> Bool { Self.isWithin(path, other) || Self.isWithin(other, path) }
+
+    static func isWithin(_ path: String, _ other: String) -> Bool {
         if other == "/" || path == other { return true }
         return path.utf8.dropFirst(other.utf8.count).first == UInt8(ascii: "/") && path.utf8.starts(with: other.utf8)
     }

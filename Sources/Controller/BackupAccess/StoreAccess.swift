@@ -12,6 +12,9 @@ package import WALArchive
 /// Returns when a backup store has responded to a small read, with an error or not.
 package typealias StoreProbe = @Sendable () async -> Void
 
+/// Decides whether a cluster may read a path or URI now, and returns nil if it may.
+package typealias SourcePermission = @Sendable (_ source: String, SourceUse, EtcdCluster) async -> SourceRefusal?
+
 /// What all clusters share to reach their backup stores.
 package struct StoreEnvironment: Sendable {
     let store: @Sendable (BackupLocation) -> any SnapshotStore
@@ -19,6 +22,9 @@ package struct StoreEnvironment: Sendable {
     package let archives: LogArchives
     let disk: any Disk
     let limiter = StartupLimiter()
+    /// Both are nil unless tenants share the controller.
+    package var quota: DiskQuota?
+    package var permission: SourcePermission?
 
     package init(
         store: @escaping @Sendable (BackupLocation) -> any SnapshotStore, buckets: (any BackupStores)?, archives: LogArchives,
@@ -49,6 +55,8 @@ package struct StoreAccess: Sendable {
     package let retentionRecorder: RetentionRecorder
     /// Has every cluster that uses a store list it again.
     package let noteChange: @Sendable (BackupLocation) -> Void
+    package let quota: DiskQuota?
+    private let permission: SourcePermission?
     private let identityCheck: PeriodicTask<IdentityInput, Set<String>?>
 
     package init(
@@ -63,6 +71,8 @@ package struct StoreAccess: Sendable {
         self.archiveListings = ArchiveListings(disk: environment.disk, workers: workers, limiter: environment.limiter)
         self.retentionRecorder = RetentionRecorder(clock: workers.clock)
         self.noteChange = noteChange
+        self.quota = environment.quota
+        self.permission = environment.permission
         self.identityCheck = PeriodicTask(in: workers)
     }
 
@@ -80,6 +90,20 @@ package struct StoreAccess: Sendable {
         return await self.listings.listing(of: paths.backups, for: owner) { [retentionRecorder] () throws(BackupError) in
             await retentionRecorder.update(try await store.tend(owner), in: store, for: owner)
         }
+    }
+
+    /// Why a cluster may not read a path or URI now; nil if it may. A permission can end after the spec was admitted.
+    package func refusal(toRead source: String, as use: SourceUse, for cluster: EtcdCluster) async -> SourceRefusal? {
+        await self.permission?(source, use, cluster)
+    }
+
+    /// The limits for writes to a cluster's replica directory, which counts against the quota from this call on.
+    package func replicaReserve(for paths: ClusterPaths) -> FreeSpaceReserve {
+        var reserve = FreeSpaceReserve.standard
+        if let account = self.quota?.account(for: .replica, in: paths.replicaDirectory, of: paths.cluster.namespace) {
+            reserve.quota = { account.shortage(writing: $0) }
+        }
+        return reserve
     }
 
     /// The files of a backup store. Blocks.

@@ -25,8 +25,10 @@ package struct ArchiveWorker: Sendable {
     private let archiver: any Archiver
     private let members: MemberClient
     private let disk: any Disk
+    private let quota: DiskQuota?
 
-    package init(archiver: any Archiver, members: MemberClient, disk: any Disk) {
+    package init(archiver: any Archiver, members: MemberClient, disk: any Disk, quota: DiskQuota?) {
+        self.quota = quota
         self.archiver = archiver
         self.members = members
         self.disk = disk
@@ -58,6 +60,7 @@ package struct ArchiveWorker: Sendable {
         source.storeID = owner.storeID
         source.encoding = paths.encoding
         source.spoolLimit = spec.spoolLimit
+        source.quota = self.quota?.account(for: .spool, in: paths.spool, of: cluster.metadata.namespace)
         source.newestSnapshotEntry = newest?.lastEntry
         source.damagedSegments = cluster.status.backup.verification?.damagedSegmentPaths ?? []
         if case .readWAL(let wal, let isUrgent) = work {

@@ -5,6 +5,7 @@ internal import EtcdWire
 internal import Platform
 internal import Recovery
 package import Resources
+internal import Runtimes
 internal import Synchronization
 package import WarmReplica
 
@@ -44,7 +45,10 @@ package final class ReplicaKeeper: Sendable {
         case .remove(let reason):
             await self.remove(of: cluster, paths, reason: reason)
         case .followSource(let spec):
-            guard let store = paths.standbySource else { return await self.worker.hold(in: paths.replicaDirectory) }
+            guard let store = paths.standbySource else { return await self.hold(paths) }
+            if let refusal = await self.stores.refusal(toRead: store.path, as: .standby, for: cluster) {
+                return await self.hold(paths, unlessOf: refusal.revokedTimelines)
+            }
             var source = paths
             source.backups = store
             let snapshots = observed.site?.source.flatMap { $0.failure == nil ? $0.snapshots : nil }
@@ -76,6 +80,18 @@ package final class ReplicaKeeper: Sendable {
         self.absence.withLock { $0 = status }
     }
 
+    /// Keeps a standby's replica as it is, and reads no store.
+    /// - Parameter revoked: The timelines whose owner has withdrawn them. A replica of one of these is deleted.
+    private func hold(_ paths: ClusterPaths, unlessOf revoked: [String] = []) async {
+        let directory = paths.replicaDirectory
+        _ = self.stores.quota?.account(for: .replica, in: directory, of: paths.cluster.namespace)
+        await self.worker.hold(in: directory)
+        guard let timeline = self.worker.status?.timelineID, revoked.contains(timeline) else { return }
+        // If this fails, the next turn finds the replica again.
+        try? await self.worker.remove(directory)
+        await self.worker.hold(in: directory)
+    }
+
     /// Keeps a replica of the backups in `paths.backups`, which are only read. It does not wait for the store.
     /// - Parameters:
     ///   - snapshots: Nil if they cannot be listed.
@@ -85,12 +101,17 @@ package final class ReplicaKeeper: Sendable {
         role: ReplicaSource.Role = .cache, pollInterval: Duration = .zero, maxLag: Duration = .seconds(30),
         results: VerificationResults = VerificationResults()
     ) async {
+        var reserve = self.stores.replicaReserve(for: paths)
+        if let quota = reserve.quota {
+            // A restore continues the follower's open database, and must not fail on a limit for replicas.
+            reserve.quota = { [weak worker = self.worker] in worker?.isSuspended == true ? nil : quota($0) }
+        }
         let source = snapshots.map { snapshots in
             var backups = paths.backupSource(snapshots, current: timeline)
             backups.archiveRoots = [paths.archives]
             backups.results = results
-            var source = ReplicaSource(backups, spec: spec, maxLag: maxLag, role: role) { [stores] in
-                (try stores.files(of: paths.backups), stores.backupDisk(for: paths, job: IOJob(.background)))
+            var source = ReplicaSource(backups, spec: spec, maxLag: maxLag, role: role) { [stores, reserve] in
+                (try stores.files(of: paths.backups), stores.backupDisk(for: paths, reserve: reserve, job: IOJob(.background)))
             }
             source.pollInterval = max(source.pollInterval, pollInterval)
             return source

@@ -47,6 +47,8 @@ extension SiteWorker {
     ) async -> StoreHead {
         let (last, now) = (last?.path == store.path ? last : nil, self.stores.clock.now())
         var head = StoreHead(path: store.path)
+        head.failure = await self.stores.refusal(toRead: store.path, as: .standby, for: cluster)?.message
+        guard head.failure == nil else { return head }
         let found: (name: String, record: SiteRecord)?
         var listed: [BackupFile] = []
         do {

@@ -119,9 +119,9 @@ package struct SnapshotJobs: Sendable {
                 after: newest, clusterRevision: revision)
         else { return nil }
         let job = self.replica.beginCheckpoint()
+        let disk = self.stores.backupDisk(for: paths, reserve: self.stores.replicaReserve(for: paths))
         let file = await ReplicaCheckpoint.make(
-            at: hash, of: newest.labels.clusterID, in: paths.replicaDirectory, disk: self.stores.backupDisk(for: paths),
-            job: job)
+            at: hash, of: newest.labels.clusterID, in: paths.replicaDirectory, disk: disk, job: job)
         return file.map { ($0, time) }
     }
 }

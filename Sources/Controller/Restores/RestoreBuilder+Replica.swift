@@ -4,6 +4,17 @@ internal import Platform
 internal import Recovery
 
 extension RestoreBuilder {
+    /// What is left without the source's store: a standby can still be promoted from a replica that was not revoked.
+    func build(_ question: TargetQuery, despite refusal: SourceRefusal) throws -> Built {
+        var question = question
+        question.sourceFailure = refusal.message
+        try self.staged.removePreviews()
+        guard let position = try ReplicaFiles(self.places.replicaDirectory, disk: self.disk).position(),
+            !refusal.revokedTimelines.contains(position.timeline), let built = try self.buildFromReplicaAlone(question)
+        else { throw RecoveryError(.refused, "", refusal.message) }
+        return built
+    }
+
     /// Promotes a standby from its replica alone, if that has writes which the source's store cannot restore.
     /// - Returns: Nil if the store is to be restored.
     func buildFromReplicaAlone(_ question: TargetQuery) throws -> Built? {

@@ -24,10 +24,13 @@ package struct Restorer: Sendable {
 
     /// Restores a target beside the members' data, and keeps the result for the approval or the restore. The preview of a point
     /// in the warm replica builds nothing that needs keeping.
-    /// - Parameter isServing: Whether the cluster has clients that this work could stall.
+    /// - Parameters:
+    ///   - isServing: Whether the cluster has clients that this work could stall.
+    ///   - refusal: Why the source that the query names must not be read.
     /// - Throws: Only errors that may pass, such as an unavailable store, and none for a preview.
     package func resolve(
-        _ question: TargetQuery, _ places: ClusterPaths, isServing: Bool = false, _ report: @escaping ActionProgress.Report
+        _ question: TargetQuery, _ places: ClusterPaths, isServing: Bool = false, refusal: SourceRefusal? = nil,
+        _ report: @escaping ActionProgress.Report
     ) async throws -> TargetResolution {
         let job = IOJob(!isServing ? .outage : question.stagesData ? .prompt : .background)
         let disk = self.stores.backupDisk(for: places, job: job, progress: ActionProgress.decoding(report))
@@ -45,7 +48,7 @@ package struct Restorer: Sendable {
         }
         do {
             let built = try await withTaskCancellationHandler {
-                try await self.build(question, places, staged, disk, handover, report)
+                try await self.build(question, places, staged, disk, handover, refusal, report)
             } onCancel: {
                 // An approved restore must be able to finish a change of the replica.
                 if !question.stagesData { job.cancel() }
@@ -79,7 +82,7 @@ package struct Restorer: Sendable {
     /// ends the replay, which frees its disk space.
     private func build(
         _ question: TargetQuery, _ places: ClusterPaths, _ staged: StagedData, _ disk: any Disk, _ handover: ReplicaHandover,
-        _ report: @escaping ActionProgress.Report
+        _ refusal: SourceRefusal?, _ report: @escaping ActionProgress.Report
     ) async throws -> RestoreBuilder.Built {
         let cancellation = Cancellation()
         return try await withTaskCancellationHandler {
@@ -94,6 +97,7 @@ package struct Restorer: Sendable {
                     places: places, staged: staged, disk: disk, progress: ActionProgress.progress(report),
                     cancellation: cancellation,
                     handover: handover, replicaUse: use)
+                if let refusal { return try builder.build(question, despite: refusal) }
                 if let built = try builder.continuePreview(of: question) { return built }
                 // This build needs the space.
                 try staged.removePreviews()

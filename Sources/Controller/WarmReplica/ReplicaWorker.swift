@@ -26,6 +26,9 @@ package final class ReplicaWorker: Sendable {
     /// Nil if no follower runs.
     package var directory: String? { self.current.withLock { $0?.directory } }
 
+    /// Whether the follower pauses for a restore, which may be writing to the replica's database.
+    package var isSuspended: Bool { self.current.withLock { $0 }?.isSuspended ?? false }
+
     package var status: ReplicaStatus? {
         guard var status = self.progress?.status else { return nil }
         status.lagSeconds = status.sourceTime.map { max(0, self.workers.clock.now().seconds - $0.seconds) }
@@ -205,7 +208,7 @@ private final class RunningFollower: Sendable {
         }
     }
 
-    private var isSuspended: Bool {
+    var isSuspended: Bool {
         let state = self.state.withLock { $0 }
         guard let suspension = state.suspension else { return false }
         return suspension.until.map { suspension.timeline == state.newestTimeline && self.clock.uptime() < $0 } ?? true

@@ -1,5 +1,7 @@
 internal import AdmissionRules
 package import Agents
+package import Backups
+package import ClusterState
 package import ControllerRuntime
 internal import Domain
 package import EtcdAPI
@@ -8,6 +10,7 @@ package import KubernetesClient
 package import Logging
 package import MemberAccess
 package import Platform
+package import Resources
 internal import Runtimes
 internal import Synchronization
 internal import YAML
@@ -90,11 +93,17 @@ package final class OperatorDeployment: Sendable {
     // MARK: Its state
 
     /// - Parameter local: A store of this machine's. It may be empty, and holds nothing that Kubernetes does not have.
-    package func store(over local: any StoreClient) -> KubernetesState {
+    package func store(over local: any StoreClient, openStore: @escaping KubernetesBackedStore.OpenStore) -> KubernetesState {
         let pushed = KubernetesBackedStore(
             local, to: self.client, namespace: self.namespace, watched: self.place.namespace, selected: self.place.selected,
-            policy: self.policy, mounts: self.pod?.mounts, clock: self.clock, log: self.log)
+            policy: self.policy, openStore: openStore, mounts: self.pod?.mounts, clock: self.clock, log: self.log)
         return KubernetesState(local: local, pushed: pushed, held: LeaseGatedStore(pushed)) { self.isStandby }
+    }
+
+    /// The quota for replicas and spools. Outside a pod, no directory counts as ephemeral storage.
+    package func diskQuota(on disk: RealDisk) -> DiskQuota {
+        let (limits, mounts) = (self.place.quotaLimits(ephemeralLimit: self.pod?.ephemeralLimit), self.pod?.mounts)
+        return DiskQuota(limits, disk: disk, clock: self.clock, isEphemeral: { mounts?.isDurable($0) == false })
     }
 
     /// Members in pods.
@@ -222,4 +231,9 @@ package struct KubernetesState: Sendable {
     var pushed: KubernetesBackedStore
     package var held: LeaseGatedStore
     package var isStandby: @Sendable () -> Bool
+
+    /// Decides whether a cluster may read a source now.
+    package var permission: @Sendable (String, SourceUse, EtcdCluster) async -> SourceRefusal? {
+        { [pushed] in await pushed.refusal(toRead: $0, as: $1, for: $2) }
+    }
 }

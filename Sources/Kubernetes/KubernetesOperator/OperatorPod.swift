@@ -1,4 +1,5 @@
 internal import KubernetesClient
+internal import Resources
 internal import Runtimes
 internal import YAML
 
@@ -12,6 +13,8 @@ struct OperatorPod: Sendable, Hashable {
     var pullPolicy: String?
     var pullSecrets: [String]
     var mounts: Mounts
+    /// The bytes of ephemeral storage above which the kubelet evicts the pod; nil if there is no limit.
+    var ephemeralLimit: Int64?
 
     init(_ pod: Node) {
         let containers = pod["spec"]?["containers"]?.sequence ?? []
@@ -32,5 +35,9 @@ struct OperatorPod: Sendable, Hashable {
         self.pullPolicy = own?["imagePullPolicy"]?.string
         self.pullSecrets = (pod["spec"]?["imagePullSecrets"]?.sequence ?? []).compactMap { $0["name"]?.string }
         self.mounts = Mounts(durability)
+        let limits = containers.compactMap { $0["resources"]?["limits"]?["ephemeral-storage"]?.string }
+            .compactMap { try? parseQuantity($0) }
+        // The kubelet compares the pod's emptyDir volumes with the sum of its containers' limits.
+        self.ephemeralLimit = limits.isEmpty ? nil : Int64(clamping: limits.reduce(Int128(0)) { $0 + Int128($1) })
     }
 }

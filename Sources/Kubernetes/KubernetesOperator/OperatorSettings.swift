@@ -1,4 +1,5 @@
 package import AdmissionRules
+internal import Backups
 package import KubernetesClient
 
 /// The settings of `quorate run --kubernetes`.
@@ -19,8 +20,22 @@ package struct OperatorSettings: Sendable, Hashable {
     package var image: String?
     /// The limit for requests to the API server, except those for the Lease.
     package var requestsPerSecond = OperatorSettings.defaultRequestsPerSecond
+    /// The most bytes of the pod's ephemeral storage that replicas and spools may use.
+    package var diskQuota = OperatorSettings.defaultDiskQuota
+    /// The percentage of that, and of the backup volume, that one namespace may use; nil for the default.
+    package var diskQuotaPercent: Int?
 
     package static let defaultRequestsPerSecond = 100
+    package static let defaultDiskQuota: Int64 = 20 << 30
+    package static let defaultDiskQuotaPercent = 50
+
+    /// - Parameter ephemeralLimit: That of the operator's pod. Half of it is left for logs, restores and verifications.
+    func quotaLimits(ephemeralLimit: Int64?) -> DiskQuota.Limits {
+        let hasOneTenant = self.namespace != nil || self.selected.count == 1
+        return DiskQuota.Limits(
+            ephemeralBytes: min(self.diskQuota, (ephemeralLimit ?? .max) / 2),
+            namespacePercent: self.diskQuotaPercent ?? (hasOneTenant ? 100 : Self.defaultDiskQuotaPercent))
+    }
 
     package init(
         kubeconfig: KubeconfigChoice, namespace: String? = nil, isReachable: Bool, keepsKeyFile: Bool,

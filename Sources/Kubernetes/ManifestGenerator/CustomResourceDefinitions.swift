@@ -92,7 +92,8 @@ public enum CustomResourceDefinitions {
             ]),
         ]
         let header = "# Generated from the resource types by `UPDATE=1 swift test --filter ManifestFileTests`.\n"
-        return File(name: "\(type.plural).yaml", text: header + Node.mapping(document).yaml())
+        return File(
+            name: "\(type.plural).yaml", text: header + Installation.protectedFromPruning(Node.mapping(document).yaml()))
     }
 
     private static func schema<Object: ShownResource, Spec, Status>(

@@ -19,8 +19,6 @@ extension Installation {
     }
 
     private static let releaseNamespace = "{{ .Release.Namespace }}"
-    /// `helm uninstall` must delete neither the clusters nor their backups.
-    private static let keep = "  annotations:\n    helm.sh/resource-policy: keep\n"
     /// Whether the operator manages its own namespace alone, and needs no rights elsewhere.
     private static let isNamespaced = "eq (join \",\" .Values.watchNamespaces) .Release.Namespace"
 
@@ -56,14 +54,22 @@ extension Installation {
         "{{- with .Values.\(value) }}\n        - \(flag)={{ int . }}\n{{- end }}\n"
     }
 
+    /// `helm uninstall` must delete neither the clusters nor their backups.
+    /// - Parameter document: An object that is protected from pruning.
+    private static func kept(_ document: String) -> String {
+        let annotations = "\nmetadata:\n  annotations:\n"
+        return document.replacing(annotations, with: "\(annotations)    helm.sh/resource-policy: keep\n", maxReplacements: 1)
+    }
+
+    /// A flag that is given if a field of `diskQuota` is set. The values of an older release have no `diskQuota`.
+    private static func quotaArgument(_ field: String, flag: String, as function: String) -> String {
+        "{{- with (.Values.diskQuota | default dict).\(field) }}\n        - \(flag)={{ \(function) . }}\n{{- end }}\n"
+    }
+
     private static func joined(_ documents: [String]) -> String { documents.map { "---\n\($0)" }.joined() }
 
     private static var chartDefinitions: String {
-        // The roles are kept with the CRDs, because the tenants of other releases need them.
-        let documents = CustomResourceDefinitions.ofKubernetes.map(\.document) + [self.viewRole, self.editRole]
-        let definitions = documents.map {
-            $0.replacing("\nmetadata:\n", with: "\nmetadata:\n\(self.keep)", maxReplacements: 1)
-        }
+        let definitions = (CustomResourceDefinitions.ofKubernetes.map(\.document) + self.tenantRoles).map(self.kept)
         return self.when("include \"quorate.ownsCRDs\" .", self.joined(definitions))
     }
 
@@ -93,6 +99,9 @@ extension Installation {
             + self.each("allowedLocations", flag: "--allow-location")
             + self.each("allowedHeartbeats", flag: "--allow-heartbeat")
         workload.arguments +=
+            self.quotaArgument("size", flag: "--disk-quota", as: "toString")
+            + self.quotaArgument("namespacePercent", flag: "--disk-quota-percent", as: "int")
+        workload.arguments +=
             self.argument("workers", flag: "--workers") + self.argument("kubeAPIQPS", flag: "--kube-api-qps")
             + self.appending("extraArgs", indent: 8)
         // OpenShift assigns the user, and refuses any other.
@@ -102,7 +111,6 @@ extension Installation {
             ".Values.backupVolume.enabled", Workload.claimVolume, otherwise: "        emptyDir: {}\n")
         workload.claimAccess = "{{ .Values.backupVolume.accessMode }}"
         workload.claimSize = "{{ .Values.backupVolume.size }}"
-        workload.claimMetadata = self.keep
         workload.claimFields = self.optional("storageClassName", from: "backupVolume.storageClass", indent: 2)
         workload.podFields = ["imagePullSecrets", "priorityClassName", "nodeSelector", "tolerations", "affinity"]
             .map { self.optional($0, from: $0, indent: 6) }.joined()
@@ -119,7 +127,7 @@ extension Installation {
             ".Values.serviceAccount", self.optional("annotations", from: "serviceAccount.annotations", indent: 2))
         return self.joined([self.account(own) + annotations])
             + self.chartRights
-            + self.when(".Values.backupVolume.enabled", self.joined([workload.claim]))
+            + self.when(".Values.backupVolume.enabled", self.joined([self.kept(workload.claim)]))
             + self.joined([workload.service, workload.deployment])
     }
 }

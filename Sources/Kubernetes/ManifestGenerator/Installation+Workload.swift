@@ -17,8 +17,7 @@ extension Installation {
         var backupVolume = Self.claimVolume
         var claimAccess = "ReadWriteOnce"
         var claimSize = "10Gi"
-        /// Further fields of the claim's metadata and spec, of the pod's spec, and of the container.
-        var claimMetadata = ""
+        /// Further fields of the claim's spec, of the pod's spec, and of the container.
         var claimFields = ""
         var podFields = ""
         var containerFields = ""
@@ -31,12 +30,14 @@ extension Installation {
 
         var documents: [String] { [self.claim, self.service, self.deployment] }
 
-        var claim: String {
+        var claim: String { Installation.protectedFromPruning(self.plainClaim) }
+
+        private var plainClaim: String {
             """
             # For backup stores that are directories below ./backups, as the default store is, and for standbys' replicas.
             apiVersion: v1
             kind: PersistentVolumeClaim
-            \(Installation.metadata("quorate-backups", self.namespace))\(self.claimMetadata)spec:
+            \(Installation.metadata("quorate-backups", self.namespace))spec:
               accessModes: [\(self.claimAccess)]
               resources:
                 requests:

@@ -196,6 +196,8 @@ struct ServiceProxyClientTests {
             ("run --kubernetes --store http://127.0.0.1:2379", "--store"), ("run --namespace shop", "--kubernetes"),
             ("run --workers 0", "--workers"), ("run --kube-api-qps 50", "--kubernetes"),
             ("run --kubernetes --kube-api-qps 0", "--kube-api-qps"),
+            ("run --kubernetes --disk-quota lots", "--disk-quota"), ("run --disk-quota 1Gi", "--kubernetes"),
+            ("run --kubernetes --disk-quota-percent 101", "--disk-quota-percent"),
             ("restore orders --kubernetes --from backups/a.snapshot", "URI"),
         ])
     func refused(line: String, word: String) throws {

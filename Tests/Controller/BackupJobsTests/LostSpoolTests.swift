@@ -55,6 +55,30 @@ struct LostSpoolTests {
         #expect(try !hasBranch() && world.checkCopy())
     }
 
+    @Test("A change of leader that misses no write keeps the start of the window", arguments: [0, 2, 4, 6, 10] as [UInt64])
+    func changeOfLeader(seed: UInt64) async throws {
+        let world = try BackupFaultWorld(seed: seed)
+        defer { world.killController() }
+        world.addCopy()
+        world.startController()
+        try await world.run(for: .seconds(90))
+        world.customWriter = { _ in }
+        try await world.run(for: .seconds(90))
+        let before = try #require(world.status.backup.recoveryWindow).earliest
+        let beforeInCopy = try #require(world.copyStatus?.recoveryWindow).earliest
+        world.killController()
+        try world.removeSpool()
+        try await world.run(for: .seconds(20))
+        world.startController()
+        for step in 0..<24 {
+            // This world reports the commit index only every 15 s, and a write long after a report begins a new window.
+            if step == 5 { world.customWriter = nil }
+            try await world.run(for: .seconds(5))
+            #expect(world.status.backup.recoveryWindow?.earliest == before, "step \(step)")
+            #expect(world.copyStatus?.recoveryWindow?.earliest == beforeInCopy, "step \(step)")
+        }
+    }
+
     @Test("An idle period stays restorable after its archive, which has no entries, is replaced at a handover")
     func idleHandover() async throws {
         let world = try BackupFaultWorld(seed: 10)

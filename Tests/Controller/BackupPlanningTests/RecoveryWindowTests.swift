@@ -49,6 +49,23 @@ struct RecoveryWindowTests {
         #expect(decide(idle.input).status.backup.recoveryWindow == RecoveryWindow(earliest: idle.start, latest: idle.input.now))
     }
 
+    @Test("A new leader keeps it until the store has been listed", arguments: [false, true], [false, true])
+    func newLeader(hasSnapshots: Bool, hasArchiver: Bool) throws {
+        var (input, start) = try Self.afterOutage(writes: 0)
+        let listed = input.observed
+        let recorded = RecoveryWindow(earliest: start, latest: start + .seconds(300))
+        input.cluster.status.backup.recoveryWindow = recorded
+        input.observed.archives = ArchiveListing()
+        input.observed.archives.isCurrent = !hasSnapshots
+        if !hasSnapshots { input.observed.snapshots = nil }
+        if !hasArchiver { input.observed.archive = nil }
+        input.cluster.status = decide(input).status
+        #expect(input.cluster.status.backup.recoveryWindow == recorded)
+
+        input.observed = listed
+        #expect(decide(input).status.backup.recoveryWindow == RecoveryWindow(earliest: start, latest: input.now))
+    }
+
     @Test("It does not span a segment whose size has changed")
     func truncatedSegment() throws {
         var input = try Self.afterOutage(writes: 0).input

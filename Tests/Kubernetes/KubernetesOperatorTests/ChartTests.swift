@@ -67,6 +67,31 @@ struct ChartTests {
         #expect(arguments.suffix(2).compactMap(\.string) == ["--workers=16", "--kube-api-qps=80"])
     }
 
+    @Test func diskQuotaBecomesFlags() async throws {
+        func flags(_ values: [String]) async throws -> [String] {
+            let deployment = try await self.render(values).first { $0["kind"] == "Deployment" }
+            let arguments = try #require(deployment?["spec"]?["template"]?["spec"]?["containers"]?[0]?["args"]?.sequence)
+            return arguments.compactMap(\.string).filter { $0.hasPrefix("--disk-quota") }
+        }
+        let given = try await flags(["diskQuota.size=8Gi", "diskQuota.namespacePercent=25"])
+        #expect(given == ["--disk-quota=8Gi", "--disk-quota-percent=25"])
+        // The values of an older release, which `helm upgrade --reuse-values` keeps, lack it.
+        #expect(try await flags(["diskQuota=null"]) == [])
+    }
+
+    @Test("Argo CD and Flux keep what Helm keeps")
+    func pruning() async throws {
+        var kept: [String?] = []
+        for object in try await self.render(["crds.install=true"]) {
+            let annotations = object["metadata"]?["annotations"]
+            let isKept = annotations?["helm.sh/resource-policy"] == "keep"
+            #expect((annotations?["argocd.argoproj.io/sync-options"] == "Prune=false,Delete=false") == isKept)
+            #expect((annotations?["kustomize.toolkit.fluxcd.io/prune"] == "disabled") == isKept)
+            if isKept { kept.append(object["kind"]?.string) }
+        }
+        #expect(kept.count { $0 == "CustomResourceDefinition" } == 4 && kept.contains("PersistentVolumeClaim"))
+    }
+
     @Test func eachWatchedNamespaceHasOneBinding() async throws {
         let bindings = try await self.render(["watchNamespaces={shop,no,shop}"]).filter { $0["kind"] == "RoleBinding" }
         let namespaces = bindings.compactMap { $0["metadata"]?["namespace"]?.string }

@@ -74,7 +74,7 @@ import YAML
         let output = try await Command.run(
             try #require(Self.helm), ["template", "quorate", "\(Manifests.directory)/chart", "--namespace", "quorate-system"])
         func objects(_ text: String) -> Set<String> {
-            let plain = text.replacing("  annotations:\n    helm.sh/resource-policy: keep\n", with: "")
+            let plain = text.replacing("    helm.sh/resource-policy: keep\n", with: "")
             let documents = Node.read(yaml: Array(plain.utf8)).compactMap(\.root).filter {
                 $0["kind"] != nil && $0["kind"] != "Namespace"
             }

@@ -290,12 +290,15 @@ subjects:
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
   name: quorate-backups
   namespace: {{ .Release.Namespace }}
   labels:
     app.kubernetes.io/name: quorate
-  annotations:
-    helm.sh/resource-policy: keep
 spec:
   accessModes: [{{ .Values.backupVolume.accessMode }}]
   resources:
@@ -408,6 +411,12 @@ spec:
 {{- end }}
 {{- range .Values.allowedHeartbeats }}
         - {{ printf "--allow-heartbeat=%s" . | quote }}
+{{- end }}
+{{- with (.Values.diskQuota | default dict).size }}
+        - --disk-quota={{ toString . }}
+{{- end }}
+{{- with (.Values.diskQuota | default dict).namespacePercent }}
+        - --disk-quota-percent={{ int . }}
 {{- end }}
 {{- with .Values.workers }}
         - --workers={{ int . }}

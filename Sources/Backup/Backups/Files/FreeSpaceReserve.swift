@@ -17,6 +17,8 @@ package struct FreeSpaceReserve: Sendable {
 
     private let bytes: Int64?
     private let volume: Volume
+    /// A further limit, such as a ``DiskQuota``: why that many more bytes may not be written, or nil if they may.
+    package var quota: (@Sendable (_ count: Int64) -> String?)?
 
     /// - Parameter bytes: Nil for 1 GiB, or a quarter of a volume that is smaller than 4 GiB.
     package init(bytes: Int64? = nil, volume: @escaping Volume = { volumeBytes(at: $0) }) {
@@ -27,6 +29,7 @@ package struct FreeSpaceReserve: Sendable {
     /// Why `count` more bytes may not be written at a path, as a sentence without its full stop. Nil if they may, or if the
     /// free space is not known.
     package func shortage(writing count: Int64, at path: String) -> String? {
+        if let shortage = self.quota?(count) { return shortage }
         guard let (free, total) = self.volume(path) else { return nil }
         let reserve = self.bytes ?? min(total / 4, 1 << 30)
         guard free - reserve < count else { return nil }

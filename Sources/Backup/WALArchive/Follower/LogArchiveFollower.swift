@@ -13,7 +13,7 @@ actor LogArchiveFollower {
     private let archiver: LogArchiver
     private let disk: any Disk
     private let connector: (any EtcdConnector)?
-    private let reserve: FreeSpaceReserve
+    private let volumeReserve: FreeSpaceReserve
     /// The archive that the last round wrote to; nil if it failed, or the archiver is closed. Read by other threads.
     private let writing = Mutex<ArchiveLocation?>(nil)
     private var source: LogArchives.Source
@@ -69,7 +69,7 @@ actor LogArchiveFollower {
         _ source: LogArchives.Source, disk: any Disk, on thread: WorkerThread, clock: (any WallClock)? = nil,
         connector: (any EtcdConnector)? = nil, reserve: FreeSpaceReserve = .standard
     ) {
-        self.reserve = reserve
+        self.volumeReserve = reserve
         self.connector = connector
         self.thread = thread
         self.source = source
@@ -407,6 +407,12 @@ actor LogArchiveFollower {
 
     /// How far the spool is durable, whether or not the last round succeeded.
     private var durableEnd: Spooled? { self.archiver.durableEnd(at: self.now) ?? self.spool.closedEnd }
+
+    private var reserve: FreeSpaceReserve {
+        var reserve = self.volumeReserve
+        if let account = self.source.quota { reserve.quota = { account.shortage(writing: $0) } }
+        return reserve
+    }
 
     /// Pauses archiving while the spool is at its limit or its volume at the reserve. Nothing is discarded: later entries stay
     /// with the members, and the archive continues without a gap if they still have them when there is room again.

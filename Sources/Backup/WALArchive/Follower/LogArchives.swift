@@ -86,6 +86,8 @@ public final class LogArchives: Sendable {
         package var encoding = Encoding.plain
         /// How many bytes may wait in `root` to be uploaded to `store`.
         package var spoolLimit = Int64.max
+        /// What `root` counts against, where namespaces share the disk.
+        package var quota: DiskQuota.Account?
         /// For an external cluster, whose revisions are read from `endpoints`. `log` and `commit` are not used then.
         package var watched: WatchedCluster?
         /// The last entry of the current timeline's newest snapshot; nil if there is none, or that is not known.

@@ -5,6 +5,7 @@ internal import Certificates
 internal import KubernetesClient
 internal import KubernetesOperator
 internal import Platform
+internal import Resources
 
 /// `quorate run --kubernetes`.
 struct KubernetesRunOptions: ParsableArguments {
@@ -61,6 +62,23 @@ struct KubernetesRunOptions: ParsableArguments {
                 + "\(OperatorSettings.defaultRequestsPerSecond).", valueName: "number"))
     var requestsPerSecond: Int?
 
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "With --kubernetes: how much of the pod's ephemeral storage warm replicas and WAL spools may use. The default is "
+                + "\(quantityText(OperatorSettings.defaultDiskQuota)).", valueName: "size"))
+    var diskQuota: String?
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "With --kubernetes: the percentage of --disk-quota, and of the backup volume, that one namespace's replicas and "
+                + "spools may use. The default is \(OperatorSettings.defaultDiskQuotaPercent), or 100 if only one namespace is "
+                + "managed.", valueName: "number"))
+    var diskQuotaPercent: Int?
+
+    private var diskQuotaBytes: Int64? { self.diskQuota.flatMap { try? parseQuantity($0) } }
+
     var isGiven: Bool { self.kubernetes }
 
     /// - Parameters:
@@ -72,6 +90,12 @@ struct KubernetesRunOptions: ParsableArguments {
         }
         if let rate = self.requestsPerSecond, !self.kubernetes || !(1...10_000).contains(rate) {
             throw ValidationError("--kube-api-qps takes a number from 1 to 10000, and needs --kubernetes.")
+        }
+        if self.diskQuota != nil, !self.kubernetes || self.diskQuotaBytes ?? 0 <= 0 {
+            throw ValidationError("--disk-quota takes a size such as 20Gi, and needs --kubernetes.")
+        }
+        if let percent = self.diskQuotaPercent, !self.kubernetes || !(1...100).contains(percent) {
+            throw ValidationError("--disk-quota-percent takes a number from 1 to 100, and needs --kubernetes.")
         }
         if let image = self.image, image.isEmpty || !self.kubernetes {
             throw ValidationError("--image takes the name of an image, and needs --kubernetes.")
@@ -124,6 +148,8 @@ struct KubernetesRunOptions: ParsableArguments {
             selected: Set(self.watchNamespace), image: self.image)
         settings.allowedHeartbeats = self.allowHeartbeat
         if let rate = self.requestsPerSecond { settings.requestsPerSecond = rate }
+        if let bytes = self.diskQuotaBytes { settings.diskQuota = bytes }
+        settings.diskQuotaPercent = self.diskQuotaPercent
         return settings
     }
 }

@@ -1,4 +1,4 @@
-internal import BackupAccess
+package import BackupAccess
 package import BackupJobs
 public import Backups
 public import ClusterObservation
@@ -76,6 +76,14 @@ public struct LiveExecutor: ActionExecutor {
     ) -> LiveExecutor {
         var environment = self.comparingData().supervisors.environment
         environment.service = .init(host: host, allowedHeartbeats: allowedHeartbeats, requestHeartbeat: request)
+        return LiveExecutor(environment)
+    }
+
+    /// The same executor for tenants that share this controller's disk and credentials.
+    package func isolatingTenants(quota: DiskQuota?, permission: SourcePermission?) -> LiveExecutor {
+        var environment = self.supervisors.environment
+        environment.stores.quota = quota
+        environment.stores.permission = permission
         return LiveExecutor(environment)
     }
 

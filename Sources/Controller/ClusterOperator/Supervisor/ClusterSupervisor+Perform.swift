@@ -92,8 +92,9 @@ extension ClusterSupervisor {
             return .verified(
                 try await self.snapshots.verify(manifest, level, inCopy: order.copy, of: cluster, agreed: agreed, report))
         case .resolveTarget(let question):
+            let (refusal, isServing) = (await self.refusal(of: question, for: cluster, places), cluster.status.leader != nil)
             return try await self.stores.holdingBackups(of: places, and: question.from) {
-                .resolved(try await self.restorer.resolve(question, places, isServing: cluster.status.leader != nil, report))
+                .resolved(try await self.restorer.resolve(question, places, isServing: isServing, refusal: refusal, report))
             }
         case .restore(let member, let uri, let options):
             // Root gets no password that is not kept, because the spec may name another before the first login.
@@ -136,6 +137,13 @@ extension ClusterSupervisor {
             try await self.members.call(action)
         }
         return .done
+    }
+
+    /// Why a restore may not read the source that it names; nil if it may.
+    private func refusal(of question: TargetQuery, for cluster: EtcdCluster, _ paths: ClusterPaths) async -> SourceRefusal? {
+        guard let from = question.from else { return nil }
+        let isPromotion = from == paths.standbySource.map { SnapshotLocation(path: $0.path).uri }
+        return await self.stores.refusal(toRead: from, as: isPromotion ? .standby : .restore, for: cluster)
     }
 
     /// Pods take seconds to come up: they do so side by side, each to its end.

@@ -21,7 +21,7 @@ final class ClusterSupervisor: Sendable {
         let runtime: any Runtime
         let connector: any EtcdConnector
         let authorities: any CertificateAuthorities
-        let stores: StoreEnvironment
+        var stores: StoreEnvironment
         let scheduler: Scheduler
         let metrics: (any MetricsReader)?
         var archiver: any Archiver
@@ -80,7 +80,7 @@ final class ClusterSupervisor: Sendable {
         self.members = members
         self.stores = stores
         self.planCache = PlanCache(workers: workers, disk: stores.disk)
-        self.archive = ArchiveWorker(archiver: environment.archiver, members: members, disk: stores.disk)
+        self.archive = ArchiveWorker(archiver: environment.archiver, members: members, disk: stores.disk, quota: stores.quota)
         self.copies = CopyWorkers(stores: stores)
         self.replica = ReplicaKeeper(stores: stores)
         self.sites = SiteWorker(stores: stores, runtime: runtime as? any RemoteRuntime)

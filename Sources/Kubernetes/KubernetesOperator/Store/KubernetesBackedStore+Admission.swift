@@ -47,6 +47,7 @@ extension KubernetesBackedStore {
             if let refusal = fed.refusal, refusal != existing?.metadata.annotations[SpecRefusal.annotation] {
                 await self.tell(.warning, "SpecRefused", refusal, type, document)
             }
+            if let object = fed.object { try await self.updatePermits(following: object) }
             return
         }
         throw EtcdError(.unavailable, "\(key) keeps being changed in Kubernetes")
@@ -77,15 +78,16 @@ extension KubernetesBackedStore {
         let keepsStatus = self.state.withLock { state in
             state.known[key].map { $0.document["status"] == document["status"] && !state.behind.contains(key) } ?? false
         }
+        self.state.withLock { $0.unverifiedClaims[key] = nil }
         var fed = MirroredObject(document, existing: existing, keepsStatus: keepsStatus)
         if let object = fed.object, fed.refusal == nil {
-            var errors = try await self.refusedLocations(of: object, was: existing, in: document)
+            var errors = try await self.refusedLocations(of: object, was: existing, in: document, key)
             if errors.isEmpty { errors = try await self.collisions(of: object, was: existing, in: document) }
             guard !errors.isEmpty else { return fed }
             fed = MirroredObject(document, existing: existing, keepsStatus: keepsStatus, errors: SpecErrors(errors: errors))
         }
         // The spec that was accepted before comes from an annotation, which the object's owner can write.
-        if let former = fed.object, try await !self.refusedLocations(of: former, was: existing, in: document).isEmpty {
+        if let former = fed.object, try await !self.refusedLocations(of: former, was: existing, in: document, key).isEmpty {
             fed.dropObject()
         }
         return fed
@@ -139,7 +141,10 @@ extension KubernetesBackedStore {
         } else {
             try await self.write(key, nil)
         }
-        self.state.withLock { $0.known[key] = nil }
+        self.state.withLock { state in
+            state.known[key] = nil
+            state.unverifiedClaims[key] = nil
+        }
     }
 
     // MARK: Telling

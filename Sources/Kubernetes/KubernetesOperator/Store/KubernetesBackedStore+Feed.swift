@@ -55,6 +55,9 @@ extension KubernetesBackedStore {
                     await self.releaseClustersOfTerminatingNamespaces()
                 }
             }
+            group.addTask {
+                while self.openStore != nil, (try? await self.clock.sleep(for: Self.pause)) != nil { await self.verifyClaims() }
+            }
             while (try? await self.clock.sleep(for: Self.pause)) != nil {
                 await self.mend()
                 await self.refreshConditions()

@@ -1,29 +1,50 @@
 internal import APIServer
 internal import AdmissionRules
+internal import Backups
+internal import ClusterState
 internal import Digests
 internal import EtcdAPI
 internal import EtcdWire
+internal import Logging
+internal import Platform
 internal import Resources
+internal import Synchronization
 internal import YAML
 
 /// Applies the ``LocationPolicy`` to what arrives from Kubernetes. What arrives through the operator's own API is an
 /// administrator's, and is not checked.
 extension KubernetesBackedStore {
+    /// A refused cluster whose stores may have backups of its namespace.
+    struct UnverifiedClaim {
+        var cluster: EtcdCluster
+        /// When its stores are read next, by the clock's uptime.
+        var dueAt = Duration.zero
+    }
+
+    /// How often those stores are read. Their Secret, or the store itself, may come back later than the cluster's object.
+    static let claimInterval = Duration.seconds(30)
+
     /// Each record has a namespace, a space and a location.
     private static let ownersPrefix = ObjectKey.prefix(plural: "locations")
+    private static let standbyField = "spec.standby.store"
 
     /// The fields of an object that name locations which its namespace may not use.
     /// - Parameter existing: What the store has under the same name.
     func refusedLocations<Object: AdmittedResource>(
-        of object: Object, was existing: Object?, in document: Node
+        of object: Object, was existing: Object?, in document: Node, _ key: String
     ) async throws(EtcdError) -> [SpecError] {
         guard let policy = self.policy, object.spec != existing?.spec else { return [] }
         switch object {
         case let cluster as EtcdCluster:
             if Self.wasFollowed(cluster, document), policy.hasOwnAnnotations(cluster) { return [] }
             let held = (existing as? EtcdCluster).map { policy.locations(of: $0).map(\.path) } ?? []
-            let kept = policy.locations(of: cluster).filter { held.contains($0.path) }.map(\.field)
-            return policy.refusals(of: cluster, try await self.usage()).filter { !kept.contains($0.field) }
+            var kept = policy.locations(of: cluster).filter { held.contains($0.path) }.map(\.field)
+            let usage = try await self.usage()
+            if Self.keepsSource(cluster, was: existing as? EtcdCluster, policy, usage) { kept.append(Self.standbyField) }
+            if !policy.unverifiedStores(of: cluster, usage).isEmpty {
+                self.state.withLock { $0.unverifiedClaims[key] = $0.unverifiedClaims[key] ?? UnverifiedClaim(cluster: cluster) }
+            }
+            return policy.refusals(of: cluster, usage).filter { !kept.contains($0.field) }
                 .map { SpecError($0.field, $0.message) }
         case let restore as EtcdRestore:
             guard let from = restore.spec.source.from, from != (existing as? EtcdRestore)?.spec.source.from,
@@ -32,6 +53,17 @@ extension KubernetesBackedStore {
             return try await self.refusal(ofSource: from, of: restore).map { [SpecError("spec.from", $0)] } ?? []
         default: return []
         }
+    }
+
+    /// Whether a site's source is no reason to refuse its spec. A site whose source is gone must stay editable, and each read
+    /// of a source is checked anyway.
+    private static func keepsSource(
+        _ cluster: EtcdCluster, was existing: EtcdCluster?, _ policy: LocationPolicy, _ usage: LocationPolicy.Usage
+    ) -> Bool {
+        // Only operators write the status.
+        guard let existing else { return cluster.status.site != nil || cluster.status.standby != nil }
+        return existing.spec.standby?.store == cluster.spec.standby?.store
+            && policy.refusals(of: existing, usage).contains { $0.field == Self.standbyField }
     }
 
     /// An object's `from`, if it may name an `EtcdSnapshot` but must not be read as a relative path.
@@ -67,22 +99,61 @@ extension KubernetesBackedStore {
     /// Records the locations of an admitted cluster as its namespace's, except those that have an owner.
     func claimLocations(of object: some AdmittedResource) async throws(EtcdError) {
         guard let policy = self.policy, let cluster = object as? EtcdCluster else { return }
-        for (_, path) in policy.locations(of: cluster) {
-            let digits = SHA256.hash(Array(path.utf8)).prefix(16).map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }
-            let key = Self.ownersPrefix + digits.joined()
-            guard try await self.row(key) == nil else { continue }
-            let value = Array("\(cluster.metadata.namespace) \(path)".utf8)
-            try await self.keep(key, value)
-            try await self.write(key, value)
+        for (_, path) in policy.locations(of: cluster) { try await self.claim(path, for: cluster.metadata.namespace) }
+    }
+
+    /// Reads the stores of refused clusters that are due, and admits those whose namespace has backups there. This is no part
+    /// of admission, which a store that does not respond would delay for all tenants.
+    func verifyClaims() async {
+        guard let policy = self.policy, let openStore = self.openStore else { return }
+        let now = self.clock.uptime()
+        let due = self.state.withLock { $0.unverifiedClaims }.filter { $0.value.dueAt <= now }.sorted { $0.key < $1.key }
+        for (key, claim) in due {
+            let (cluster, namespace) = (claim.cluster, claim.cluster.metadata.namespace)
+            self.state.withLock { $0.unverifiedClaims[key]?.dueAt = now + Self.claimInterval }
+            do {
+                for (store, path) in policy.unverifiedStores(of: cluster, try await self.usage()) {
+                    let isOwn = try await blocking { try StoreOwners.hasBackups(ofNamespace: namespace, in: openStore(store)) }
+                    // Another namespace may have claimed it meanwhile.
+                    guard isOwn, !Task.isCancelled,
+                        policy.unverifiedStores(of: cluster, try await self.usage()).contains(where: { $0.path == path })
+                    else { continue }
+                    try await self.claim(path, for: namespace)
+                    self.state.withLock { _ = $0.behind.insert(key) }
+                }
+            } catch {
+                self.log.warning("\(key) stays refused while its backup store cannot be read: \(error)")
+            }
         }
     }
 
-    private func usage() async throws(EtcdError) -> LocationPolicy.Usage {
+    private func claim(_ path: String, for namespace: String) async throws(EtcdError) {
+        guard try await self.row(Self.ownersPrefix + Self.digest(path)) == nil else { return }
+        try await self.setRecord(path, under: Self.ownersPrefix, to: "\(namespace) \(path)")
+    }
+
+    /// Writes or removes a record whose key is a digest of `name`, first in Kubernetes and then in the store.
+    func setRecord(_ name: String, under prefix: String, to text: String?) async throws(EtcdError) {
+        let (key, value) = (prefix + Self.digest(name), text.map { Array($0.utf8) })
+        try await self.keep(key, value)
+        try await self.write(key, value)
+    }
+
+    private static func digest(_ text: String) -> String {
+        SHA256.hash(Array(text.utf8)).prefix(16).map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+    }
+
+    /// See ``LocationPolicy/Usage/owners``.
+    func owners() async throws(EtcdError) -> [String: String] {
         var owners: [String: String] = [:]
         for row in try await self.rows(Self.ownersPrefix) {
             let parts = row.value.split(separator: UInt8(ascii: " "), maxSplits: 1).map { String(decoding: $0, as: UTF8.self) }
             if parts.count == 2 { owners[parts[1]] = parts[0] }
         }
-        return LocationPolicy.Usage(owners: owners, clusters: try await self.cachedClusters().map(\.cluster))
+        return owners
+    }
+
+    private func usage() async throws(EtcdError) -> LocationPolicy.Usage {
+        LocationPolicy.Usage(owners: try await self.owners(), clusters: try await self.cachedClusters().map(\.cluster))
     }
 }

@@ -1,5 +1,6 @@
 internal import APIServer
 package import AdmissionRules
+package import Backups
 internal import ControllerRuntime
 package import EtcdAPI
 internal import EtcdWire
@@ -20,6 +21,9 @@ internal import YAML
 ///
 /// One controller at a time may use it: call ``load()`` when the lease is won, then run ``follow()`` while it is held.
 package final class KubernetesBackedStore: Sendable {
+    /// Opens a backup store that no cluster may use yet. It may block.
+    package typealias OpenStore = @Sendable (BackupLocation) throws -> any BackupFiles
+
     /// An object as Kubernetes is known to have it.
     struct Known {
         var document: Node
@@ -48,6 +52,8 @@ package final class KubernetesBackedStore: Sendable {
         var forbidden: Set<String> = []
         /// By store key. See ``cachedClusters()``.
         var clusters: [[UInt8]: CachedCluster] = [:]
+        /// By the cluster's key. See ``verifyClaims()``.
+        var unverifiedClaims: [String: UnverifiedClaim] = [:]
     }
 
     /// What became of a write in Kubernetes.
@@ -69,6 +75,7 @@ package final class KubernetesBackedStore: Sendable {
     let selected: Set<String>
     /// Nil where every namespace may name any location.
     let policy: LocationPolicy?
+    let openStore: OpenStore?
     /// The volumes of the operator's pod; nil if it runs in none.
     let mounts: Mounts?
     let client: KubernetesClient
@@ -84,10 +91,12 @@ package final class KubernetesBackedStore: Sendable {
     ///   - watched: The one namespace whose objects count; nil for all that may be read.
     package init(
         _ store: any StoreClient, to client: KubernetesClient, namespace: String, watched: String? = nil,
-        selected: Set<String> = [], policy: LocationPolicy? = nil, mounts: Mounts? = nil, clock: any WallClock, log: Logger
+        selected: Set<String> = [], policy: LocationPolicy? = nil, openStore: OpenStore? = nil, mounts: Mounts? = nil,
+        clock: any WallClock, log: Logger
     ) {
         self.selected = selected
         self.policy = policy
+        self.openStore = openStore
         self.mounts = mounts
         self.store = store
         self.client = client
@@ -179,9 +188,7 @@ package final class KubernetesBackedStore: Sendable {
         guard self.isSelected(path.namespace) else {
             throw EtcdError(.failedPrecondition, "this operator does not watch the namespace \(path.namespace)")
         }
-        if self.policy != nil, type == EtcdCluster.self, let cluster = write.value.flatMap({ try? EtcdCluster(json: $0) }) {
-            try await self.claimLocations(of: cluster)
-        }
+        if let value = write.value { try await self.recordLocations(type, value, write.key) }
         do throws(KubernetesError) {
             return try await self.push(type, path, write)
         } catch {

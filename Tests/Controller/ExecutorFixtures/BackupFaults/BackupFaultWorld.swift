@@ -54,6 +54,8 @@ final class BackupFaultWorld {
     var stored: SteppedController.StoredState
     /// The error with which the bucket refuses the controller's requests: `.full` for writes, any other for all.
     var bucketError: BackupError.Code?
+    /// Applies from the next start of the controller on.
+    var quota: DiskQuota?
 
     /// Makes the next write instead of the default writer, without the ledger. The archiver then also reads the watch stream.
     var customWriter: ((SourceCluster) throws -> Void)?
@@ -167,7 +169,7 @@ final class BackupFaultWorld {
 
     func startController() {
         self.controller = SteppedController(
-            on: self.host, bucket: self.bucket, copy: self.copy, source: self.source, clock: self.clock)
+            on: self.host, bucket: self.bucket, copy: self.copy, source: self.source, clock: self.clock, quota: self.quota)
         self.nextReconcile = .zero
     }
 

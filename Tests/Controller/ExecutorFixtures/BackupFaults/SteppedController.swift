@@ -34,7 +34,10 @@ final class SteppedController {
     private let archive: SteppedArchive
     private var memory = ClusterMemory()
 
-    init(on host: ControllerHost, bucket: MemoryFiles, copy: MemoryFiles, source: SourceCluster, clock: TestClock) {
+    init(
+        on host: ControllerHost, bucket: MemoryFiles, copy: MemoryFiles, source: SourceCluster, clock: TestClock,
+        quota: DiskQuota? = nil
+    ) {
         self.disk = ProcessDisk(host)
         let buckets = BucketClient(bucket, copy)
         let disk = BackupDisk(self.disk, stores: buckets, scratch: "/fetched", keeps: .seconds(3600))
@@ -46,6 +49,7 @@ final class SteppedController {
         ).supervisors.environment
         self.archive = SteppedArchive(disk: disk, buckets: buckets, cluster: source, clock: clock)
         environment.archiver = self.archive
+        environment.stores.quota = quota
         self.executor = LiveExecutor(environment)
         self.planObserver = LiveObserver(
             runtime: environment.runtime, connector: source, archives: environment.stores.archives, clock: clock, disk: disk,

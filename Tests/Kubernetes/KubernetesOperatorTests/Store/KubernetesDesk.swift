@@ -1,4 +1,5 @@
 import AdmissionRules
+import Backups
 import ControllerRuntime
 import ControllerTestSupport
 import EmbeddedStore
@@ -32,7 +33,10 @@ final class KubernetesDesk {
 
     var objects: ObjectStore { ObjectStore(self.pushed) }
 
-    private let policy: LocationPolicy?
+    /// Applies from the next restart on.
+    var policy: LocationPolicy?
+    /// Has the backup stores. A bucket is a directory in its root.
+    let stores = SimulatedDisk(seed: 3)
 
     init(policy: LocationPolicy? = nil) async throws {
         self.policy = policy
@@ -40,17 +44,18 @@ final class KubernetesDesk {
         self.server.install(Manifests.definitions())
         self.store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 1), configuration: .small)
         self.client = FaultyStore(self.store)
-        self.pushed = Self.push(self.client, to: self.server, self.policy, self.clock, self.log)
+        self.pushed = Self.push(self.client, to: self.server, self.policy, self.stores, self.clock, self.log)
         try await self.pushed.load()
     }
 
     private static func push(
-        _ store: FaultyStore, to server: FakeKubernetes, _ policy: LocationPolicy?, _ clock: TestClock, _ log: LogLines,
-        selected: Set<String> = [], mounts: Mounts? = nil
+        _ store: FaultyStore, to server: FakeKubernetes, _ policy: LocationPolicy?, _ stores: SimulatedDisk, _ clock: TestClock,
+        _ log: LogLines, selected: Set<String> = [], mounts: Mounts? = nil
     ) -> KubernetesBackedStore {
         KubernetesBackedStore(
             store, to: KubernetesClient(server, clock: clock), namespace: "quorate-system", selected: selected, policy: policy,
-            mounts: mounts, clock: clock, log: log.logger)
+            openStore: { DirectoryFiles(path: $0.path.replacing("s3:/", with: ""), disk: stores) }, mounts: mounts,
+            clock: clock, log: log.logger)
     }
 
     /// The pod is lost with its store, and another one begins.
@@ -59,7 +64,7 @@ final class KubernetesDesk {
         self.store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 2), configuration: .small)
         self.client = FaultyStore(self.store)
         self.pushed = Self.push(
-            self.client, to: self.server, self.policy, self.clock, self.log, selected: selected, mounts: mounts)
+            self.client, to: self.server, self.policy, self.stores, self.clock, self.log, selected: selected, mounts: mounts)
         try await self.pushed.load()
     }
 

@@ -12,21 +12,24 @@ import YAML
 
 /// One namespace cannot use the operator's keys and disk to read another's backups.
 @Suite struct TenantTests {
-    private static let bucket = "backup: {store: {s3: {bucket: etcd}}}"
+    static let bucket = "backup: {store: {s3: {bucket: etcd}}}"
 
-    /// With `default/orders` in the bucket, and the namespace `shop`.
-    private static func desk(grants: [String] = [], orders: String = Self.bucket) async throws -> KubernetesDesk {
-        let policy = LocationPolicy(
+    static func policy(grants: [String]) -> LocationPolicy {
+        LocationPolicy(
             dataDirectory: "/data/controller", privatePaths: ["/data/controller/secrets.key"],
             grants: grants.compactMap { LocationPolicy.Grant($0) })
-        let desk = try await KubernetesDesk(policy: policy)
+    }
+
+    /// With `default/orders` in the bucket, and the namespace `shop`.
+    static func desk(grants: [String] = [], orders: String = Self.bucket) async throws -> KubernetesDesk {
+        let desk = try await KubernetesDesk(policy: Self.policy(grants: grants))
         desk.server.create(FakeKubernetes.namespace, .mapping(["metadata": .mapping(["name": "shop"])]))
         try await desk.apply(orders)
         return desk
     }
 
     /// Why the cluster `shop/copy` is refused; nil if it is accepted.
-    private static func refusal(_ spec: String, _ desk: KubernetesDesk) async throws -> String? {
+    static func refusal(_ spec: String, _ desk: KubernetesDesk) async throws -> String? {
         try await desk.apply(spec, name: "copy", namespace: "shop")
         guard try await desk.cluster("copy", "shop") == nil else { return nil }
         return desk.server.object(KubernetesDesk.cluster, "shop", "copy")?["status"]?["conditions"]?[0]?["message"]?.string
@@ -102,7 +105,9 @@ import YAML
 
     @Test(arguments: [
         Self.restoring("before-upgrade"),
-        Self.bucket, "backup: {store: {s3: {bucket: etcd, prefix: production/copy}}}",
+        Self.bucket, "backup: {store: {s3: {bucket: etcd, prefix: shop/production/copy}}}",
+        "backup: {store: {s3: {bucket: etcd, prefix: Production/copy}}}",
+        "backup: {store: {directory: {path: ./backups/shop.x}}}",
         "backup: {store: {directory: {path: ./backups/copy}}}", Self.restoring("s3://etcd/shop/former") + ", \(Self.bucket)",
         Self.restoring("s3://etcd/elsewhere") + ", backup: {store: {s3: {bucket: etcd, credentialsSecret: {name: keys}}}}",
     ])

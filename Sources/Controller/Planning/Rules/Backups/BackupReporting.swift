@@ -52,13 +52,24 @@ extension BackupRules {
             let isListed = self.input.observed.archives.isCurrent && self.input.observed.snapshots != nil
             let isComplete = self.status.hibernation?.isArchived == true
             self.state.backup.archiveLag = isComplete ? ArchiveLag(revisions: 0, seconds: 0) : nil
-            self.state.backup.recoveryWindow = self.storedPoints.window ?? (isListed ? nil : self.status.backup.recoveryWindow)
+            self.state.backup.recoveryWindow = self.storedWindow ?? (isListed ? nil : self.status.backup.recoveryWindow)
             return
         }
         // After a restore the archive is of the old cluster until it follows the new one's log.
         let isCurrent = archive.clusterID == self.status.currentTimeline
         self.state.backup.archiveLag = isCurrent ? self.lag(of: archive) : nil
-        if isCurrent { self.state.backup.recoveryWindow = self.storedPoints.window }
+        if isCurrent { self.state.backup.recoveryWindow = self.storedWindow }
+    }
+
+    /// A new leader knows only what it has archived itself until it has listed the store. That can extend the recorded window,
+    /// but does not show that any of it is gone.
+    private var storedWindow: RecoveryWindow? {
+        let (observed, window) = (self.input.observed, self.storedPoints.window)
+        guard observed.snapshots == nil || observed.archives.isAwaited, var recorded = self.status.backup.recoveryWindow,
+            recorded.latest <= self.now
+        else { return window }
+        if let window, window.earliest <= recorded.latest { recorded.latest = max(recorded.latest, window.latest) }
+        return recorded
     }
 
     private func lag(of archive: ArchiveObservation) -> ArchiveLag? {
@@ -189,4 +200,9 @@ extension RuleContext {
                 + "running and reachable. Archiving resumes automatically."
         )
     }
+}
+
+extension ArchiveListing {
+    /// Whether the first listing has neither arrived nor failed, so that the absence of segments means nothing.
+    var isAwaited: Bool { !self.isCurrent && self.failure == nil && self.segments.isEmpty }
 }

@@ -34,6 +34,8 @@ extension BackupRules {
             if listing.conflict != .missing { status.storeID = listing.storeID ?? old.storeID }
             status.recoveryWindow = copy.archives.isCurrent ? self.window(of: copy, catalog, old) : nil
             problem = problem ?? self.contentProblem(of: copy, catalog, spec, status)
+            // The recorded window stays after a change of leader, but does not make the copy ready.
+            if copy.archives.isAwaited, self.spec.backup?.archive != nil { status.recoveryWindow = old.recoveryWindow }
         } else {
             problem = problem ?? (.unknown, "CatchingUp", "It has not been listed yet.")
         }

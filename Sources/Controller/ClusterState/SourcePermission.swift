@@ -1,0 +1,18 @@
+/// What a cluster reads backups for that may be another namespace's.
+package enum SourceUse: Sendable {
+    case standby, restore
+}
+
+/// Why a cluster may not read a source now.
+package struct SourceRefusal: Sendable, Hashable {
+    /// A sentence without its full stop.
+    package var message: String
+    /// The source's timelines, if its owner has removed the namespace from `sharedWith`. Only a replica of one of these is
+    /// deleted. Any other may be the last copy of its data.
+    package var revokedTimelines: [String]
+
+    package init(_ message: String, revokedTimelines: [String] = []) {
+        self.message = message
+        self.revokedTimelines = revokedTimelines
+    }
+}
