@@ -134,7 +134,7 @@ extension LiveObserver {
             !self.archives.isFollowing(cluster.storeKey)
         else { return nil }
         let present = observed.processes.filter { $0.data == .present && !$0.isUnreachable }
-        // A member that was not stopped by the controller has an output: it crashed, or its pod is gone.
+        // A member that was not stopped by the controller has an output: it crashed.
         let readable = present.contains { $0.lastOutput == nil } ? present.filter { $0.lastOutput == nil } : present
         for member in cluster.status.members.sorted(by: { $0.raftIndex > $1.raftIndex }) where member.state != .removing {
             guard let process = readable.first(where: { $0.place.name == member.name }) else { continue }

@@ -241,7 +241,7 @@ extension AdoptSpec {
 }
 
 extension PodConfiguration {
-    fileprivate init(_ spec: KubernetesRuntimeSpec) {
+    init(_ spec: KubernetesRuntimeSpec) {
         // Without a name it is the controller's own image: whoever makes the pods knows that.
         self.init(image: spec.image ?? "", storageSize: spec.storage.size)
         self.agentImagePullPolicy = spec.imagePullPolicy?.rawValue

@@ -9,6 +9,8 @@ package struct MemberMove: Sendable, Hashable {
         case stranded = "Stranded"
         /// `quorate replace` named the member.
         case requested = "Requested"
+        /// The member is down. This only restricts where its replacement runs.
+        case repair = "Repair"
     }
 
     /// The label of Kubernetes nodes that names their zone.

@@ -52,7 +52,11 @@ extension DecisionBuilder {
             $0.reportStoreOwnership()
         }
         self.restore { $0.refuseForeignBackups() }
-        if self.mode.allows(.restart) { self.membership { $0.followRestartRequest() } }
+        guard self.mode.allows(.restart) else { return }
+        self.membership {
+            $0.followRestartRequest()
+            $0.followRollout()
+        }
     }
 
     fileprivate mutating func firstResult(of rules: [Rule]) -> RuleResult? {

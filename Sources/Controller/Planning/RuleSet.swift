@@ -133,6 +133,8 @@ struct RuleSet: Sendable {
         .membership { $0.bootstrap() },
         // Starting a member on its own data is always safe, and most often all that is missing.
         .membership { $0.startMembers() },
+        // The quorum may need a member that hangs with a new spec.
+        .membership { $0.revertRollout() },
         // A member that is being defragmented or restarted does not respond, and is not lost.
         .maintenance { $0.awaitDisruptedMember() },
         // The next rule waits while a majority refuses the controller, and a hung member may be the cause of that.

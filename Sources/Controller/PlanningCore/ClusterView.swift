@@ -84,6 +84,8 @@ package final class MemberView: Hashable {
     package var mayFollow: Bool { self.refusal != nil || (self.response?.leader ?? 0) != 0 }
     /// It was to go when it was last seen, and no list says otherwise: a member of the cluster that a restore replaced, say.
     package var isFormer: Bool { self.entry == nil && self.previous?.state == .removing }
+    /// Whether it is unreachable, and may be running all the same. One that stopped and lost its data cannot.
+    package var mayRunUnobserved: Bool { self.isUnreachable && (self.isRunning || !self.isLost) }
     /// Its data is gone, and a restart does not bring it back.
     package var isLost: Bool {
         guard let process = self.process else { return !self.isUnmanaged }

@@ -19,6 +19,18 @@ extension RuleContext {
         self.runtime.choosesNodes ? "its pod does not respond" : "its host \(host) does not respond"
     }
 
+    /// Why a member is unreachable, with the cause if Kubernetes tells it.
+    package func unreachable(_ member: MemberView) -> String {
+        if self.hasLostNode(member) { return "the node that has its volume no longer exists" }
+        let cause = self.runtime.choosesNodes ? member.process?.lastOutput : nil
+        return cause.map { "its pod is not running: \($0)" } ?? self.unreachable(member.process?.place.host ?? "")
+    }
+
+    /// Whether a member's volume is local to a node that was deleted.
+    package func hasLostNode(_ member: MemberView) -> Bool {
+        member.isUnreachable && self.input.observed.volumes?.membersWithoutNode.contains(member.name) == true
+    }
+
     /// Begins the advice for a request that was refused during a pause.
     package var afterResume: String {
         "After \(self.cluster.isOperatedWithKubectl ? "you " : "")\(self.cluster.howTo(.resume))"

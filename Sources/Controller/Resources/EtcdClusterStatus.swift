@@ -48,6 +48,8 @@ public struct EtcdClusterStatus: Sendable, Hashable {
     public var alarms: [ClusterAlarm] = []
     /// The last order to restart members; nil where there was none.
     public var restart: RestartStatus?
+    /// Nil unless a member is trying a changed spec, or did not come up with it.
+    package var rollout: RolloutStatus?
     /// The last restore of this cluster; nil where there was none.
     public var lastRestore: LastRestore?
     /// The fingerprints of the restore requests that the data has been through, oldest first.

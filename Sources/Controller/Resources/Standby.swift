@@ -87,6 +87,15 @@ package struct HibernationStatus: Sendable, Hashable, Fielded {
     }
 }
 
+extension EtcdCluster {
+    /// Whether drains must leave the local volumes of a hibernated cluster alone, because the backups may lack its last writes.
+    /// Pausing the cluster accepts the risk.
+    package var holdsOnlyCopyWhileHibernated: Bool {
+        guard let hibernation = self.status.hibernation, self.status.standby == nil, !self.spec.paused else { return false }
+        return !hibernation.isArchived || self.spec.backup?.archive == nil
+    }
+}
+
 extension EtcdClusterStatus {
     /// Whether no member is meant to run, because the cluster is hibernated or a standby cluster.
     package var isDormant: Bool { (self.hibernation != nil || self.standby != nil) && self.operation?.type != .restore }

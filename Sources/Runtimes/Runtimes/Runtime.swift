@@ -286,7 +286,7 @@ public struct MemberProcess: Sendable, Hashable, Codable {
     public var security: MemberSecurity?
     /// What the controller issued to it.
     public var certificates: MemberCertificates.Mark?
-    /// Whether its machine does not answer. Then all of this is as it was last seen.
+    /// Whether its agent did not respond, or has no running pod. Then all of this is as it was last seen.
     public var isUnreachable = false
     /// Whether it runs as somebody else started it, before it was taken over: a restart makes it run as the others do. Nil
     /// where it does not run, and from agents of earlier versions.

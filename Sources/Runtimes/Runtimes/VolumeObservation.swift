@@ -21,10 +21,16 @@ public struct VolumeObservation: Sendable, Hashable {
     package var classObstacle: WaitingClaim?
     /// The members whose next pod could run on no node that has their volume.
     package var strandedMembers: [String] = []
-    /// The members whose pod exists, but does not run.
-    package var pendingPods: [String] = []
     /// Those of them whose node the spec excludes.
     package var misplacedMembers: [String] = []
+    /// The members whose volume is local to a node that no longer exists.
+    package var membersWithoutNode: [String] = []
+    /// The members whose pod exists, but does not run.
+    package var pendingPods: [String] = []
+    /// The members whose pod has a container that the kubelet has tried to run, and could not.
+    package var failingPods: [String] = []
+    /// The members that last worked in another pod than the one that the spec requires.
+    package var membersWithPreviousPod: [String] = []
     /// For a drill's deleted copy: its PersistentVolumes that are not known to be gone.
     package var remainingVolumes: [String] = []
 

@@ -538,6 +538,14 @@ struct Maker {
             restart.refusal = make.maybe { $0.text() }
             return restart
         }
+        status.rollout = self.maybe { make in
+            var previous = MemberSettings()
+            (previous.version, previous.binaryDirectory) = (make.text(), make.maybe { $0.text() })
+            (previous.quotaBytes, previous.snapshotCount, previous.flags) = (make.int(), make.int(), make.list { $0.text() })
+            var rollout = RolloutStatus(generation: make.int(), member: make.text(), since: make.time(), previous: previous)
+            rollout.failure = make.maybe { $0.text() }
+            return rollout
+        }
         status.blocked = self.list { $0.blocked() }
         status.conditions = self.list { make in
             Condition(

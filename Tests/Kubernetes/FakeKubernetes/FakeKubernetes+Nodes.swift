@@ -41,6 +41,25 @@ extension FakeKubernetes {
         }
     }
 
+    /// A node is destroyed, with its processes and its local disks. Its pods are collected, and their PVCs stay bound.
+    package func deleteNode(_ node: String) async {
+        for run in self.withServer({ $0.machines.runs(on: node) }) {
+            await self.host.stop(run.pod)
+            self.withServer { $0.machines.runs[run.pod.uid] = nil }
+        }
+        self.delete(.node, nil, node)
+        await self.settle()
+    }
+
+    /// One round of `kubectl drain`: cordons a node, and asks to evict each of its pods.
+    /// - Returns: Whether no pod is left there.
+    package func drain(_ node: String) async -> Bool {
+        func pods() -> [Node] { self.objects(.pod).filter { $0.at("spec", "nodeName")?.string == node } }
+        self.cordon(node)
+        for pod in pods() { _ = await self.evict(pod.namespace, pod.name) }
+        return pods().isEmpty
+    }
+
     /// Says how a pod is now, as its node does.
     public func report(_ namespace: String, _ pod: String, _ state: PodState) async {
         guard let uid = self.object(.pod, namespace, pod)?.uid else { return }

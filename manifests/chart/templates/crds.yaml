@@ -3155,6 +3155,64 @@ spec:
                     type: string
                     description: Why the request was refused.
                 description: The progress of the last restart request.
+              rollout:
+                type: object
+                required:
+                - member
+                - since
+                properties:
+                  generation:
+                    type: integer
+                    format: int64
+                    description: The generation of the spec that is tried.
+                  member:
+                    type: string
+                    description: The member that tries it.
+                  since:
+                    type: string
+                    format: date-time
+                    description: When the attempt began, or when it failed.
+                  previous:
+                    type: object
+                    properties:
+                      engine:
+                        type: string
+                        enum:
+                        - Native
+                        - Etcd
+                        description: "The engine: Etcd or Native."
+                      version:
+                        type: string
+                        description: The version of the engine.
+                      binaryDirectory:
+                        type: string
+                        description: "The directory of the engine's binaries."
+                      quotaBytes:
+                        type: integer
+                        format: int64
+                        description: The database quota, in bytes.
+                      heartbeatMilliseconds:
+                        type: integer
+                        format: int64
+                        description: The heartbeat interval, in milliseconds.
+                      electionMilliseconds:
+                        type: integer
+                        format: int64
+                        description: The election timeout, in milliseconds.
+                      snapshotCount:
+                        type: integer
+                        format: int64
+                        description: The number of entries between Raft snapshots.
+                      flags:
+                        type: array
+                        items:
+                          type: string
+                        description: Further flags of the member.
+                    description: The engine and options that the member returns to.
+                  failure:
+                    type: string
+                    description: Why the member did not come up. Absent while the attempt lasts.
+                description: The member that is trying a changed spec, or did not come up with it.
               lastRestore:
                 type: object
                 properties:

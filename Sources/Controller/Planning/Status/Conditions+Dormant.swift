@@ -25,7 +25,7 @@ extension Conditions {
     }
 
     /// The conditions of a cluster whose members are stopped on purpose. It has none about members or quorum, so no alert
-    /// takes it for a failed one, and it is `Ready` once it matches its spec.
+    /// takes it for a failed one, and it is `Ready` once it matches its spec and its data was seen.
     func whileDormant(_ all: [Condition]) -> [Condition] {
         var kept: Set<ConditionKind?> = [
             .dataLost, .paused, .synced, .predecessorBackups, .requestIgnored, .hibernated,
@@ -43,7 +43,13 @@ extension Conditions {
         let goal: ConditionKind = self.status.hibernation == nil ? .standbyReady : .hibernated
         let refusal = details.first { $0.reason == "SpecRefused" }
         guard let cause = refusal ?? details.first(where: { $0.kind == goal && $0.status != .true }) else {
-            return [self.make(.ready, .true, state, self.why), available] + details
+            guard let problem = self.builder.hibernatedDataProblem else {
+                return [self.make(.ready, .true, state, self.why), available] + details
+            }
+            return [
+                self.make(.ready, problem.isCertain ? .false : .unknown, problem.reason, problem.message),
+                self.make(problem.isCertain ? .stalled : .reconciling, .true, problem.reason, problem.message), available,
+            ] + details
         }
         let isStalled =
             refusal != nil || self.hibernationBlock?.goesOnByItself == false

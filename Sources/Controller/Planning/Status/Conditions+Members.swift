@@ -87,7 +87,7 @@ extension Conditions {
             return process.lastOutput.map { "its pod is not running yet: \($0)" } ?? "its pod is not running yet"
         }
         if let disruption = member.disruption { return disruption.rawValue.lowercased() }
-        if view.isUnreachable { return self.builder.unreachable(member.host) }
+        if view.isUnreachable { return self.builder.unreachable(view) }
         if view.externalEndpoint != nil {
             return view.response == nil ? "unreachable" : view.isHealthy ? "a learner" : "without a leader"
         }
@@ -220,7 +220,10 @@ extension MembershipRules {
 extension RuleContext {
     /// What is to be said of members whose data is gone; nil where there are none.
     fileprivate var loss: (reason: String, message: String)? {
-        let lost = self.view.members.filter { $0.process?.data == .lost && !$0.isUnreachable && !$0.isFormer }
+        // The API server tells of a lost PVC, whether or not its pod responds.
+        let lost = self.view.members.filter {
+            $0.process?.data == .lost && (!$0.isUnreachable || self.runtime.usesVolumeClaims) && !$0.isFormer
+        }
         guard !lost.isEmpty else { return nil }
         let places = lost.map { "\($0.name): \($0.process?.place.dataDirectory ?? "")" }.joined(separator: "; ")
         let gone = "A member's data directory is gone (\(places))."

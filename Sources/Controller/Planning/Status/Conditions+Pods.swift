@@ -29,9 +29,6 @@ extension Conditions {
         let healthy = self.status.members.filter { $0.state == .ready }.map(\.name)
         let absent = healthy.filter { pods.membersOutOfService.contains($0) }
         let causes = absent.compactMap { name -> String? in
-            if let container = pods.pendingContainers.first(where: { $0.member == name && $0.state >= .notReady }) {
-                return container.reason
-            }
             // A pod is labelled as a voter one turn after the status shows it as one.
             guard let member = self.view[name], member.previous?.state == .ready, let start = member.process?.startedAt,
                 self.builder.now - start >= Self.readinessGracePeriod

@@ -150,7 +150,7 @@ extension DecisionBuilder {
         }
         if view.response == nil, view.name == self.jobs.defragmentingMember { member.errors.append("it is being defragmented") }
         member.isUnreachable = self.memory.reportedUnreachable[view.name] == true
-        if member.isUnreachable { member.errors.append(self.unreachable(member.host)) }
+        if member.isUnreachable { member.errors.append(self.unreachable(view)) }
         if view.process?.data == .lost { member.errors.append("its data directory is lost") }
         if view.process == nil, view.isLost, !view.isHealthy, !view.isFormer, self.input.observed.runtimeFailure == nil {
             member.errors.append("its directory was not found")

@@ -18,6 +18,7 @@ package struct MembershipState: AreaState {
     package var lastMemberNumber: Int
     package var moveAttempts: Int
     package var restart: RestartStatus?
+    package var rollout: RolloutStatus?
     package var adoption: AdoptionStatus?
     package var hibernation: HibernationStatus?
     package var standby: StandbyStatus?
@@ -44,6 +45,7 @@ package struct MembershipState: AreaState {
         self.lastMemberNumber = all.status.lastMemberNumber
         self.moveAttempts = all.status.moveAttempts
         self.restart = all.status.restart
+        self.rollout = all.status.rollout
         self.adoption = all.status.adoption
         self.hibernation = all.status.hibernation
         self.standby = all.status.standby
@@ -71,6 +73,7 @@ package struct MembershipState: AreaState {
         all.status.lastMemberNumber = self.lastMemberNumber
         all.status.moveAttempts = self.moveAttempts
         all.status.restart = self.restart
+        all.status.rollout = self.rollout
         all.status.adoption = self.adoption
         all.status.hibernation = self.hibernation
         all.status.standby = self.standby

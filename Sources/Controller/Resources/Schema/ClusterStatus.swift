@@ -46,6 +46,7 @@ extension EtcdClusterStatus: DefaultFielded {
             "alarms", &self.alarms, .list(of: .choice), "The alarms that etcd has raised: NOSPACE or CORRUPT.",
             isOmitted: self.alarms.isEmpty)
         list.field("restart", &self.restart, .object, "The progress of the last restart request.")
+        list.field("rollout", &self.rollout, .object, "The member that is trying a changed spec, or did not come up with it.")
         list.field("lastRestore", &self.lastRestore, .object, "The last restore, if any.")
         list.field(
             "completedRestores", &self.completedRestores, .list(of: .text),

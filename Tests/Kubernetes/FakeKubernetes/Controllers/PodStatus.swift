@@ -34,19 +34,22 @@ enum PodStatus {
         self.set("Ready", isReady, of: &pod, now: now)
     }
 
-    /// Makes added containers fail by their image: `hanging` for an init container, `crashing` or `missing` for a sidecar.
+    /// Makes added containers fail by their image: `crashing` or `missing`, and for an init container also `hanging`.
     /// - Returns: Whether one fails.
     private static func applyContainerFaults(to pod: inout Node) -> Bool {
         var statuses = pod.at("status", "containerStatuses")?.sequence ?? []
-        let hanging = pod.at("spec", "initContainers")?.sequence?.first { $0["image"] == "hanging" }
-        if let name = hanging?["name"] {
-            let status: Node = .mapping(["name": name, "state": .mapping(["running": .mapping([:])])])
-            pod.set(.sequence([status]), "status", "initContainerStatuses")
-        }
         let reasons = ["crashing": "CrashLoopBackOff", "missing": "ImagePullBackOff"]
+        let unfinished = pod.at("spec", "initContainers")?.sequence?.first {
+            $0["image"] == "hanging" || reasons[$0["image"]?.string ?? ""] != nil
+        }
+        if let name = unfinished?["name"] {
+            let reason = reasons[unfinished?["image"]?.string ?? ""]
+            let state: Mapping = reason.map { ["waiting": .mapping(["reason": .string($0)])] } ?? ["running": .mapping([:])]
+            pod.set(.sequence([.mapping(["name": name, "state": .mapping(state)])]), "status", "initContainerStatuses")
+        }
         var hasFault = false
         for index in statuses.indices {
-            guard let reason = hanging != nil ? "PodInitializing" : reasons[statuses[index]["image"]?.string ?? ""] else {
+            guard let reason = unfinished != nil ? "PodInitializing" : reasons[statuses[index]["image"]?.string ?? ""] else {
                 continue
             }
             statuses[index].set(.mapping(["waiting": .mapping(["reason": .string(reason)])]), "state")

@@ -40,6 +40,7 @@ extension APIServer {
     /// The node with the fewest pods of the same owner, then with the fewest. Of affinities, only a required `NotIn` counts.
     private func place(for pod: Node, _ namespace: String) -> Result<String, NoPlace> {
         var nodes = self.table.all("nodes").map(\.object).filter { Self.takes($0, pod) && !Self.excludes(pod, $0) }
+        var cause = ""
         for name in Self.claims(of: pod) {
             let key = ObjectKey(resource: "persistentvolumeclaims", namespace: namespace, name: name)
             guard let claim = self.table[key] else {
@@ -58,6 +59,7 @@ extension APIServer {
                 let node = claim.metadata["annotations"]?[Self.selectedNode]
             {
                 nodes = nodes.filter { $0.name == node.string }
+                if nodes.isEmpty { cause = ": volume node affinity conflict" }
             }
         }
         let pods = self.table.all("pods").map(\.object).filter { $0.at("status", "phase") != "Succeeded" }
@@ -70,7 +72,7 @@ extension APIServer {
             return load(left) < load(right)
         }
         return best.map { .success($0.name) }
-            ?? .failure(NoPlace(message: "0/\(self.table.all("nodes").count) nodes are available"))
+            ?? .failure(NoPlace(message: "0/\(self.table.all("nodes").count) nodes are available\(cause)"))
     }
 
     private static let selectedNode = "volume.kubernetes.io/selected-node"

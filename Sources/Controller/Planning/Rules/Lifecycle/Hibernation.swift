@@ -122,10 +122,24 @@ extension MembershipRules {
         let archived =
             hibernation.raftIndex.map { "The backup store and any copies have every acknowledged write, up to entry \($0)." }
             ?? "The backups are not known to have the last writes."
-        let message = "No member is running, and the data is kept. \(archived)"
+        let data = self.hibernatedDataProblem.map { "The members are stopped. \($0.message)" }
+        let message = "\(data ?? "No member is running, and the data is kept.") \(archived)"
+        self.reportHeldDrains()
         if hibernation.step != .hibernated { self.event("Hibernated", message) }
         hibernation.step = .hibernated
         return self.wait(message, for: Self.steadyInterval)
+    }
+
+    /// Reports the drains that the PodDisruptionBudget holds up. A stopped member cannot move to another node.
+    private mutating func reportHeldDrains() {
+        guard self.cluster.holdsOnlyCopyWhileHibernated else { return }
+        for member in self.stranded where self.isDrained(member) && !member.isUnreachable {
+            self.block(
+                "Drain \(member.host ?? "")",
+                "the volume of \(member.name) is on that node, and the backups are not known to have the last writes",
+                until: "spec.hibernated is false, so that the member moves; or, if the node keeps its disk, spec.paused is true"
+            )
+        }
     }
 
     /// Returns nil once every store has the last write and the record.
@@ -220,11 +234,28 @@ extension MembershipRules {
     }
 }
 
+extension RuleContext {
+    /// Why the data of a hibernated cluster is not known to be kept; nil if every voter's data was just seen.
+    var hibernatedDataProblem: (isCertain: Bool, reason: String, message: String)? {
+        guard self.status.standby == nil, self.status.clusterID != nil else { return nil }
+        if let failure = self.input.observed.runtimeFailure {
+            return (false, "RuntimeUnreadable", "The members' data cannot be checked: \(failure).")
+        }
+        let missing = self.view.voters.filter { $0.isLost || $0.isUnreachable }
+        guard !missing.isEmpty else { return nil }
+        let causes = missing.map { "\($0.name) (\($0.isLost ? Self.lostData : self.unreachable($0)))" }.joined(separator: "; ")
+        let gone = missing.count { $0.isLost || self.hasLostNode($0) }
+        guard gone > 0 else { return (false, "DataUnreachable", "The data of these members cannot be checked: \(causes).") }
+        let needsRestore = self.view.voters.count - gone < ClusterView.quorum(of: self.view.voters.count)
+        let remedy = needsRestore ? "Wake the cluster, and restore it." : "Wake the cluster, so that they are replaced."
+        return (true, "DataMissing", "The data of these members is missing: \(causes). \(remedy)")
+    }
+}
+
 extension MemberView {
-    /// Whether its stop is not known to be recorded. A stopped member has no last output, unless its pod has no container,
-    /// and then its agent cannot be asked.
+    /// Whether its stop is not known to be recorded. A stopped member has no last output.
     fileprivate var mayRunAgain: Bool {
-        guard let process = self.process, process.data == .present else { return self.isUnreachable }
+        guard let process = self.process, process.data == .present else { return self.mayRunUnobserved }
         return self.isUnreachable || process.ending != nil || process.lastOutput != nil
     }
 }

@@ -129,7 +129,7 @@ extension MembershipRules {
         let member = self.view[name]
         if let member, member.entry != nil, !member.isLearner { return self.completeAddition(of: member, replacing: old) }
         // The spec may want fewer members by now: one that does not vote yet is removed again.
-        let move = self.operation?.move
+        let move = self.operation?.move.flatMap { $0.reason == .repair ? nil : $0 }
         // A scale-up is not bound by the exclusions of a move.
         if move != nil, member?.entry == nil, self.view.voters.count < self.spec.replicas {
             return self.abandonAddition(of: member)
@@ -298,6 +298,7 @@ extension MembershipRules {
         if member.isUnreachable, self.isDrained(member), !self.runtime.reschedulesMembers { return true }
         if duration >= Absences.timeout, self.isDownAndReplaceable(member) || member == self.memberToReplace { return true }
         return duration >= self.spec.recovery.memberLossReplaceAfter + self.startAllowance(of: member)
+            && !self.isDownForRollout(member)
     }
 
     /// The lowest `NAME-N` that no place and no listed member has.
@@ -350,7 +351,7 @@ extension MembershipRules {
                 member.isLost
                 ? "its data is lost"
                 : member.isUnreachable
-                    ? self.unreachable(member.process?.place.host ?? "")
+                    ? self.unreachable(member)
                     : member == self.memberToReplace
                         ? "it is unhealthy, and that was requested" : "it has been unhealthy for too long"
             // A member that is away may come back, and then counts; one that was removed does not.
@@ -360,7 +361,9 @@ extension MembershipRules {
             }
             guard self.mayRemove(member) else { continue }
             let isWanted = !self.isAdopting || self.takesMoreOver(replacing: member.name)
-            if isWanted, self.mayReturn(member.name), self.spare == nil { return self.beginAddition(replacing: member.name) }
+            if isWanted, self.mayReturn(member.name), self.spare == nil {
+                return self.beginAddition(replacing: member.name, as: self.repair(of: member))
+            }
             self.begin(
                 .removeMember(member.name, id: nil, isReplaced: true), step: .removeMember,
                 intent: "Replace \(member.name): \(reason).")
@@ -374,13 +377,13 @@ extension MembershipRules {
         for member in self.view.voters where !member.isLost && !self.isOverdue(member) && self.isOurs(member) {
             // A restart takes a moment, and is not worth a report.
             guard let elapsed = self.memory.absences.unhealthy[member.name], elapsed >= Absences.timeout,
-                self.disruption(of: member) == nil
+                self.disruption(of: member) == nil, !self.isDownForRollout(member)
             else { continue }
             let due = self.now + (self.spec.recovery.memberLossReplaceAfter + self.startAllowance(of: member) - elapsed)
             let host = member.isUnreachable && self.hasNoFreeHost ? " and \(self.hostRemedy)" : ""
             self.block(
                 "Replace \(member.name)",
-                (member.isUnreachable ? self.unreachable(member.host ?? "") : "it is unhealthy") + ", but may recover",
+                (member.isUnreachable ? self.unreachable(member) : "it is unhealthy") + ", but may recover",
                 until: "it recovers; or spec.recovery.memberLoss.replaceAfter has passed, at "
                     + "\(Timestamp(seconds: due.seconds)) at the earliest\(host.isEmpty ? "" : ",")\(host)", isTransient: true)
         }

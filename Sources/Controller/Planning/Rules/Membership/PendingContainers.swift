@@ -3,8 +3,8 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
-// A pod whose sidecar fails leaves the client Service although its member is healthy. A rolling restart that looked only at
-// members would therefore take every pod away from clients.
+// A member is healthy although its sidecar fails. A rolling restart that looked only at members would therefore spread that
+// failure to every pod.
 
 extension MembershipRules {
     /// How long a container may take before it is reported as needing a person.
@@ -12,7 +12,7 @@ extension MembershipRules {
 
     private var pendingContainers: [PendingContainer] { self.input.observed.volumes?.pendingContainers ?? [] }
 
-    /// Those of the due members that may be restarted now. While a container is pending, only pods that serve no clients
+    /// Those of the due members that may be restarted now. While a container is pending, only pods with a failing one
     /// are, which is how a corrected spec reaches them.
     mutating func restartable(of due: [MemberView], toDo action: String) -> [MemberView] {
         let pending = self.pendingContainers.filter { self.view[$0.member]?.entry != nil }

@@ -106,6 +106,7 @@ extension MembershipRules {
         switch move.reason {
         case .storageClass: return self.inOtherStorageClass.contains { $0.name == old }
         case .requested: return self.memberToReplace?.name == old
+        case .repair: return self.mayReturn(old)
         case .stranded: return self.stranded.contains { $0.name == old }
         case .spread: return !self.concentrations.isEmpty && (new != nil || !self.availableHosts(for: move).isEmpty)
         }

@@ -39,6 +39,16 @@ extension MembershipRules {
         return member.entry != nil && !member.isLearner && !member.isHealthy && !member.isLost
     }
 
+    /// Keeps the replacement of a member that may return off the other voters' nodes. There it would survive no further loss of
+    /// a node, so the member is worth waiting for. Nil if it shares its node already.
+    func repair(of member: MemberView) -> MemberMove? {
+        let hosts = Set(self.view.voters.filter { $0 != member }.compactMap(\.host))
+        guard !hosts.contains(member.host ?? "") else { return nil }
+        var move = MemberMove(.repair)
+        move.excludedHosts = hosts.sorted()
+        return move
+    }
+
     /// Blocks the removal of a member that serves clients until the client Service uses the members that stay. A pod becomes
     /// ready some seconds after its member was promoted; after a minute, the wait is reported as needing a person.
     /// - Returns: Nil if the member may be removed.

@@ -23,9 +23,14 @@ extension MembershipRules {
             if let refusal = self.startRefusal(of: member) {
                 self.block("Start \(member.name)", refusal, until: "spec.engine is changed")
             } else if self.mayStart(member.name) {
+                if self.view.isQuorate, !self.keepsLastSettings(member.name) {
+                    self.beginRollout(on: process, engine: self.engine(for: member))
+                }
                 var start = self.memberStart(member.name, self.joinOptions(for: member))
                 // A wrong flag in the spec must not keep a quorum from returning. If the last flags fail, the spec's are tried.
-                if !self.view.isQuorate, self.memory.restarts[member.name] == nil, let flags = process.lastTuning?.flags {
+                if !self.view.isQuorate, self.status.rollout?.member != member.name, self.memory.restarts[member.name] == nil,
+                    let flags = process.lastTuning?.flags
+                {
                     start.options.tuning.flags = flags
                 }
                 starts.append(start)
@@ -89,10 +94,12 @@ extension MembershipRules {
     mutating func updateMembers() -> RuleResult? {
         self.reportTakenOver()
         var due = self.view.listed.filter {
-            self.runsOtherEngine($0) || self.hasOtherOptions($0) || self.isRestartRequested($0)
+            // A failed rollout does not hold up certificates and requested restarts.
+            (self.hasRolloutFailed ? self.hasOtherSecurity($0) : self.runsOtherEngine($0) || self.hasOtherOptions($0))
+                || self.isRestartRequested($0)
         }
         guard self.view.isQuorate, self.allowsRestarts, !due.isEmpty else { return nil }
-        let changesEngine = self.changesEngine
+        let changesEngine = self.changesEngine && !self.hasRolloutFailed
         let what =
             changesEngine
             ? "Restart as \(self.engineDescription)"
@@ -110,10 +117,7 @@ extension MembershipRules {
         }
         guard sick.isEmpty else {
             let names = sick.map(\.name).joined(separator: ", ")
-            let suspectsTemplate =
-                self.spec.runtime.kubernetes?.podTemplate != nil && due.contains { $0.process?.isPodOutdated == true }
-            let hint = suspectsTemplate ? "; if spec.runtime.kubernetes.podTemplate is the cause, correct it" : ""
-            self.block(what, "\(names) not healthy", until: "every member is healthy\(hint)", isTransient: true)
+            self.block(what, "\(names) not healthy", until: "every member is healthy", isTransient: true)
             return nil
         }
         let behind = self.view.listed.filter { !self.isCaughtUp($0) }.map(\.name)
@@ -124,6 +128,7 @@ extension MembershipRules {
             return nil
         }
         due = self.restartable(of: due, toDo: what)
+        if !due.isEmpty { due = self.awaitingRollout(due, toDo: what) }
         guard !due.isEmpty else { return nil }
         let remedy = "you set spec.engine to the engine with the correct data, and \(self.cluster.howTo(.restart, "run: "))"
         if changesEngine, case .notYet(let turn) = self.requireMatchingData(for: what, remedy: remedy) {
@@ -150,7 +155,7 @@ extension MembershipRules {
                 .moveLeader(to: heir.name, id: id, leader: endpoint),
                 why: "\(next.name) is the leader, and is about to be restarted.")
         }
-        if let start = self.shorteningStart(of: next) {
+        if !self.hasRolloutFailed, let start = self.shorteningStart(of: next) {
             return self.act(
                 .restart(member: start, changes: Self.shortening, grace: .seconds(5)),
                 why: "etcd \(self.spec.engine.level) cannot read WAL entries that 3.5 wrote. \(next.name) takes a "
@@ -161,8 +166,10 @@ extension MembershipRules {
 
     /// - Parameter engine: Nil for the one that it would be started with had it ended.
     private mutating func restart(_ member: MemberView, with engine: EngineChoice? = nil) -> RuleResult? {
+        let rollout = self.status.rollout
+        if let process = member.process { self.beginRollout(on: process, engine: engine ?? self.engine(for: member)) }
         var start = self.memberStart(member.name, self.joinOptions(for: member))
-        if let engine { start.engine = engine }
+        if let engine, !self.keepsLastSettings(member.name) { start.engine = engine }
         let (changes, why) =
             if self.runsOtherEngine(member), start.engine == self.wantedEngine {
                 (
@@ -177,7 +184,9 @@ extension MembershipRules {
             } else {
                 ("as requested", "A restart was requested.")
             }
-        return self.act(.restart(member: start, changes: changes, grace: .seconds(5)), why: why)
+        let result = self.act(.restart(member: start, changes: changes, grace: .seconds(5)), why: why)
+        if result?.action == nil { self.state.rollout = rollout }
+        return result
     }
 
     /// What a member runs: `Etcd 3.5.1`
@@ -212,8 +221,12 @@ extension RuleContext {
         // A restart by an agent that ignores the flags would change nothing.
         tuning.flags = tuning.flags ?? self.wantedTuning.flags
         if process.isPodOutdated == true { return true }
-        return tuning != self.wantedTuning || process.security != self.wantedSecurity(of: member.name)
-            || self.newPeerURL(of: member) != nil
+        return tuning != self.wantedTuning || self.hasOtherSecurity(member)
+    }
+
+    private func hasOtherSecurity(_ member: MemberView) -> Bool {
+        guard let process = member.process, process.tuning != nil, process.isTakenOver != true else { return false }
+        return process.security != self.wantedSecurity(of: member.name) || self.newPeerURL(of: member) != nil
     }
 
     /// How many entries a member is behind the leader.
@@ -235,7 +248,8 @@ extension RuleContext {
     }
 
     func memberStart(_ name: String, _ options: StartOptions) -> MemberStart {
-        MemberStart(name: name, options: options, engine: self.engine(for: self.view[name]))
+        let start = MemberStart(name: name, options: options, engine: self.engine(for: self.view[name]))
+        return self.keepsLastSettings(name) ? self.withLastSettings(start) : start
     }
 
     var wantedTuning: MemberTuning {

@@ -89,9 +89,9 @@ extension MembershipRules {
     /// How many members are out of sight whose data was never seen: it may be there.
     private var unknown: Int { self.view.members.count { $0.isUnreachable && !$0.isLearner && $0.process?.data == .empty } }
 
-    /// Whether too few members are left that have their data and did not stay silent after a restart.
+    /// Whether too few members are left that have their data and their node, and did not stay silent after a restart.
     private func isLossProven(_ survivors: [MemberView]) -> Bool {
-        let left = survivors.filter { self.longSilence(of: $0)?.isAfterStart != true }
+        let left = survivors.filter { self.longSilence(of: $0)?.isAfterStart != true && !self.hasLostNode($0) }
         return left.count < ClusterView.quorum(of: max(1, self.view.voters.count))
     }
 
@@ -142,6 +142,8 @@ extension MembershipRules {
 
     /// What brings members back whose data is there, if anything does.
     private func lossHint(_ survivors: [MemberView]) -> String {
+        let withoutNode = survivors.filter(self.hasLostNode).map(\.name)
+        if !withoutNode.isEmpty { return "No node has the volume of \(withoutNode.joined(separator: ", ")) any more. " }
         let running = survivors.filter { $0.isRunning && !$0.isUnreachable }
         let silent = self.hung(of: survivors)
         let starting = running.filter { self.startAllowance(of: $0) > .zero && self.longSilence(of: $0) == nil }.map(\.name)

@@ -34,7 +34,7 @@ extension RestoreRules {
     /// Finds the data that a restore begins with, and begins it if it was approved; else it is shown.
     mutating func attend(to restore: EtcdRestore) -> RuleResult? {
         guard self.allowsPromotion(by: restore) else { return nil }
-        if self.awaitsSlowMembers(restore) { return self.awaitBuild(of: restore) }
+        if self.awaitsSlowMembers(restore) || self.awaitsPods(restore) { return self.awaitBuild(of: restore) }
         if let difference = self.difference(since: restore) { return self.outdate(restore, difference) }
         // Whoever approves a plan has seen what it would do now.
         if restore.spec.approved, restore.status.basis == nil, !restore.isAutomatic {
@@ -95,6 +95,14 @@ extension RestoreRules {
             return self.isLossPassing
         }
         return !question.includesLaterWrites
+    }
+
+    /// Whether a request that nobody saw a plan of waits for pods that have only just stopped. They are often back within
+    /// seconds, and their data would be left out.
+    private func awaitsPods(_ restore: EtcdRestore) -> Bool {
+        guard self.runtime.reschedulesMembers, restore.spec.approved, restore.status.basis == nil, self.bringsBackAll(restore)
+        else { return false }
+        return self.unreadSurvivors.contains { self.memory.absences.unreachable[$0.name] ?? .zero < Self.slowMemberGrace }
     }
 
     /// Whether a build has just ended whose result was not shown yet.
@@ -208,10 +216,12 @@ extension RestoreRules {
         let name = self.name
         let free = (1...9).map { "\(name)-\($0)" }.first { !unreachable.contains($0) } ?? "\(name)-1"
         restoration.member = self.runtime.needsFreshNames ? self.takeNames(1)[0] : free
-        if !unreachable.isEmpty {
+        if case let unstopped = self.view.members.filter(\.mayRunUnobserved).map(\.name) + self.view.abandoned,
+            !unstopped.isEmpty
+        {
             self.event(
                 "MachinesMissing",
-                "\(unreachable.joined(separator: ", ")) could not be stopped, because their \(self.whereabouts) do "
+                "\(unstopped.joined(separator: ", ")) could not be stopped, because their \(self.whereabouts) do "
                     + "not respond. Anything that clients still write there is lost. They will be stopped when their "
                     + "\(self.whereabouts) are back.",
                 .warning)
@@ -444,6 +454,11 @@ extension RuleContext {
         restoration.timing = resolved.timing
         restoration.sources = resolved.sources
         restoration.omitted = resolved.omitted
+        if question.includesLaterWrites, case let unread = self.unreadSurvivors.map(\.name), !unread.isEmpty {
+            restoration.omitted.append(
+                "the data of \(unread.joined(separator: ", ")) cannot be read, so any writes that reached neither the backups "
+                    + "nor another member are left out")
+        }
         restoration.replacedClusterID = self.replacedClusterID
         restoration.undone = question.aside
         self.addSourceRevisions(to: &restoration)

@@ -161,6 +161,9 @@ extension RuleContext {
             \.place.dataDirectory)
     }
 
+    /// The voters that had data when they last responded, and that a restore skips.
+    var unreadSurvivors: [MemberView] { self.view.voters.filter { $0.process?.data == .present && $0.isUnreachable } }
+
     /// The data directories of the old members, wherever they are now.
     private var survivingData: [String] { self.dataInPlace + (self.restoration?.movedAside ?? []).map { "\($0)/data" } }
 

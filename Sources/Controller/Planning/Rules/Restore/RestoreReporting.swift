@@ -52,12 +52,12 @@ extension RestoreRules {
             report.summary += " The source may have later writes, or a later restore, that its backups here do not show."
         }
         report.summary += self.promotionNote
-        let unreachable = self.view.members.filter(\.isUnreachable).map(\.name)
+        let unreachable = self.view.members.filter(\.mayRunUnobserved).map(\.name)
         if !unreachable.isEmpty {
             report.summary +=
                 " \(unreachable.joined(separator: ", ")) cannot be stopped, because their \(self.whereabouts) do "
                 + "not respond. If they are running, clients may still write to them, and those writes would be "
-                + "lost. Fix the network first if you can."
+                + "lost. Bring them back first if you can."
         }
         restore.status.report = report
         restore.status.basis = self.basis

@@ -136,10 +136,15 @@ extension RuleContext {
         let keepsLast =
             member.map { (!self.view.isQuorate || self.isTooLargeForEtcd($0)) && !self.isUnusable(last, for: $0) } ?? false
         guard isLater || isBeforeLast || keepsLast else { return wanted }
-        // The machine may not have it any more: then both are tried in turn. One that cannot read the data ends at once.
+        return self.ifInstalled(last)
+    }
+
+    /// The host may not have a member's last engine any more: then that and the spec's are tried in turn. One that cannot read
+    /// the data exits at once.
+    func ifInstalled(_ last: EngineChoice) -> EngineChoice {
         let failures = self.memory.failures.filter { $0.key.kind == .start && $0.value.reason == "EngineMissing" }
         let missing = failures.values.map(\.count).max() ?? 0
-        return missing.isMultiple(of: 2) ? last : wanted
+        return missing.isMultiple(of: 2) ? last : self.wantedEngine
     }
 
     /// Whether the engine that a member was last started with has failed, so that only the spec's can bring it back: an upgrade
