@@ -97,7 +97,7 @@ public struct LocationPolicy: Sendable {
             let own = BucketKind(uri: path) == nil ? "./backups/\(namespace).NAME" : "a prefix under \(namespace)/"
             let message =
                 "\(path) overlaps the default backup locations of another namespace, and is accepted only once backups of "
-                + "namespace \(namespace) are found there. Use \(own), or \(Self.remedy(path, namespace))"
+                + "namespace \(namespace) are found there, or the store's own credentialsSecret can read it. Use \(own), or \(Self.remedy(path, namespace))"
             return (field, message)
         }
         // A name may mean an EtcdSnapshot, so it is admitted. See RestoreSource.refusedPathAnnotation.
@@ -154,10 +154,11 @@ public struct LocationPolicy: Sendable {
                 own.append(bucket.uri)
             }
         }
+        let field = cluster.flatMap(self.standbySource) == from ? "spec.standby.store" : "spec.backup.store"
         return own.contains { Self.isWithin(path, $0) }
             ? nil
             : "\(path) is not a backup of namespace \(namespace). Give the cluster its own credentials for that "
-                + "bucket in spec.backup.store.s3.credentialsSecret, or \(remedy)"
+                + "bucket in \(field).s3.credentialsSecret, or \(remedy)"
     }
 
     /// The canonical path of a source; nil if it is malformed.

@@ -331,6 +331,20 @@ struct OneTimeRequestTests {
         #expect(endings["b"]?.message.contains("quorate restore orders --to-revision 15") == true)
     }
 
+    @Test("A request that was accepted with quorum restores the snapshot after a reboot, and not the later writes")
+    func rebootDuringBuild() {
+        var play = Self.play()
+        play.slowJobs = [.restore]
+        play.requests.restores = [Self.restore(given: play.now)]
+        #expect(play.run { $0.jobs[.restore] != nil })
+        play.model.crash("orders-1")
+        play.memory = ClusterMemory()
+        play.jobs = [:]
+        play.slowJobs = []
+        #expect(Self.endings(&play, turns: 200)["r"]?.phase == .succeeded)
+        #expect(play.model.agreements.last?.revision == 10)
+    }
+
     // MARK: What was shown
 
     @Test("A plan is carried out as it was shown, whatever is newer by then")

@@ -102,7 +102,7 @@ extension KubernetesBackedStore {
         for (_, path) in policy.locations(of: cluster) { try await self.claim(path, for: cluster.metadata.namespace) }
     }
 
-    /// Reads the stores of refused clusters that are due, and admits those whose namespace has backups there. This is no part
+    /// Reads the stores of refused clusters that are due, and admits those whose namespace has backups there, or its own credentials. This is no part
     /// of admission, which a store that does not respond would delay for all tenants.
     func verifyClaims() async {
         guard let policy = self.policy, let openStore = self.openStore else { return }
@@ -113,7 +113,9 @@ extension KubernetesBackedStore {
             self.state.withLock { $0.unverifiedClaims[key]?.dueAt = now + Self.claimInterval }
             do {
                 for (store, path) in policy.unverifiedStores(of: cluster, try await self.usage()) {
-                    let isOwn = try await blocking { try StoreOwners.hasBackups(ofNamespace: namespace, in: openStore(store)) }
+                    var isOwn = try await blocking { try StoreOwners.hasBackups(ofNamespace: namespace, in: openStore(store)) }
+                    // A tenant that can read a bucket with credentials of its own chooses any prefix in it.
+                    if case .s3(let bucket) = store, bucket.credentialsSecret != nil { isOwn = true }
                     // Another namespace may have claimed it meanwhile.
                     guard isOwn, !Task.isCancelled,
                         policy.unverifiedStores(of: cluster, try await self.usage()).contains(where: { $0.path == path })

@@ -174,6 +174,33 @@ extension TenantTests {
         #expect(try await (desk.cluster("copy", "shop") != nil) == (namespace == "shop"))
     }
 
+    @Test("A tenant chooses any prefix in a bucket that its own credentials can read")
+    func ownBucket() async throws {
+        let desk = try await Self.desk()
+        try desk.stores.makeDirectory("/own/production/copy")
+        let spec = "backup: {store: {s3: {bucket: own, prefix: production/copy, credentialsSecret: {name: s3}}}}"
+        #expect(try await Self.refusal(spec, desk) != nil)
+        await desk.pushed.verifyClaims()
+        await desk.pushed.mend()
+        #expect(try await desk.cluster("copy", "shop") != nil)
+    }
+
+    @Test("A standby without credentials is told the field that gives it some")
+    func standbyRemedy() async throws {
+        let refusal = try await Self.refusal("\(Self.bucket), standby: {store: {s3: {bucket: east}}}", try await Self.desk())
+        #expect(refusal?.contains("spec.standby.store.s3.credentialsSecret") == true)
+    }
+
+    @Test(
+        "The examples for Kubernetes are admitted",
+        arguments: ["adopt-bitnami", "adopt-on-kubernetes", "external-on-kubernetes", "kubernetes", "sidecars", "standby"])
+    func example(name: String) async throws {
+        let desk = try await Self.desk()
+        let text = TemporaryDirectory.readText(Repository.path("examples/\(name).yaml"))
+        let spec = try #require(Node.read(yaml: Array(text.utf8)).first?.root?["spec"])
+        #expect(try await Self.refusal(String(decoding: spec.json().dropFirst().dropLast(), as: UTF8.self), desk) == nil)
+    }
+
     @Test("A location that was claimed before stays its namespace's")
     func earlierClaim() async throws {
         let spec = "backup: {store: {s3: {bucket: etcd, prefix: production/copy}}}"

@@ -14,10 +14,10 @@ extension EndToEnd {
             let helm = try #require(Repository.tool("helm"))
             let etcd = try await EtcdProcess.start(EtcdBinary.find(.v35))
             let controlPlane = try await KubernetesControlPlane(
-                etcdURLs: [etcd.clientURL], environment: ["CHART=\(Repository.path("manifests/chart"))"])
+                etcdURLs: [etcd.clientURL], environment: ["CHART=\(Repository.path("manifests/chart"))", "EXAMPLES=\(Repository.path("examples"))"])
             defer { withExtendedLifetime((etcd, controlPlane)) {} }
             try await controlPlane.run("ln -s '\(helm)' bin/helm")
-            for script in [Self.install, Self.permissions] { try await controlPlane.run(Self.functions + script) }
+            for script in [Self.install, Self.permissions, Self.examples] { try await controlPlane.run(Self.functions + script) }
 
             let flags = try await controlPlane.run(Self.prepareOperator).split(separator: "\n").map { String($0) }
             let path = controlPlane.directory.path
@@ -79,6 +79,16 @@ extension EndToEnd {
             can edit patch etcdclusters --subresource scale -n shop
             can admin create etcddrills -n shop
             cannot admin patch etcdclusters --subresource status -n shop
+            """#
+
+        /// The API server accepts every example, except those that set a field for process members.
+        private static let examples = #"""
+            kubectl create namespace etcd-backup
+            for file in "$EXAMPLES"/*.yaml; do
+                case ${file##*/} in fullest.yaml | orders.yaml) expected=refused ;; *) expected=accepted ;; esac
+                if kubectl apply --dry-run=server -f "$file" >&2; then result=accepted; else result=refused; fi
+                [ $result = $expected ] || fail "$file is $result"
+            done
             """#
 
         /// Prints the flags that the chart's values added.
