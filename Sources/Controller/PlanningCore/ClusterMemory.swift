@@ -40,8 +40,6 @@ public struct ClusterMemory: Sendable, Hashable {
     public var verification: Verification?
     /// Restores whose data was looked for before they expired.
     public var attended: Set<String> = []
-    /// Approved restores whose build began without quorum, and includes the writes after the snapshot.
-    public var restoresAfterQuorumLoss: Set<String> = []
     /// What restore targets were resolved to, by the restore that asked.
     public var resolved: [String: TargetQueryResult] = [:]
     /// The highest revision seen of the present cluster: the status is written less often than revisions pass.

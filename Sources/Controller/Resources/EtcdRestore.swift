@@ -56,6 +56,8 @@ public struct EtcdRestoreStatus: Sendable, Hashable {
     public var expires: Timestamp?
     /// What was shown is carried out only while this holds; nil where nothing was shown.
     public var basis: RestoreBasis?
+    /// For a request that was approved without a plan and names no source: whether the cluster had quorum when it was accepted.
+    package var hadQuorum: Bool?
     public var report: RestoreResult?
     public var startedAt: Timestamp?
     public var completedAt: Timestamp?

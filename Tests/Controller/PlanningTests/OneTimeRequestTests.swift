@@ -337,7 +337,7 @@ struct OneTimeRequestTests {
         play.slowJobs = [.restore]
         play.requests.restores = [Self.restore(given: play.now)]
         #expect(play.run { $0.jobs[.restore] != nil })
-        play.model.crash("orders-1")
+        play.model.change("orders-1") { $0.pid = nil }
         play.memory = ClusterMemory()
         play.jobs = [:]
         play.slowJobs = []

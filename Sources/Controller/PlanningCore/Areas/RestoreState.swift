@@ -15,7 +15,6 @@ package struct RestoreState: AreaState {
     package var lastRestore: LastRestore?
     package var completedRestores: [String]
     package var attended: Set<String>
-    package var restoresAfterQuorumLoss: Set<String>
     package var resolved: [String: TargetQueryResult]
     package var movedAside: [String]
     var restoreWrites: [EtcdRestore]
@@ -24,7 +23,6 @@ package struct RestoreState: AreaState {
         self.lastRestore = all.status.lastRestore
         self.completedRestores = all.status.completedRestores
         self.attended = all.memory.attended
-        self.restoresAfterQuorumLoss = all.memory.restoresAfterQuorumLoss
         self.resolved = all.memory.resolved
         self.movedAside = all.memory.movedAside
         self.restoreWrites = all.restoreWrites
@@ -37,7 +35,6 @@ package struct RestoreState: AreaState {
         all.status.lastRestore = self.lastRestore
         all.status.completedRestores = self.completedRestores
         all.memory.attended = self.attended
-        all.memory.restoresAfterQuorumLoss = self.restoresAfterQuorumLoss
         all.memory.resolved = self.resolved
         all.memory.movedAside = self.movedAside
         all.restoreWrites = self.restoreWrites

@@ -63,6 +63,9 @@ extension EtcdRestoreStatus: DefaultFielded {
             "expires", &self.expires, .timestamp, "When the plan expires, unless it has started. spec.expires takes precedence."
         )
         list.field("basis", &self.basis, .object, "The spec and the cluster state that the plan was computed from.")
+        list.field(
+            "hadQuorum", &self.hadQuorum, .bool,
+            "Whether the cluster had quorum when a request that was approved without a plan was accepted.")
         list.field("report", &self.report, .object, "What was restored, and what could not be.")
         list.field("startedAt", &self.startedAt, .timestamp, "When the restore started.")
         list.field("completedAt", &self.completedAt, .timestamp, "When the request succeeded or failed.")

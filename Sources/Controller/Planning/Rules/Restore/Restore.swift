@@ -16,7 +16,6 @@ extension RestoreRules {
         let open = self.openRestores
         let askers = Set(open.map(\.metadata.name))
         self.state.attended.formIntersection(askers)
-        self.state.restoresAfterQuorumLoss.formIntersection(askers)
         self.state.resolved = self.memory.resolved.filter { askers.contains($0.key) || $0.key.isEmpty }
         for restore in open where !self.hasBegun(restore) && !restore.isAutomatic {
             if self.repeats(restore) {
@@ -34,6 +33,8 @@ extension RestoreRules {
     /// Finds the data that a restore begins with, and begins it if it was approved; else it is shown.
     mutating func attend(to restore: EtcdRestore) -> RuleResult? {
         guard self.allowsPromotion(by: restore) else { return nil }
+        let restore = self.recordQuorum(in: restore)
+        if let change = self.quorumChange(since: restore) { return self.outdate(restore, change) }
         if self.awaitsSlowMembers(restore) || self.awaitsPods(restore) { return self.awaitBuild(of: restore) }
         if let difference = self.difference(since: restore) { return self.outdate(restore, difference) }
         // Whoever approves a plan has seen what it would do now.
@@ -53,10 +54,8 @@ extension RestoreRules {
             }
         }
         if restore.spec.approved, let shown = restore.status.basis, shown.isQuorate != self.view.isQuorate { return nil }
-        // With quorum the same request would restore the snapshot alone, and drop the writes that it was meant to bring back.
-        if self.view.isQuorate, self.memory.restoresAfterQuorumLoss.contains(restore.metadata.name) {
-            return self.outdate(restore, "\(self.name) has regained quorum since the request was made, and would be stopped")
-        }
+        // The later rules start the members again, or find that quorum is lost.
+        if self.meansNewestSnapshot(restore), !self.view.isQuorate, self.restoration == nil { return nil }
         if self.awaitsArchive(restore) {
             return restore.spec.approved ? self.wait("Waiting for the WAL archive to catch up with the cluster.") : nil
         }
@@ -68,6 +67,7 @@ extension RestoreRules {
                 return nil
             }
             if let difference = self.difference(since: restore, to: choice) { return self.outdate(restore, difference) }
+            if self.awaitsRestartedMembers(restore) { return self.awaitBuild(of: restore) }
             return self.begin(restore, with: choice)
         case .ask where self.hasJustBuilt(restore) && self.mayHaveSlowMembers: return self.awaitBuild(of: restore)
         case .ask(let action, let why):
@@ -83,7 +83,7 @@ extension RestoreRules {
     }
 
     /// How long members get to respond again after a build, before another one begins that assumes a loss of quorum.
-    private static var slowMemberGrace: Duration { .seconds(30) }
+    static var slowMemberGrace: Duration { .seconds(30) }
 
     private var mayHaveSlowMembers: Bool { self.restoration == nil && !self.view.isQuorate && self.mayRegainQuorum }
 
@@ -121,11 +121,6 @@ extension RestoreRules {
             self.now - since < .seconds(30)
         {
             return nil
-        }
-        if restore.spec.approved, self.restoration == nil, self.bringsBackAll(restore), !self.view.isServing,
-            !self.isLossPassing
-        {
-            self.state.restoresAfterQuorumLoss.insert(restore.metadata.name)
         }
         return self.act(action, why: why, yielding: true) ?? self.awaitBuild(of: restore)
     }
