@@ -44,6 +44,7 @@ package final class DiskQuota: Sendable {
     private struct Entry {
         let namespace: String
         let isEphemeral: Bool
+        let use: Use
         var bytes: Int64 = 0
         /// By the clock's uptime; nil if it has not been measured.
         var measuredAt: Duration?
@@ -77,23 +78,34 @@ package final class DiskQuota: Sendable {
         let account = Account(
             quota: self, directory: directory, namespace: namespace, use: use, isEphemeral: self.isEphemeral(directory))
         self.entries.withLock { entries in
-            if entries[directory] == nil { entries[directory] = Entry(namespace: namespace, isEphemeral: account.isEphemeral) }
+            if entries[directory] == nil {
+                entries[directory] = Entry(namespace: namespace, isEphemeral: account.isEphemeral, use: use)
+            }
         }
         return account
     }
 
     private func shortage(writing count: Int64, in account: Account) -> String? {
-        let (own, all) = self.usage(beside: account)
+        let entries = self.usage(beside: account)
+        let total = entries.reduce(0) { $0 + $1.bytes }
         let volume = self.volume(account.directory)
         var size = account.isEphemeral ? self.limits.ephemeralBytes : volume?.total ?? .max
         var cause = "see the chart's \(account.isEphemeral ? "diskQuota" : "diskQuota and backupVolume")"
         // By default, the kubelet evicts pods when less than a tenth of the node's disk is free.
-        if account.isEphemeral, let volume, volume.free - volume.total / 10 < size - all {
-            size = max(0, all + volume.free - volume.total / 10)
+        if account.isEphemeral, let volume, volume.free - volume.total / 10 < size - total {
+            size = max(0, total + volume.free - volume.total / 10)
             cause = "the node's disk is nearly full"
         }
         if account.use == .replica { size -= size / 4 }
         let share = Int64(clamping: Int128(size) * Int128(self.limits.namespacePercent) / 100)
+        /// Replicas beyond their limit, as from before there was one, take no space from spools.
+        func bytes(of entries: [Entry], limit: Int64) -> Int64 {
+            let replicas = entries.filter { $0.use == .replica }.reduce(0) { $0 + $1.bytes }
+            let excess = account.use == .spool ? max(0, replicas - (limit - limit / 4)) : 0
+            return entries.reduce(0) { $0 + $1.bytes } - excess
+        }
+        let own = bytes(of: entries.filter { $0.namespace == account.namespace }, limit: share)
+        let all = bytes(of: entries, limit: size)
         let (users, used, limit) =
             count > share - own ? ("namespace \(account.namespace) uses", own, share) : ("all namespaces use", all, size)
         guard count > limit - used else { return nil }
@@ -102,11 +114,13 @@ package final class DiskQuota: Sendable {
             + "and \(account.use == .replica ? "replicas" : "spools") stop at \(limit >> 20) MiB (\(cause))"
     }
 
-    /// The bytes that an account's namespace, and all namespaces, have on its kind of storage.
-    private func usage(beside account: Account) -> (own: Int64, all: Int64) {
+    /// The directories on an account's kind of storage, with their sizes.
+    private func usage(beside account: Account) -> [Entry] {
         var entries = self.entries.withLock { $0 }.filter { $0.value.isEphemeral == account.isEphemeral }
-        entries[account.directory, default: Entry(namespace: account.namespace, isEphemeral: account.isEphemeral)]
-            .measuredAt = nil
+        entries[
+            account.directory, default: Entry(namespace: account.namespace, isEphemeral: account.isEphemeral, use: account.use)
+        ]
+        .measuredAt = nil
         let now = self.clock.uptime()
         for (directory, entry) in entries where entry.measuredAt.map({ now - $0 >= Self.lifetime }) ?? true {
             var measured: Entry? = entry
@@ -118,16 +132,16 @@ package final class DiskQuota: Sendable {
             entries[directory] = measured
             self.entries.withLock { [measured] in $0[directory] = measured }
         }
-        let own = entries.values.filter { $0.namespace == account.namespace }
-        return (own.reduce(0) { $0 + $1.bytes }, entries.values.reduce(0) { $0 + $1.bytes })
+        return Array(entries.values)
     }
 
-    /// Nil if nothing is at the path.
+    /// Nil if nothing is at the path. Of a replica and its replacement in `next`, the larger counts, so that one which fits can
+    /// be rebuilt.
     private func bytes(at path: String) throws(DiskError) -> Int64? {
         guard let info = try self.disk.stat(path) else { return nil }
         guard info.isDirectory else { return info.size }
         var total: Int64 = 0
-        for name in try self.disk.list(path) { total += try self.bytes(at: "\(path)/\(name)") ?? 0 }
-        return total
+        for name in try self.disk.list(path) where name != "next" { total += try self.bytes(at: "\(path)/\(name)") ?? 0 }
+        return max(total, try self.bytes(at: "\(path)/next") ?? 0)
     }
 }

@@ -66,7 +66,10 @@ private final class ScratchFile: DiskFile {
     var path: String { self.file.path }
 
     func write(_ bytes: [UInt8], at offset: Int64) throws(DiskError) {
-        try self.adding(Int64(bytes.count)) { () throws(DiskError) in try self.file.write(bytes, at: offset) }
+        // A file that does not grow must not fail because others have used up a quota.
+        let count = Int64(bytes.count)
+        let added = self.reserve.quota == nil ? count : max(0, min(count, offset + count - (try self.file.size())))
+        try self.adding(added) { () throws(DiskError) in try self.file.write(bytes, at: offset) }
     }
 
     func allocate(to size: Int64) throws(DiskError) {
@@ -76,7 +79,7 @@ private final class ScratchFile: DiskFile {
     private func adding(_ count: Int64, _ write: () throws(DiskError) -> Void) throws(DiskError) {
         let shortage = self.unchecked.withLock { unchecked -> String? in
             unchecked += count
-            guard unchecked > Self.checkInterval else { return nil }
+            guard count > 0, unchecked > Self.checkInterval else { return nil }
             let shortage = self.reserve.shortage(writing: count, at: self.directory)
             if shortage == nil { unchecked = 0 }
             return shortage
@@ -93,7 +96,11 @@ private final class ScratchFile: DiskFile {
 
     func size() throws(DiskError) -> Int64 { try self.file.size() }
     func read(at offset: Int64, count: Int) throws(DiskError) -> [UInt8] { try self.file.read(at: offset, count: count) }
-    func truncate(to size: Int64) throws(DiskError) { try self.file.truncate(to: size) }
+    func truncate(to size: Int64) throws(DiskError) {
+        let added = self.reserve.quota == nil ? 0 : size - (try self.file.size())
+        guard added > 0 else { return try self.file.truncate(to: size) }
+        try self.adding(added) { () throws(DiskError) in try self.file.truncate(to: size) }
+    }
     func sync() throws(DiskError) { try self.file.sync() }
     func tryLock() throws(DiskError) -> Bool { try self.file.tryLock() }
     func tryFlock() throws(DiskError) -> Bool { try self.file.tryFlock() }

@@ -155,8 +155,13 @@ package struct ReplicaFiles: Sendable {
     }
 
     /// Refuses to begin a file that would fill the volume up to its reserve, and then fail.
-    package func requireSpace(for bytes: Int64, in directory: String) throws(RecoveryError) {
-        guard let shortage = (self.disk as? DecodingDisk)?.reserve.shortage(writing: bytes, at: directory) else { return }
+    /// - Parameter replaced: The replica whose place the file takes, also in a quota.
+    package func requireSpace(
+        for bytes: Int64, in directory: String, replacing replaced: ReplicaFiles? = nil
+    ) throws(RecoveryError) {
+        guard let reserve = (self.disk as? DecodingDisk)?.reserve else { return }
+        let added = reserve.quota == nil ? bytes : max(0, bytes - (replaced?.sizeBytes ?? 0))
+        guard let shortage = reserve.shortage(writing: added, at: directory) else { return }
         throw RecoveryError(.disk, directory, "the replica needs more space here: \(shortage)")
     }
 

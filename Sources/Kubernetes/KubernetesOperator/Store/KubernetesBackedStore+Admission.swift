@@ -47,7 +47,9 @@ extension KubernetesBackedStore {
             if let refusal = fed.refusal, refusal != existing?.metadata.annotations[SpecRefusal.annotation] {
                 await self.tell(.warning, "SpecRefused", refusal, type, document)
             }
-            if let object = fed.object { try await self.updatePermits(following: object) }
+            guard let object = fed.object else { return }
+            self.retryRefused(after: object, was: existing)
+            try await self.updatePermits(following: object)
             return
         }
         throw EtcdError(.unavailable, "\(key) keeps being changed in Kubernetes")

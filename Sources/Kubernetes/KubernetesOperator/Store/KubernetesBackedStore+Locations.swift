@@ -40,7 +40,9 @@ extension KubernetesBackedStore {
             let held = (existing as? EtcdCluster).map { policy.locations(of: $0).map(\.path) } ?? []
             var kept = policy.locations(of: cluster).filter { held.contains($0.path) }.map(\.field)
             let usage = try await self.usage()
-            if Self.keepsSource(cluster, was: existing as? EtcdCluster, policy, usage) { kept.append(Self.standbyField) }
+            if Self.keepsSource(cluster, was: existing as? EtcdCluster, in: document, policy, usage) {
+                kept.append(Self.standbyField)
+            }
             if !policy.unverifiedStores(of: cluster, usage).isEmpty {
                 self.state.withLock { $0.unverifiedClaims[key] = $0.unverifiedClaims[key] ?? UnverifiedClaim(cluster: cluster) }
             }
@@ -58,10 +60,16 @@ extension KubernetesBackedStore {
     /// Whether a site's source is no reason to refuse its spec. A site whose source is gone must stay editable, and each read
     /// of a source is checked anyway.
     private static func keepsSource(
-        _ cluster: EtcdCluster, was existing: EtcdCluster?, _ policy: LocationPolicy, _ usage: LocationPolicy.Usage
+        _ cluster: EtcdCluster, was existing: EtcdCluster?, in document: Node, _ policy: LocationPolicy,
+        _ usage: LocationPolicy.Usage
     ) -> Bool {
         // Only operators write the status.
-        guard let existing else { return cluster.status.site != nil || cluster.status.standby != nil }
+        guard let existing else {
+            // An edit that was refused before a restart stays refused.
+            let accepted = AcceptedSpec(of: document)?.spec["standby"]?["store"]
+            return (cluster.status.site != nil || cluster.status.standby != nil)
+                && accepted == cluster.document["spec"]?["standby"]?["store"]
+        }
         return existing.spec.standby?.store == cluster.spec.standby?.store
             && policy.refusals(of: existing, usage).contains { $0.field == Self.standbyField }
     }
@@ -102,29 +110,58 @@ extension KubernetesBackedStore {
         for (_, path) in policy.locations(of: cluster) { try await self.claim(path, for: cluster.metadata.namespace) }
     }
 
-    /// Reads the stores of refused clusters that are due, and admits those whose namespace has backups there, or its own credentials. This is no part
-    /// of admission, which a store that does not respond would delay for all tenants.
+    /// Reads the stores of refused clusters that are due, and admits those that belong to their namespace. This is no part of
+    /// admission, which a store that does not respond would delay for all tenants.
     func verifyClaims() async {
-        guard let policy = self.policy, let openStore = self.openStore else { return }
+        guard let policy = self.policy else { return }
         let now = self.clock.uptime()
         let due = self.state.withLock { $0.unverifiedClaims }.filter { $0.value.dueAt <= now }.sorted { $0.key < $1.key }
         for (key, claim) in due {
-            let (cluster, namespace) = (claim.cluster, claim.cluster.metadata.namespace)
             self.state.withLock { $0.unverifiedClaims[key]?.dueAt = now + Self.claimInterval }
-            do {
-                for (store, path) in policy.unverifiedStores(of: cluster, try await self.usage()) {
-                    var isOwn = try await blocking { try StoreOwners.hasBackups(ofNamespace: namespace, in: openStore(store)) }
-                    // A tenant that can read a bucket with credentials of its own chooses any prefix in it.
-                    if case .s3(let bucket) = store, bucket.credentialsSecret != nil { isOwn = true }
-                    // Another namespace may have claimed it meanwhile.
-                    guard isOwn, !Task.isCancelled,
-                        policy.unverifiedStores(of: cluster, try await self.usage()).contains(where: { $0.path == path })
-                    else { continue }
+            do throws(EtcdError) {
+                let namespace = claim.cluster.metadata.namespace
+                let own = await self.ownPaths(
+                    among: policy.unverifiedStores(of: claim.cluster, try await self.usage()), of: namespace)
+                // Another namespace may have claimed one meanwhile.
+                for (_, path) in policy.unverifiedStores(of: claim.cluster, try await self.usage())
+                where own.contains(path) && !Task.isCancelled {
                     try await self.claim(path, for: namespace)
                     self.state.withLock { _ = $0.behind.insert(key) }
                 }
             } catch {
-                self.log.warning("\(key) stays refused while its backup store cannot be read: \(error)")
+                self.log.warning("\(key) stays refused for now: \(error)")
+            }
+        }
+    }
+
+    /// All of a cluster's stores if one has backups of the namespace, because the others may have been lost. Otherwise, the
+    /// buckets that the tenant's own credentials can read.
+    private func ownPaths(among stores: [(store: BackupLocation, path: String)], of namespace: String) async -> [String] {
+        guard let openStore = self.openStore else { return [] }
+        var paths: [String] = []
+        for (store, path) in stores {
+            do {
+                if try await blocking({ try StoreOwners.hasBackups(ofNamespace: namespace, in: openStore(store)) }) {
+                    return stores.map(\.path)
+                }
+                if case .s3(let bucket) = store, bucket.credentialsSecret != nil { paths.append(path) }
+            } catch {
+                self.log.warning("\(path) stays refused for namespace \(namespace) while it cannot be read: \(error)")
+            }
+        }
+        return paths
+    }
+
+    /// Has the refused clusters of the namespaces with which a cluster has begun to share its store admitted again.
+    func retryRefused(after object: some AdmittedResource, was existing: (some AdmittedResource)?) {
+        let before = (existing as? EtcdCluster)?.spec.backup?.sharedWith ?? []
+        let added = ((object as? EtcdCluster)?.spec.backup?.sharedWith ?? []).filter { !before.contains($0) }
+        let prefixes = added.map { ObjectKey.prefix(plural: EtcdCluster.plural, namespace: $0) }
+        guard !prefixes.isEmpty else { return }
+        self.state.withLock { state in
+            for (key, known) in state.known where prefixes.contains(where: key.hasPrefix) {
+                let conditions = known.document["status"]?["conditions"]?.sequence ?? []
+                if conditions.contains(where: { $0["reason"]?.string == "SpecRefused" }) { state.behind.insert(key) }
             }
         }
     }

@@ -174,6 +174,22 @@ extension TenantTests {
         #expect(try await (desk.cluster("copy", "shop") != nil) == (namespace == "shop"))
     }
 
+    @Test("After a total loss, a surviving copy admits its cluster, and a standby that was refused before it")
+    func survivingCopy() async throws {
+        let store = "{s3: {bucket: etcd, prefix: production/orders}}"
+        let desk = try await Self.desk(
+            orders:
+                "backup: {store: \(store), sharedWith: [shop], copies: [{name: dr, store: {s3: {bucket: far, prefix: dr/orders}}}]}"
+        )
+        #expect(try await Self.refusal("\(Self.bucket), standby: {store: \(store)}", desk) != nil)
+        try desk.stores.makeDirectory("/far/dr/orders")
+        try desk.stores.replace("/far/dr/orders/.a.owner", with: Array("default/orders".utf8))
+        await desk.pushed.verifyClaims()
+        for _ in 0..<2 { await desk.pushed.mend() }
+        #expect(try await desk.cluster() != nil)
+        #expect(try await desk.cluster("copy", "shop") != nil)
+    }
+
     @Test("A tenant chooses any prefix in a bucket that its own credentials can read")
     func ownBucket() async throws {
         let desk = try await Self.desk()

@@ -14,10 +14,13 @@ extension EndToEnd {
             let helm = try #require(Repository.tool("helm"))
             let etcd = try await EtcdProcess.start(EtcdBinary.find(.v35))
             let controlPlane = try await KubernetesControlPlane(
-                etcdURLs: [etcd.clientURL], environment: ["CHART=\(Repository.path("manifests/chart"))", "EXAMPLES=\(Repository.path("examples"))"])
+                etcdURLs: [etcd.clientURL],
+                environment: ["CHART=\(Repository.path("manifests/chart"))", "EXAMPLES=\(Repository.path("examples"))"])
             defer { withExtendedLifetime((etcd, controlPlane)) {} }
             try await controlPlane.run("ln -s '\(helm)' bin/helm")
-            for script in [Self.install, Self.permissions, Self.examples] { try await controlPlane.run(Self.functions + script) }
+            for script in [Self.install, Self.permissions, Self.examples] {
+                try await controlPlane.run(Self.functions + script)
+            }
 
             let flags = try await controlPlane.run(Self.prepareOperator).split(separator: "\n").map { String($0) }
             let path = controlPlane.directory.path

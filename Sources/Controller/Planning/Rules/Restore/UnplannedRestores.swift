@@ -21,7 +21,8 @@ extension RestoreRules {
     /// Why the request would now restore other data than it meant; nil if it would not.
     func quorumChange(since restore: EtcdRestore) -> String? {
         if restore.status.hadQuorum == false, self.view.isQuorate {
-            return "\(self.name) had no quorum when the controller first saw the request, and has regained quorum, so it would be stopped"
+            return
+                "\(self.name) had no quorum when the controller first saw the request, and has regained quorum, so it would be stopped"
         }
         guard self.meansNewestSnapshot(restore), !self.view.isQuorate, self.status.phase == .quorumLost else { return nil }
         return "\(self.name) has lost quorum since the request was made, so the data of its members can be recovered too"
