@@ -78,6 +78,8 @@ extension MembershipRules {
         let previous = process.data == .present ? MemberSettings(process) : nil
         let differs = previous.map { $0 != MemberSettings(engine, self.wantedTuning) } ?? false
         guard self.status.rollout == nil, differs || self.hasPreviousPod(process.place.name) else { return }
+        // Its exits so far say nothing about the new spec.
+        self.state.restarts[process.place.name] = nil
         self.state.rollout = RolloutStatus(
             generation: self.cluster.metadata.generation, member: process.place.name, since: self.now, previous: previous)
     }
@@ -88,12 +90,21 @@ extension MembershipRules {
         guard var rollout = self.status.rollout else { return self.offerSpecToBrokenPod() }
         rollout.since = min(rollout.since, self.now)
         if rollout.generation != self.cluster.metadata.generation {
+            self.state.restarts[rollout.member] = nil
             rollout = RolloutStatus(
                 generation: self.cluster.metadata.generation, member: rollout.member, since: self.now,
                 previous: rollout.previous)
         }
         guard !self.isOver(rollout) else {
             self.state.rollout = nil
+            return
+        }
+        // The attempt waits for the host, unless another member needs the spec to come up.
+        if rollout.failure == nil, self.isHostDown(rollout.member) {
+            if self.now - rollout.since >= Self.podGracePeriod { rollout.since = self.now }
+            self.state.rollout = nil
+            self.offerSpecToBrokenPod()
+            if self.status.rollout == nil { self.state.rollout = rollout }
             return
         }
         if rollout.failure == nil, let failure = self.failure(of: rollout) {
@@ -151,7 +162,7 @@ extension MembershipRules {
         guard let process = self.input.observed.processes.first(where: { $0.place.name == name }), !self.isHostDown(name),
             elapsed >= Self.podGracePeriod
         else { return nil }
-        if let cause = self.exitCause(of: process) { return cause }
+        if let cause = self.exitCause(of: process, since: rollout.since) { return cause }
         let deadline = Self.rolloutDeadline + (self.view[name].map(self.startAllowance) ?? .zero)
         guard elapsed >= deadline || volumes?.failingPods.contains(name) == true else { return nil }
         return volumes?.pendingContainers.first { $0.member == name }?.reason ?? process.lastOutput
@@ -159,14 +170,14 @@ extension MembershipRules {
     }
 
     /// Why a member keeps exiting, or cannot be started; nil if it has not failed three times in a row.
-    private func exitCause(of process: MemberProcess) -> String? {
+    private func exitCause(of process: MemberProcess, since: Timestamp? = nil) -> String? {
         let name = process.place.name
         guard process.pid == nil, !process.isUnreachable else { return nil }
         if process.ending != nil, self.memory.restarts[name]?.count ?? 0 >= 3 {
             return process.lastOutput ?? "it keeps exiting"
         }
         let failures = self.memory.failures.filter { id, failure in
-            id.kind == .start && id.subjects.contains(name) && failure.count >= 3
+            id.kind == .start && id.subjects.contains(name) && failure.count >= 3 && since.map { failure.last > $0 } != false
                 && ["StartFailed", "EngineMissing"].contains(failure.reason)
         }
         return failures.values.map(\.message).min()
