@@ -71,16 +71,35 @@ extension HostFiles {
         return Set(paths.filter { $0.hasPrefix("/etc/") }).subtracting(Self.generatedFiles)
     }
 
-    /// Adds the files that the manifests need. Blocks.
+    /// Adds the manifests of a kubeadm host, and the files that they need. Blocks.
     /// - Returns: Also why required ones could not be read: a sentence each, without its full stop.
     package func addingNamedFiles(on disk: any Disk, hidden: HiddenPaths = .current) -> (files: HostFiles, problems: [String]) {
+        self.addingManifests(on: disk, hidden: hidden).addingFilesOfManifests(on: disk, hidden: hidden)
+    }
+
+    /// A list with any of kubeadm's files need not name the manifests. They are left out if they cannot be read.
+    private func addingManifests(on disk: any Disk, hidden: HiddenPaths) -> HostFiles {
+        guard self.pod("kube-apiserver") == nil, self.contents.keys.contains(where: { $0.hasPrefix("/etc/kubernetes/") }) else {
+            return self
+        }
+        let (manifests, problems) = Self.read([StaticPod.directory], host: self.host, on: disk, hidden: hidden)
+        let contents = self.contents.merging(manifests.contents) { $1 }
+        guard problems.isEmpty, manifests.pod("kube-apiserver") != nil, Self.isWithinLimits(contents) else { return self }
+        return HostFiles(host: self.host, contents: contents, distribution: self.distribution)
+    }
+
+    private static func isWithinLimits(_ contents: [String: [UInt8]]) -> Bool {
+        contents.count <= self.maxCount && contents.values.reduce(0) { $0 + $1.count } <= self.maxBytes
+    }
+
+    private func addingFilesOfManifests(on disk: any Disk, hidden: HiddenPaths) -> (files: HostFiles, problems: [String]) {
         var (files, problems) = (self, [String]())
         func add(_ path: String) -> String? {
             let (read, problems) = Self.read([path], host: self.host, on: disk, hidden: hidden)
             if let problem = problems.first { return problem }
             guard let bytes = read.contents[path] else { return "\(path) is a directory" }
             let contents = files.contents.merging([path: bytes]) { $1 }
-            guard contents.count <= Self.maxCount, contents.values.reduce(0, { $0 + $1.count }) <= Self.maxBytes else {
+            guard Self.isWithinLimits(contents) else {
                 return "\(path) exceeds the limit of \(Self.maxCount) files and \(Self.maxBytes >> 20) MiB in all"
             }
             files = HostFiles(host: self.host, contents: contents, distribution: self.distribution)

@@ -45,6 +45,15 @@ struct ManifestFilesTests {
         #expect(problems.isEmpty)
     }
 
+    @Test("The manifests and their files are stored with any of kubeadm's files", arguments: ["/etc/kubernetes/pki", "/etc/other"])
+    func unlistedManifests(listed: String) throws {
+        try self.put("x", at: "/srv/conf/audit.yaml")
+        try self.put("x", at: "\(listed)/ca.crt")
+        _ = try self.read(["audit-policy-file=/conf/audit.yaml"])
+        let (files, problems) = HostFiles.readWithNamedFiles([listed], host: "h", on: self.disk)
+        #expect((files.contents["/srv/conf/audit.yaml"] != nil) == (listed != "/etc/other") && problems.isEmpty)
+    }
+
     @Test("A file that is missing or hidden is reported", arguments: [false, true])
     func reports(isHidden: Bool) throws {
         if isHidden { try self.put("x", at: "/srv/conf/scheduler.yaml") }

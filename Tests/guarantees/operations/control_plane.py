@@ -137,6 +137,9 @@ def _restore_hosts(attempt: Attempt, target: Target) -> None:
     flags = [flag for flag in flags if flag != "--new-restore"]
     if results[0].code not in (2, 3):
         results += [plane.quorate("restore-host", *flags, host=host, timeout=100) for host in hosts[1:]]
+    # The user keeps the keys that the restore has added, as it advises.
+    for names in re.findall(r"keep (aescbc:.*) in /", "\n".join(result.text for result in results)):
+        plane.keys += [name for name in re.findall(r"aescbc:v1:(\w+)", names) if name not in plane.keys]
     if was_serving and not plane.writer.serves(45):
         detail = f"the cluster served before, and now: {plane.writer.last_error[:150]}; the command said: {results[-1]}"
         world.report(4, "restore-host-stops-the-cluster", detail)
