@@ -22,7 +22,9 @@ extension MembershipRules {
             self.state.moveAttempts = 0
             return nil
         }
-        guard !self.isPinnedToHosts, !self.hasGivenUpMoves, self.outdated.isEmpty, self.differing.isEmpty,
+        // A rollout comes first, unless it is stalled.
+        let isRollingOut = !self.outdated.isEmpty && (!self.hasRolloutFailed || self.changesEngine)
+        guard !self.isPinnedToHosts, !self.hasGivenUpMoves, !isRollingOut, self.differing.isEmpty,
             self.view.listed.allSatisfy({ $0.isHealthy && !$0.isUnreachable }), self.operation == nil,
             let (member, move, cause) = self.spreadingMove
         else { return nil }

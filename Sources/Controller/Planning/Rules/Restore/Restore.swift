@@ -34,7 +34,11 @@ extension RestoreRules {
     /// Finds the data that a restore begins with, and begins it if it was approved; else it is shown.
     mutating func attend(to restore: EtcdRestore) -> RuleResult? {
         guard self.allowsPromotion(by: restore) else { return nil }
-        if self.awaitsSlowMembers(restore) || self.awaitsPods(restore) { return self.awaitBuild(of: restore) }
+        if self.awaitsSlowMembers(restore) { return self.awaitBuild(of: restore) }
+        if self.awaitsPods(restore) {
+            self.recordQuorumLoss(for: restore)
+            return self.awaitBuild(of: restore)
+        }
         if let difference = self.difference(since: restore) { return self.outdate(restore, difference) }
         // Whoever approves a plan has seen what it would do now.
         if restore.spec.approved, restore.status.basis == nil, !restore.isAutomatic {
@@ -122,12 +126,16 @@ extension RestoreRules {
         {
             return nil
         }
-        if restore.spec.approved, self.restoration == nil, self.bringsBackAll(restore), !self.view.isServing,
-            !self.isLossPassing
-        {
-            self.state.restoresAfterQuorumLoss.insert(restore.metadata.name)
-        }
+        self.recordQuorumLoss(for: restore)
         return self.act(action, why: why, yielding: true) ?? self.awaitBuild(of: restore)
+    }
+
+    /// Remembers that a request is meant to recover from a loss of quorum, so that it is refused if the quorum returns.
+    private mutating func recordQuorumLoss(for restore: EtcdRestore) {
+        guard restore.spec.approved, self.restoration == nil, self.bringsBackAll(restore), !self.view.isServing,
+            !self.isLossPassing
+        else { return }
+        self.state.restoresAfterQuorumLoss.insert(restore.metadata.name)
     }
 
     private mutating func awaitBuild(of restore: EtcdRestore) -> RuleResult? {

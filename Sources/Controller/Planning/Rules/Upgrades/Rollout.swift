@@ -5,12 +5,12 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
-// Keeps a spec that does not work from costing the quorum, in every runtime. One member at a time tries a changed engine, options
-// or pod, and `status.rollout` names it. All others start as they last worked.
+// Keeps a spec that does not work from costing the quorum, in every runtime. One member at a time tries a changed engine,
+// options or pod, and `status.rollout` names it. All others start as they last worked.
 //
-// Suppose an edit names an image that does not exist. `orders-1` tries it, and stays down. If `orders-2` loses its pod meanwhile,
-// it gets the pod that it had. After 30 seconds `orders-1` returns to its previous pod too, and the rollout is stalled until the
-// spec changes.
+// Suppose an edit names an image that does not exist. `orders-1` tries it, and stays down. If `orders-2` loses its pod
+// meanwhile, it gets the pod that it had. After 30 seconds `orders-1` returns to its previous pod too, and the rollout is
+// stalled until the spec changes.
 
 extension RuleContext {
     /// How long a member may take to come up. An autoscaler needs minutes to add a node.
