@@ -2563,6 +2563,16 @@ spec:
                       standby:
                         type: boolean
                         description: Whether that is another controller.
+                      standbyHosts:
+                        type: array
+                        items:
+                          type: string
+                        description: "On the writer: the hosts that are ready to take over."
+                      stoppedHosts:
+                        type: array
+                        items:
+                          type: string
+                        description: "On the writer: the hosts that no longer report that. Each is listed for a week."
                     description: For an external cluster, which of its controllers writes the backups.
                   policy:
                     type: object

@@ -172,6 +172,9 @@ spec:
                     format: int64
                     description: The metadata.generation that the plan was computed from.
                 description: The spec and the cluster state that the plan was computed from.
+              hadQuorum:
+                type: boolean
+                description: Whether the cluster had quorum when a request that was approved without a plan was accepted.
               report:
                 type: object
                 properties:

@@ -45,7 +45,9 @@ struct ManifestFilesTests {
         #expect(problems.isEmpty)
     }
 
-    @Test("The manifests and their files are stored with any of kubeadm's files", arguments: ["/etc/kubernetes/pki", "/etc/other"])
+    @Test(
+        "The manifests and their files are stored with any of kubeadm's files",
+        arguments: ["/etc/kubernetes/pki", "/etc/other"])
     func unlistedManifests(listed: String) throws {
         try self.put("x", at: "/srv/conf/audit.yaml")
         try self.put("x", at: "\(listed)/ca.crt")

@@ -19,7 +19,7 @@ struct ObjectDiffTests {
             ("backup: {copies: [{name: far, store: {directory: {path: /far}}}]}", "backup: {}", "spec.backup.copies"),
             ("backup: {retention: {keepLast: 9}}", "backup: {retention: {keepLast: 2}}", "keepLast is lowered"),
             ("backup: {}", "backup: {suspend: true}", "suspend"),
-            ("auth: {rootPasswordFile: /root}", "", "auth disable"), ("", "deletionPolicy: Delete", "deletionPolicy"),
+            ("auth: {rootPasswordFile: /password}", "", "auth disable"), ("", "deletionPolicy: Delete", "deletionPolicy"),
         ])
     func risks(stronger: String, weaker: String, risk: String) throws {
         let (stronger, weaker) = (try Self.cluster(stronger), try Self.cluster(weaker))

@@ -2566,6 +2566,16 @@ spec:
                       standby:
                         type: boolean
                         description: Whether that is another controller.
+                      standbyHosts:
+                        type: array
+                        items:
+                          type: string
+                        description: "On the writer: the hosts that are ready to take over."
+                      stoppedHosts:
+                        type: array
+                        items:
+                          type: string
+                        description: "On the writer: the hosts that no longer report that. Each is listed for a week."
                     description: For an external cluster, which of its controllers writes the backups.
                   policy:
                     type: object
@@ -3957,6 +3967,9 @@ spec:
                     format: int64
                     description: The metadata.generation that the plan was computed from.
                 description: The spec and the cluster state that the plan was computed from.
+              hadQuorum:
+                type: boolean
+                description: Whether the cluster had quorum when a request that was approved without a plan was accepted.
               report:
                 type: object
                 properties:

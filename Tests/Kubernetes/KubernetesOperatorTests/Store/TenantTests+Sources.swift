@@ -138,7 +138,7 @@ extension TenantTests {
         "directory: {path: ./backups/.spool/billing.c}", "directory: {path: ./backups/.replicas/billing.c}",
         "directory: {path: ./backups/.replicas/c}", "directory: {path: ./backups/.replicas}",
         "s3: {bucket: other, prefix: billing}", "s3: {bucket: other, prefix: billing/c}",
-        "s3: {bucket: other, prefix: billing/c/inside, credentialsSecret: {name: keys}}",
+        "s3: {bucket: other, prefix: billing/c/inside}",
     ])
     func anotherNamespacesDefaultIsNotClaimed(store: String) async throws {
         let desk = try await Self.desk()

@@ -31,7 +31,8 @@ extension RestoreRules {
     /// Whether members that have only just exited may still come back. After a reboot, a request from before it would otherwise
     /// race with their start.
     func awaitsRestartedMembers(_ restore: EtcdRestore) -> Bool {
-        guard restore.status.hadQuorum == false, self.restoration == nil, self.status.phase != .quorumLost,
+        guard restore.status.hadQuorum == false, self.restoration == nil, self.status.clusterID != nil,
+            self.status.phase != .quorumLost,
             self.memory.absences.quorum ?? .zero < Self.slowMemberGrace
         else { return false }
         let startable = self.view.voters.count { $0.process?.data == .present && !$0.isUnreachable }
