@@ -151,6 +151,8 @@ def _build_control_planes(world: World) -> None:
             if (result := cluster.quorate(*cluster.protect_words(), host=host, timeout=240)).code:
                 raise SetupError(f"protect fails on {host.name}: {result}")
         cluster.commits[-1].spec = spec = cluster.stored_object()["spec"]
+        # A shorter retention than that of `protect` has a grace period, and rightly an alert.
+        world.is_disturbed |= layout.keep_last < spec["backup"]["retention"]["keepLast"]
         spec["backup"] |= backup_policy(world, label)
         spec["backup"]["encryption"]["identityFile"] = lookup(spec, "backup.encryption.identityFile", ALL_IDENTITIES)
         if (result := cluster.apply()).code:
