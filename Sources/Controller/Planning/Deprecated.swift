@@ -41,3 +41,13 @@ extension ClusterMemory {
     @available(*, unavailable, message: "use verification, which holds only the last snapshot that was verified")
     public var verified: Never { fatalError("unavailable") }
 }
+
+extension ClusterMemory {
+    @available(
+        *, deprecated, message: "A restore's status records whether it was requested without quorum. This is always empty."
+    )
+    public var restoresAfterQuorumLoss: Set<String> {
+        get { [] }
+        set {}
+    }
+}
