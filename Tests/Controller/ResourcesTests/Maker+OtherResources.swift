@@ -77,6 +77,7 @@ extension Maker {
         restore.status.basis?.sourceEnd = self.maybe { $0.text() }
         restore.status.basis?.specHash = self.maybe { $0.text() }
         restore.status.basis?.generation = self.maybe { $0.int() }
+        restore.status.hadQuorum = self.maybe { $0.pick([true, false]) }
         restore.status.phase = self.pick(RestorePhase.allCases)
         restore.status.message = self.text()
         restore.status.startedAt = self.maybe { $0.time() }

@@ -435,6 +435,8 @@ struct Maker {
         status.backup.writer = self.maybe {
             BackupWriter(uid: $0.text(), term: $0.int(), host: $0.text(), isPassive: $0.pick([true, false]))
         }
+        status.backup.writer?.standbyHosts = self.list { $0.text() }
+        status.backup.writer?.stoppedHosts = self.list { $0.text() }
         status.token = self.maybe { $0.text() }
         status.leader = self.maybe { $0.text() }
         status.readyReplicas = self.int()
