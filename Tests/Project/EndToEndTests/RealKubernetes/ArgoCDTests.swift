@@ -4,7 +4,7 @@ internal import Testing
 
 extension EndToEnd {
     @Suite(
-        "Argo CD", .enabled(if: isLongRun && ProtectedKubernetes.isAvailable, "\(KubernetesPrograms.requirement)"),
+        "Argo CD", .enabled(if: isLongRun), .enabled(if: ProtectedKubernetes.isAvailable, "\(KubernetesPrograms.requirement)"),
         .enabled(if: getuid() == 0 && Repository.tool("argocd") != nil, "needs root, and scripts/setup --argocd"))
     struct ArgoCDTests {
         @Test("It installs the chart and a cluster from Git, begins the restore on an empty Kubernetes, and prunes no data")

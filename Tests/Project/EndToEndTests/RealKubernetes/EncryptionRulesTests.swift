@@ -8,7 +8,7 @@ extension EndToEnd {
     /// Starts a real kube-apiserver with each kind of encryption configuration that a restore or a rehearsal writes.
     @Suite(
         "Encryption configurations under a real kube-apiserver",
-        .enabled(if: isLongRun && ProtectedKubernetes.isAvailable, "\(KubernetesPrograms.requirement)"))
+        .enabled(if: isLongRun), .enabled(if: ProtectedKubernetes.isAvailable, "\(KubernetesPrograms.requirement)"))
     struct EncryptionRulesTests {
         /// The `resources` of the configuration when the data was written, and of the one that the host has now.
         struct Change: Sendable, CustomTestStringConvertible {
