@@ -155,8 +155,8 @@ extension HostFiles {
     package func unprotectedServer(besides protected: [String]) -> String? {
         self.otherServers.first { !Self.overlap($0.endpoints, protected) }.map {
             "kube-apiserver keeps \($0.resource) in another etcd cluster (--etcd-servers-overrides). Back that up too, with "
-                + "a store of its own: sudo quorate protect --name NAME --endpoints \($0.endpoints.joined(separator: ",")) "
-                + "--store STORE"
+                + "a store of its own: sudo quorate protect --name NAME --endpoints "
+                + "\(shellQuoted($0.endpoints.joined(separator: ","))) --store STORE"
         }
     }
 

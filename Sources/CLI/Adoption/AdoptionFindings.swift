@@ -1,6 +1,7 @@
 internal import Planning
 internal import Domain
 internal import EtcdWire
+internal import Platform
 internal import Rendering
 internal import Resources
 internal import Runtimes
@@ -237,7 +238,8 @@ package struct AdoptionFinding: Sendable, Hashable {
                 found.append(.obstacle("\(member.name): \(obstacle)", ""))
             } else if !request.isInPlace, let unit = member.process?.unit {
                 found.append(
-                    .warning("\(unit) starts \(member.name).", "After it is removed:  systemctl disable --now \(unit)"))
+                    .warning(
+                        "\(unit) starts \(member.name).", "After it is removed:  systemctl disable --now \(shellQuoted(unit))"))
             }
         }
         return found

@@ -1,3 +1,4 @@
+internal import Platform
 internal import Resources
 
 /// A member's process as it runs, and the systemd unit that starts the same.
@@ -104,7 +105,7 @@ package struct MemberUnit: Sendable, Hashable {
 
     /// How the files become a unit, and how systemd takes the running process over.
     func installation(from directory: String, pid: Int32) -> [String] {
-        func path(_ file: String) -> String { Self.word("\(directory)/\(file)") }
+        func path(_ file: String) -> String { shellQuoted("\(directory)/\(file)") }
         return [
             "install -D -m 644 \(path(self.unitFile)) /etc/systemd/system/\(self.unitFile)",
             "install -D -m 600 \(path(self.environmentFile)) \(Self.environmentDirectory)/\(self.environmentFile)",
@@ -113,20 +114,14 @@ package struct MemberUnit: Sendable, Hashable {
         ]
     }
 
-    // MARK: What systemd and shells take for itself
+    // MARK: Quoting for systemd
 
     /// A value of an environment file, or a word of a command (systemd.exec(5), systemd.service(5)).
     private static func quoted(_ text: String) -> String {
-        let isPlain = EtcdRestore.quoted(text) == text
+        let isPlain = shellQuoted(text) == text
         return isPlain ? text : "\"\(text.replacing("\\", with: "\\\\").replacing("\"", with: "\\\""))\""
     }
 
     /// systemd replaces what follows a percent sign.
     private static func plain(_ text: String) -> String { text.replacing("%", with: "%%") }
-
-    /// A word of a shell.
-    private static func word(_ text: String) -> String {
-        text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "/._-+:,@".contains($0)) }
-            ? text : "'\(text.replacing("'", with: "'\\''"))'"
-    }
 }

@@ -85,7 +85,7 @@ package enum KubernetesDistribution: String, CaseIterable, Sendable {
 
     /// The steps that restore the whole cluster from a snapshot file.
     package func restoreSteps(from path: String) -> [String] {
-        let file = EtcdRestore.quoted(path)
+        let file = shellQuoted(path)
         switch self {
         case .kubeadm:
             return [

@@ -137,7 +137,8 @@ package struct Protection: Sendable {
         let (specPath, keyPath) = (ProtectionPlan.path("yaml", of: draft), ProtectionPlan.identityPath(of: draft))
         if self.host.spec == nil, try self.system.exists(specPath) {
             throw CommandError(
-                .unsafe, "\(specPath) exists, and is not a valid spec of this cluster: quorate validate \(specPath)")
+                .unsafe,
+                "\(specPath) exists, and is not a valid spec of this cluster: quorate validate \(shellQuoted(specPath))")
         }
         let identity = try self.system.read(keyPath).map {
             IdentityFile(try AgeIdentity.all(in: $0, from: keyPath), contents: $0)

@@ -1,6 +1,7 @@
 internal import Backups
 internal import ClusterState
 internal import ExternalBackups
+internal import Platform
 package import Resources
 
 // What `quorate protect` concludes once the service is running.
@@ -63,7 +64,7 @@ extension ProtectionPlan {
                 access += [flag, FileName(path).leaf]
             }
         }
-        let arguments = access.map(EtcdRestore.quoted).joined(separator: " ")
+        let arguments = shellCommand(access)
         let restore = rebuildsHost ? "restore-host" : "restore-files --snapshot-file restored.db --host-files host-files"
         var lines = [role ?? "This host writes the backups."] + [limitation].compactMap(\.self)
         lines += ["", "Keep these outside of the cluster. Without them, nothing can be restored after the loss of its hosts:"]

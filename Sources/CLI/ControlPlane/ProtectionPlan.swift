@@ -154,7 +154,8 @@ package struct ProtectionPlan: Sendable {
             let missed = record.missedRestore(on: self.host.name, lastSeen: self.host.fingerprint.clusterID), missed.awaitsHost
         {
             let access =
-                self.host.spec == nil ? "\nAdd --from \(self.store), and the flags for its credentials and identity." : ""
+                self.host.spec == nil
+                ? "\nAdd --from \(shellQuoted(self.store)), and the flags for its credentials and identity." : ""
             return CommandError(.unsafe, missed.advice + access)
         }
         let owner = (record.current.map { ", \($0)" } ?? "") + (record.lease.map { ", from \($0.host)" } ?? "")
@@ -258,7 +259,7 @@ package struct ProtectionPlan: Sendable {
                 account signing key, and try again. Or add --identity FILE.
                 Or confirm the keys below, which anyone who can write to the store could have changed. Compare each with the \
                 output of age-keygen -y for your identity, and then run:
-                  sudo quorate \(arguments.map(EtcdRestore.quoted).joined(separator: " "))
+                  sudo quorate \(shellCommand(arguments))
                 """)
         }
         self.recipientSource = nil

@@ -167,7 +167,7 @@ public struct Drill: Sendable {
             _ = try await connection.deleteRange(all)
             return []
         } catch {
-            return ["The drill's keys could not be deleted (\(error)): run etcdctl del --prefix \(prefix)"]
+            return ["The drill's keys could not be deleted (\(error)): run etcdctl del --prefix \(shellQuoted(prefix))"]
         }
     }
 

@@ -29,7 +29,7 @@ package struct StoreListing {
                 "Window", windows.map { "\($0.lowerBound) to \($0.upperBound)" }, indent: 2)
             lines += RestoreView.field("Gaps", timeline.gaps.map(\.message), indent: 2) + [""]
         }
-        return lines + self.problems + ["The data was not read. To verify it:  quorate verify \(self.path)"]
+        return lines + self.problems + ["The data was not read. To verify it:  quorate verify \(shellQuoted(self.path))"]
     }
 
     package var document: Node {

@@ -224,7 +224,7 @@ public struct LocationPolicy: Sendable {
     }
 
     private static func remedy(_ path: String, _ namespace: String) -> String {
-        "an administrator can start the operator with --allow-location \(namespace)=\(path)"
+        "an administrator can start the operator with --allow-location \(shellQuoted("\(namespace)=\(path)"))"
     }
 
     static func overlaps(_ path: String, _ other: String) -> Bool { Self.isWithin(path, other) || Self.isWithin(other, path) }

@@ -215,7 +215,7 @@ package struct BackupWriterState {
         guard let damage = known.proofs.filter(\.foundDamage).max(by: { $0.takenAt < $1.takenAt }) else { return unknown }
         let cause = damage.damagedSegments.first.map { "\($0.path): \($0.message)" } ?? "\(damage.snapshot): \(damage.message)"
         let run = self.cluster.isOperatedWithKubectl ? "an administrator can run" : "run"
-        let message = "\(cause). To see what is affected, \(run) quorate verify \(copy.store)"
+        let message = "\(cause). To see what is affected, \(run) quorate verify \(shellQuoted(copy.store))"
         guard known.proofs.contains(where: { $0.result.isGood && $0.takenAt > damage.takenAt }) else {
             return finding(.critical, damage.result == .damaged ? "SnapshotDamaged" : "ArchiveDamaged", message)
         }

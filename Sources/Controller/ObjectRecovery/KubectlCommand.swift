@@ -1,4 +1,5 @@
 internal import KubernetesStorage
+internal import Platform
 
 /// Builds kubectl command lines for a POSIX shell.
 enum KubectlCommand {
@@ -10,7 +11,7 @@ enum KubectlCommand {
         let parts = apiVersion.split(separator: "/")
         let type = parts.count == 2 ? "\(key.resource.plural).\(parts[1]).\(parts[0])" : key.resource.plural
         let command = "kubectl patch \(Self.target(key, type: type)) --field-manager \(ObjectMerge.fieldManager) --type json"
-        let patch = Self.quoted(String(decoding: json, as: UTF8.self))
+        let patch = shellQuoted(String(decoding: json, as: UTF8.self))
         // The shell's own printf has no such limit, and keeps a Secret out of the process list.
         return json.count > Self.maxArgumentBytes || key.resource.kind == "Secret"
             ? "printf %s \(patch) | \(command) --patch-file /dev/stdin" : "\(command) -p \(patch)"
@@ -19,13 +20,6 @@ enum KubectlCommand {
     static func delete(_ key: StorageKey) -> String { "kubectl delete \(Self.target(key, type: key.resource.description))" }
 
     private static func target(_ key: StorageKey, type: String) -> String {
-        Self.quoted("\(type)/\(key.name)") + (key.namespace.isEmpty ? "" : " -n \(Self.quoted(key.namespace))")
-    }
-
-    /// Works on bytes, because a quote and a combining mark after it are one `Character`.
-    private static func quoted(_ word: String) -> String {
-        if word.utf8.allSatisfy("abcdefghijklmnopqrstuvwxyz0123456789-./:".utf8.contains) { return word }
-        let parts = Array(word.utf8).split(separator: UInt8(ascii: "'"), omittingEmptySubsequences: false)
-        return "'\(String(decoding: Array(parts.joined(separator: #"'\''"#.utf8)), as: UTF8.self))'"
+        shellQuoted("\(type)/\(key.name)") + (key.namespace.isEmpty ? "" : " -n \(shellQuoted(key.namespace))")
     }
 }

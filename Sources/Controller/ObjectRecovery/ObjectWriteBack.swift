@@ -149,7 +149,7 @@ struct ObjectWriteBack: Sendable {
             let others = try await self.missing(burst.keys.filter { !scope.contains($0) && !listed.contains($0) })
             let revisions = others.compactMap { burst.revisions[$0] }
             guard let first = revisions.min(), let last = revisions.max() else { continue }
-            let exclusions = burst.exclusions.map { " --exclude \($0)" }.joined()
+            let exclusions = burst.exclusions.map { " --exclude \(shellQuoted($0))" }.joined()
             let reason =
                 "it does not depend on these, but was deleted at about the same time. `quorate objects undo --deleted "
                 + "--since-revision \(first) --until-revision \(last)\(exclusions)` restores it"
@@ -329,7 +329,7 @@ struct ObjectWriteBack: Sendable {
         plan.differences = reverts.items.flatMap { $0.differences ?? [] }
         plan.warnings = try await reverts.warnings + self.recorder.prepare(toWrite: reverts.mergedKeys)
         if object.key.isContainer {
-            let narrowing = object.key.resource == .namespaces ? "-n \(object.key.name)" : object.key.name
+            let narrowing = shellCommand((object.key.resource == .namespaces ? ["-n"] : []) + [object.key.name])
             plan.warnings.append(
                 "A revert changes only this object, and not its contents. For those, use `quorate objects undo \(narrowing) "
                     + "--since-revision \(plan.revision + 1)`.")

@@ -1,6 +1,7 @@
 internal import Domain
 internal import EtcdWire
 internal import KubernetesStorage
+internal import Platform
 internal import Recovery
 
 extension RecoveryRecord {
@@ -10,7 +11,7 @@ extension RecoveryRecord {
     ) throws(RecoveryError) -> PastObjects {
         let (layout, start) = (request.layout, self.header.startRevision)
         guard layout == KeyLayout(prefix: self.header.etcdPrefix) else {
-            throw RecoveryError(.notFound, "", "this record needs --etcd-prefix \(self.header.etcdPrefix)")
+            throw RecoveryError(.notFound, "", "this record needs --etcd-prefix \(shellQuoted(self.header.etcdPrefix))")
         }
         let objects = self.objects.filter { filter.mayMatch($0.key) || $0.key.resource.isTransient && !request.isNarrowed }
         let end = self.footer.map { max(start, $0.endRevision) }

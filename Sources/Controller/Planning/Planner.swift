@@ -88,7 +88,7 @@ public enum Planner {
         }
         let isRestored = input.cluster.status.lastRestore != nil || input.cluster.status.operation?.type == .restore
         if start.cluster.status.clusterID == nil, isRestored, let source = start.cluster.spec.bootstrap?.restore?.from {
-            summary += " The plan assumes that \(source) can be restored; to check, run: quorate verify \(source)"
+            summary += " The plan assumes that \(source) can be restored; to check, run: quorate verify \(shellQuoted(source))"
         }
         guard let synced, synced.status == .false else { return Plan(steps: steps, blocked: blocked, summary: summary) }
         var plan = Plan(steps: steps, blocked: blocked, summary: "\(summary) \(self.doubt(synced.reason))")

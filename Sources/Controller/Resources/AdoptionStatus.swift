@@ -41,17 +41,7 @@ public struct FormerMember: Sendable, Hashable {
     /// The command by which the cluster takes it back, for a shell.
     public var returnCommand: String {
         let name = self.name.isEmpty ? "member-\(self.id)" : self.name
-        return "etcdctl member add \(Self.quoted(name)) --peer-urls=\(Self.quoted(self.peerURLs.joined(separator: ",")))"
-    }
-
-    /// Names and URLs come from another cluster, and may be anything.
-    private static func quoted(_ text: String) -> String {
-        let isPlain = text.utf8.allSatisfy { byte in
-            (0x30...0x39).contains(byte) || (0x41...0x5A).contains(byte) || (0x61...0x7A).contains(byte)
-                || "-_.:/,".utf8.contains(byte)
-        }
-        guard !isPlain || text.hasPrefix("-") else { return text }
-        return "'" + text.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "'\\''") + "'"
+        return shellCommand(["etcdctl", "member", "add", name, "--peer-urls=\(self.peerURLs.joined(separator: ","))"])
     }
 }
 

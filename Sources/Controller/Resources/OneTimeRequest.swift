@@ -123,33 +123,19 @@ extension EtcdRestore: OneTimeRequest {
         if source.isUndo { words.append("--undo") }
         if source.isPromotion { words.append("--promote") }
         if source.isFenced { words.append("--fenced") }
-        if let from = source.from { words.append("--from \(Self.quoted(from))") }
+        if let from = source.from { words.append("--from \(shellQuoted(from))") }
         return (words + Self.targetFlags(of: source)).joined(separator: " ")
     }
 
     /// The flags that select a source's point in time, each with its value.
     package static func targetFlags(of source: RestoreSource) -> [String] {
-        var words = source.options.timeline.map { ["--timeline \(Self.quoted($0))"] } ?? []
+        var words = source.options.timeline.map { ["--timeline \(shellQuoted($0))"] } ?? []
         switch source.target {
         case .latest: if source.isEndOfArchive { words.append("--to-end") }
         case .revision(let revision): words.append("--to-revision \(revision)")
         case .time(let time): words.append("--to-time \(time.rfc3339)")
-        case .beforeDelete(let key): words.append("--before-delete \(Self.quoted(key))")
+        case .beforeDelete(let key): words.append("--before-delete \(shellQuoted(key))")
         }
-        return words + source.options.withoutTimeline.flags.map(Self.quoted)
-    }
-
-    /// A word as a shell takes it.
-    package static func quoted(_ word: String) -> String {
-        let plain = word.utf8.allSatisfy { byte in
-            switch byte {
-            case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-                UInt8(ascii: "0")...UInt8(ascii: "9"):
-                true
-            default: "/._:-+@%,=".utf8.contains(byte)
-            }
-        }
-        if plain, !word.isEmpty { return word }
-        return "'" + word.split(separator: "'", omittingEmptySubsequences: false).joined(separator: #"'\''"#) + "'"
+        return words + source.options.withoutTimeline.flags.map(shellQuoted)
     }
 }

@@ -1,3 +1,5 @@
+internal import Platform
+
 /// Something that a status or an event asks the owner of a cluster to do.
 package enum UserAction {
     case pause, resume, retry, snapshot, restart, compact, rotateCA, applyRetention, planRestore, undoRestore
@@ -56,7 +58,7 @@ extension EtcdCluster {
             )
         case .undoRestore: return ("quorate restore \(name) --undo", "for the old members' data, give it spec.undo: true")
         case .restore(let source):
-            return ("quorate restore \(name) --from \(source)", "create an EtcdRestore with spec.from: \(source)")
+            return ("quorate restore \(name) --from \(shellQuoted(source))", "create an EtcdRestore with spec.from: \(source)")
         case .approve(let plan):
             return (plan.approvalCommand, "set spec.approved: true in the EtcdRestore \(plan.metadata.name)")
         case .planAgain(let plan):

@@ -1,3 +1,5 @@
+internal import Platform
+
 /// What else than a controller would start an etcd again once it ends.
 enum Restarter: Hashable, Sendable {
     case unit(ServiceUnit)
@@ -42,8 +44,10 @@ struct ServiceUnit: Hashable, Sendable {
     /// The command that turns it off and lets the process run. systemd masks no unit whose file is in `/etc`.
     var command: String {
         let control = self.isUsers ? "systemctl --user" : "systemctl"
-        guard self.file.hasPrefix("/etc/") || self.isUsers, !self.file.isEmpty else { return "\(control) mask \(self.name)" }
-        return "mv \(self.file) \(self.file).off && \(control) daemon-reload"
+        guard self.file.hasPrefix("/etc/") || self.isUsers, !self.file.isEmpty else {
+            return "\(control) mask \(shellQuoted(self.name))"
+        }
+        return "\(shellCommand(["mv", self.file, "\(self.file).off"])) && \(control) daemon-reload"
     }
 
     /// - Parameter cgroups: The text of `/proc/PID/cgroup`. Nil where the process is in no service.

@@ -1,3 +1,5 @@
+internal import Platform
+
 /// What a preview says about writes that pass the checks.
 extension CurrentObjects {
     private static let maxListedConflicts = 10
@@ -24,7 +26,8 @@ extension CurrentObjects {
         for release in objects.filter({ $0.details == .uninstalledRelease }).compactMap({ $0.key.helmRecord?.release }) {
             warnings.append(
                 "The Helm release \(release.name) comes back as uninstalling, and Helm cannot upgrade it. To avoid that, use "
-                    + "`quorate objects undo --release \(release.name) -n \(release.namespace)` instead.")
+                    + "`quorate objects undo --release \(shellQuoted(release.name)) -n \(shellQuoted(release.namespace))` instead."
+            )
         }
         let jobs = objects.filter(\.isUnfinishedJob).map(\.key.name)
         if !jobs.isEmpty { warnings.append("These Jobs had not finished, and run again: \(jobs.joined(separator: ", ")).") }

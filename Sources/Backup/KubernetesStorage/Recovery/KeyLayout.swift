@@ -1,3 +1,5 @@
+internal import Platform
+
 /// Where one kube-apiserver keeps its objects. Several can share an etcd cluster, each with its own `--etcd-prefix`.
 package struct KeyLayout: Sendable, Hashable {
     package static let defaultPrefix = "/registry"
@@ -106,7 +108,9 @@ extension APIResource {
 
 extension StorageKey {
     /// As a command line names the object, such as `deployments.apps/web -n shop`.
-    package var argument: String { "\(self.resource)/\(self.name)" + (self.namespace.isEmpty ? "" : " -n \(self.namespace)") }
+    package var argument: String {
+        shellCommand(["\(self.resource)/\(self.name)"] + (self.namespace.isEmpty ? [] : ["-n", self.namespace]))
+    }
 
     /// The name of the CRD that defines the object; nil for a built-in resource.
     package var definitionName: String? {

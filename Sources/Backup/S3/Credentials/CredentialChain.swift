@@ -105,7 +105,7 @@ struct CredentialChain {
             if Self.ssoSettings.contains(where: { profile[$0] != nil }) {
                 throw CredentialsError(
                     "[\(name)] uses SSO, which is not supported; use a profile with credential_process = aws configure "
-                        + "export-credentials --profile \(name)")
+                        + "export-credentials --profile \(shellQuoted(name))")
             }
             let missing = profile["aws_access_key_id"] == nil ? "aws_access_key_id" : "aws_secret_access_key"
             throw CredentialsError("no \(missing) in the profile [\(name)]")

@@ -64,6 +64,3 @@ package struct Caller: Sendable, Hashable {
         return adapted
     }
 }
-
-/// A command line as a shell takes it.
-package func shellCommand(_ words: [String]) -> String { words.map(EtcdRestore.quoted).joined(separator: " ") }

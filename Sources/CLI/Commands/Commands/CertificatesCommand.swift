@@ -80,10 +80,11 @@ struct ClientCertificateCommand: ControllerCommand {
         let subject = self.noCommonName ? "without a common name" : "for \(self.user)"
         context.note("\(directory): a certificate \(subject), which expires at \(issued.ends)\n")
         let urls = Endpoints.stableURLs(of: cluster)
-        let endpoints = urls.isEmpty ? "$(quorate endpoints \(self.name))" : urls.joined(separator: ",")
-        context.print(
-            "\(Caller.isSudo ? "sudo " : "")etcdctl --endpoints \(endpoints) --cacert \(directory)/ca.crt --cert \(directory)/client.crt "
-                + "--key \(directory)/client.key")
+        let endpoints = urls.isEmpty ? "$(quorate endpoints \(self.name))" : shellQuoted(urls.joined(separator: ","))
+        let paths = [
+            "--cacert", "\(directory)/ca.crt", "--cert", "\(directory)/client.crt", "--key", "\(directory)/client.key",
+        ]
+        context.print("\(Caller.isSudo ? "sudo " : "")etcdctl --endpoints \(endpoints) \(shellCommand(paths))")
     }
 }
 

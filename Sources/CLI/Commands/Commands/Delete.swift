@@ -162,7 +162,7 @@ struct Delete: ControllerCommand {
     static func file(of object: some NamedObject) -> String? {
         guard let note = SpecFileNote(object.metadata.annotations[SpecFileNote.annotation]) else { return nil }
         return "Its file \(note.file) is kept. \(object.reference) is not re-created until that file changes, or you "
-            + "run: quorate apply -f \(note.file)"
+            + "run: quorate apply -f \(shellQuoted(note.file))"
     }
 
     /// What deleting an object does, in a sentence.

@@ -81,7 +81,7 @@ struct Release: ControllerCommand {
         guard self.approve else { return }
         let spec = try self.writeSpec(of: cluster)
         try await self.release(cluster, in: context)
-        context.note("To manage it again:  quorate apply -f \(spec)\n")
+        context.note("To manage it again:  quorate apply -f \(shellQuoted(spec))\n")
     }
 
     private var place: String { absolutePath(self.directory ?? "\(self.name)-units") }

@@ -171,7 +171,9 @@ struct Restore: ControllerCommand {
                 return try await command.run(in: context)
             }
             if !self.server.meansOperator, !report.isStoreUnreadable, name.hasPrefix("\(self.cluster)-"), !name.contains(".") {
-                let copies = report.copies.map { "\nThe copy \($0.name) may have it: --from \($0.store)/\(name).snapshot" }
+                let copies = report.copies.map {
+                    "\nThe copy \($0.name) may have it: --from \(shellQuoted("\($0.store)/\(name).snapshot"))"
+                }
                 let list = "To list them:  quorate backups \(self.cluster)"
                 throw CommandError(.failed, "\(self.cluster) has no snapshot \(name). \(list)\(copies.joined())")
             }

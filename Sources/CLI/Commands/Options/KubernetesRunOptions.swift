@@ -117,7 +117,7 @@ struct KubernetesRunOptions: ParsableArguments {
         if let spec = specs.first {
             throw ValidationError(
                 "With --kubernetes, specs are Kubernetes objects, and no files are watched. Omit \(spec), and "
-                    + "run:  kubectl apply -f \(spec)")
+                    + "run:  kubectl apply -f \(shellQuoted(spec))")
         }
         guard store == nil else {
             throw ValidationError("--kubernetes and --store cannot be combined.")

@@ -234,7 +234,7 @@ extension HostRestore {
             // An etcd that started without its data lacks Nodes that still exist.
             if !gone.isEmpty, plan.warnings.isEmpty {
                 steps.append(
-                    "if the nodes that were deleted since are gone: \(Self.shell(["kubectl", "delete", "node"] + gone))")
+                    "if the nodes that were deleted since are gone: \(shellCommand(["kubectl", "delete", "node"] + gone))")
             }
         } else {
             steps.append("on any nodes that joined after the recovery point, \(restart)")
@@ -306,7 +306,7 @@ extension HostRestore {
         guard let destination else {
             return [
                 "This host has no spec for the backups. Unless another host has, resume them in \(self.source.store.path) with:",
-                "  \(Self.shell(self.source.commands.protect))", self.rollbackNotice,
+                "  \(shellCommand(self.source.commands.protect))", self.rollbackNotice,
             ]
         }
         return ["Backups resume by themselves in \(destination.path), where quorate.service is running.", self.rollbackNotice]
@@ -336,7 +336,7 @@ extension HostRestore {
                 let isCopy = plan.situation.lineage.store.path != self.source.store.path
                 let words = (isCopy ? HostRestoreCommands() : self.source.commands).restoreHost + ["--timeline", timeline]
                 self.io.print([
-                    "To go back, restore the end of its backups:", "  \(Self.shell(words))", "Without the store: \(undo)",
+                    "To go back, restore the end of its backups:", "  \(shellCommand(words))", "Without the store: \(undo)",
                 ])
             } else {
                 self.io.print(["To go back: \(undo)"])

@@ -72,7 +72,7 @@ extension HostRestore {
         self.io.print(Self.preparations(configuration, pods, directory: result.directory))
         self.io.print([
             "", "To start Kubernetes\(configuration?.kubernetesVersion.map { ", with kubeadm \($0)" } ?? ""):",
-            "  " + result.commands.map { Self.shell(["sudo"] + $0) }.joined(separator: " && "), "",
+            "  " + result.commands.map { shellCommand(["sudo"] + $0) }.joined(separator: " && "), "",
             "Then delete the lost hosts' Nodes, join new hosts, and restart the kubelet on nodes that joined after the recovery point.",
         ])
         if !plane.apiServerFiles.isEmpty {
@@ -86,7 +86,7 @@ extension HostRestore {
         let files = try self.source.hostFiles(at: time) {
             NewControlPlane.missingFiles(in: $0).isEmpty || ![nil, "kubeadm"].contains($0.distribution)
         }
-        let command = Self.shell(self.source.commands.restoreFiles + ["--snapshot-file", "restored.db"])
+        let command = shellCommand(self.source.commands.restoreFiles + ["--snapshot-file", "restored.db"])
         guard let files else {
             throw CommandError(
                 .failed,
@@ -149,7 +149,7 @@ extension HostRestore {
             let volumes = pod.volumes.isEmpty ? "" : " It mounts \(pod.volumes.joined(separator: ", "))."
             lines += [
                 "If this static pod provides the endpoint, check its interface and addresses, and install it first.\(volumes)",
-                "  " + commands.map(self.shell).joined(separator: " && "),
+                "  " + commands.map(shellCommand).joined(separator: " && "),
             ]
         }
         return lines
@@ -167,7 +167,7 @@ extension HostRestore {
         }
         lines += [
             "To resume the backups in \(path), run on every control-plane host:",
-            "  \(Self.shell(self.source.commands.protect))",
+            "  \(shellCommand(self.source.commands.protect))",
         ]
         if self.destination?.path != path {
             lines.append(

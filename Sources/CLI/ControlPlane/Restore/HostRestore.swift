@@ -98,7 +98,7 @@ package struct HostRestore {
                 """
                 the backups' writer on \(lease.host) is still running, and a cluster restored here would take its backups over. \
                 Nothing was changed. To test the recovery without affecting it, run:
-                  \(Self.shell(self.source.commands.rehearse))
+                  \(shellCommand(self.source.commands.rehearse))
                 To roll that cluster back, begin on one of its hosts. To replace it with this one, add --replace-running.
                 """)
         case .unknown:
@@ -108,16 +108,14 @@ package struct HostRestore {
         }
     }
 
-    static func shell(_ words: [String]) -> String { words.map(EtcdRestore.quoted).joined(separator: " ") }
-
     /// An approved `restore-host` command for the same backups.
     func command(_ flags: [String]) -> String {
-        Self.shell(self.source.commands.restoreHost + flags + self.options.sharedFlags + ["--approve"])
+        shellCommand(self.source.commands.restoreHost + flags + self.options.sharedFlags + ["--approve"])
     }
 
     var rollbackNotice: String {
         "The earlier backups are kept until you accept the rollback. For that command, and the state of the backups: "
-            + Self.shell(["sudo", "quorate", "describe", self.source.store.cluster])
+            + shellCommand(["sudo", "quorate", "describe", self.source.store.cluster])
     }
 }
 

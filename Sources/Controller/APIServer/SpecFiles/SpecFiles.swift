@@ -258,7 +258,7 @@ public actor SpecFiles {
             self.log.warning(
                 """
                 \(subject) is not re-created: it was deleted or finished after \(file) was read. To create it, change the \
-                file, or run: quorate apply -f \(documents.first?.file ?? "FILE")
+                file, or run: quorate apply -f \(shellQuoted(documents.first?.file ?? "FILE"))
                 """)
         case .lostFile(let path):
             let message =

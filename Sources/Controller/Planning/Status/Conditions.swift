@@ -242,6 +242,7 @@ package final class Conditions {
         let more = differences.count > 4 ? "; and \(differences.count - 4) more" : ""
         return self.make(
             .synced, .false, "Differs",
-            "\(shown)\(more). This lasts until that part of the file changes, or you run: quorate apply -f \(note.file)")
+            "\(shown)\(more). This lasts until that part of the file changes, or you run: quorate apply -f \(shellQuoted(note.file))"
+        )
     }
 }

@@ -136,7 +136,7 @@ public struct RecoverySource: Sendable, Hashable {
             throw RecoveryError(
                 .notFound, path,
                 "this is an SQLite file, as K3s uses; convert it to a data directory first: quorate restore-files "
-                    + "--from \(path) --data-dir DIR")
+                    + "--from \(shellQuoted(path)) --data-dir DIR")
         }
         if isLog {
             throw RecoveryError(

@@ -325,7 +325,7 @@ extension RuleContext {
         } else if self.spec.backup?.encryption != nil {
             options.append(("--identity", "KEY_FILE"))
         }
-        let words = options.map { "\($0) \(EtcdRestore.quoted($1))" }.joined(separator: " ")
+        let words = options.map { "\($0) \(shellQuoted($1))" }.joined(separator: " ")
         if self.spec.external?.isKubeadm == true, store?.path == from { return "sudo quorate restore-host \(words)\(target)" }
         return "quorate restore-files \(words)\(target) --snapshot-file restored.db"
     }

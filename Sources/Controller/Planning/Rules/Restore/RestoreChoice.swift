@@ -189,7 +189,8 @@ extension RuleContext {
     private func noSnapshot(_ source: RestoreSource) -> String {
         guard source.target != .latest else {
             let (revision, path) = (self.input.observed.replica?.revision ?? 0, "\(self.input.paths.replicaDirectory)/db")
-            let replica = revision > 0 ? ". The warm replica has revision \(revision): restore it with --from \(path)" : ""
+            let replica =
+                revision > 0 ? ". The warm replica has revision \(revision): restore it with --from \(shellQuoted(path))" : ""
             return "there is no intact snapshot of this cluster\(self.othersNote)\(replica)"
         }
         return "there is no intact snapshot to start from; \(self.cluster.howTo(.snapshot, "", " takes one"))\(self.othersNote)"
