@@ -47,10 +47,17 @@ package struct ManifestFiles {
             }
             for file in listing.files where seen.insert(file == "-" ? file : absolutePath(file)).inserted {
                 read.count += 1
+                // Only a file that the user has named may be a pipe, or is certain to be meant as a spec.
+                let isNamed = paths.contains(file)
+                if !isNamed, let note = SpecListing.skippingLargeFile(file, disk: disk)?.foreignNote {
+                    read.warnings.append(note)
+                    read.foreignCount += 1
+                    continue
+                }
                 do throws(CommandError) {
-                    try Codec.manifest(
-                        InputFile.read(file), file: file == "-" ? "<stdin>" : file, skipsForeign: !paths.contains(file),
-                        knowsZone: knowsZone, into: &read)
+                    let bytes = !isNamed && SpecListing.isEmpty(file, disk: disk) ? [] : try InputFile.read(file)
+                    Codec.manifest(
+                        bytes, file: file == "-" ? "<stdin>" : file, skipsForeign: !isNamed, knowsZone: knowsZone, into: &read)
                 } catch {
                     read.errors.append(error.message)
                 }

@@ -25,9 +25,22 @@ enum ForeignDocuments {
 
     /// Whether a text has Quorate's API group or one of its kinds.
     static func mentionsSpec(_ bytes: [UInt8]) -> Bool {
-        // Without its zero bytes, UTF-16 matches too.
-        let text = bytes.filter { $0 != 0 }
-        return ([controllerPrefix + "v"] + Manifest.kinds).contains { text.firstRange(of: Array($0.utf8)) != nil }
+        let words = ([controllerPrefix + "v"] + Manifest.kinds).map { Array($0.utf8) }
+        // One pass, which compares words only where the last four bytes are "quor" or "Etcd": `firstRange(of:)` takes seconds
+        // for a few megabytes. Without its zero bytes, UTF-16 matches too.
+        let (group, kind): (UInt32, UInt32) = (0x7175_6F72, 0x4574_6364)
+        var window: UInt32 = 0
+        var next = 0
+        while next < bytes.count {
+            let byte = bytes[next]
+            next += 1
+            if byte == 0 { continue }
+            window = window &* 256 &+ UInt32(byte)
+            guard window == group || window == kind else { continue }
+            let rest = bytes[next...].prefix(32).filter { $0 != 0 }
+            if words.contains(where: { $0[3] == byte && rest.starts(with: $0.dropFirst(4)) }) { return true }
+        }
+        return false
     }
 
     private static func hasType(_ root: Node) -> Bool { root["apiVersion"]?.string != nil && root["kind"]?.string != nil }

@@ -20,6 +20,8 @@ package struct SpecListing {
 
     /// Larger files are refused, in bytes.
     private static let sizeLimit: Int64 = 4 << 20
+    /// Larger files are searched before they are parsed, in bytes. Smaller ones are parsed, to recognize a mistyped spec.
+    private static let largeFileSize: Int64 = 128 << 10
     /// These mark a backup store or a member's directory, which have many JSON files and may be next to the specs.
     private static let dataMarkers: Set = [".cluster.json", ".owners.json", "place.json"]
 
@@ -60,8 +62,30 @@ package struct SpecListing {
         return all.filter { path, _ in !read.contains { "\($0)/".hasPrefix("\(path)/") } }
     }
 
+    /// The reading of a large file that names none of Quorate's kinds, such as another tool's data; nil for any other file.
+    /// Searching it takes a fraction of the time and memory that parsing would, and works beyond the size limit of a spec.
+    package static func skippingLargeFile(_ path: String, disk: any Disk) -> ManifestReading? {
+        guard let size = try? disk.stat(path)?.size, size > self.largeFileSize, let file = try? disk.open(path, .read) else {
+            return nil
+        }
+        defer { try? file.close() }
+        // The chunks overlap by more than the longest name takes in UTF-16.
+        for offset in stride(from: 0, to: size, by: Int(self.largeFileSize)) {
+            guard let chunk = try? file.read(at: offset, count: Int(self.largeFileSize) + 64),
+                !ForeignDocuments.mentionsSpec(chunk)
+            else { return nil }
+        }
+        var reading = ManifestReading()
+        reading.foreign = [SpecError(file: path, line: 0, column: 0, path: "", message: "has no apiVersion or kind of Quorate")]
+        return reading
+    }
+
+    /// Whether a file has no size. That includes a named pipe, whose opening would block until something writes to it.
+    package static func isEmpty(_ path: String, disk: any Disk) -> Bool { (try? disk.stat(path))?.size == 0 }
+
     /// The contents of a spec file.
     package static func bytes(of path: String, disk: any Disk) throws(DiskError) -> [UInt8] {
+        guard !self.isEmpty(path, disk: disk) else { return [] }
         let file = try disk.open(path, .read)
         defer { try? file.close() }
         let size = try file.size()

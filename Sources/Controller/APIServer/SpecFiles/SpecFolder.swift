@@ -92,7 +92,7 @@ struct SpecFolder {
         return SpecFileNote.Problem(
             reason: "BeingWritten",
             message: "\(path) is still being written after \(Self.overdueAfter.components.seconds) s, and is not read until "
-                + "its writer closes it. To find the writer: fuser -v \(path)")
+                + "its writer closes it. To find the writer: fuser -v \(shellQuoted(path))")
     }
 
     /// False while a file is missing that may come back: one that gets another name is neither gone nor there twice.
@@ -182,7 +182,9 @@ struct SpecFolder {
     }
 
     private func parse(_ path: String) throws -> ManifestReading {
-        Manifest.read(try SpecListing.bytes(of: path, disk: self.disk), file: path, skipsForeign: !self.sources.contains(path))
+        let skipsForeign = !self.sources.contains(path)
+        if skipsForeign, let skipped = SpecListing.skippingLargeFile(path, disk: self.disk) { return skipped }
+        return Manifest.read(try SpecListing.bytes(of: path, disk: self.disk), file: path, skipsForeign: skipsForeign)
     }
 
     private func listings() -> [SpecListing] {
