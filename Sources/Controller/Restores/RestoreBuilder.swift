@@ -27,6 +27,8 @@ struct RestoreBuilder {
         var remedy = ""
         /// Whether the planner chooses the snapshot. The warm replica never stands in for one that was named.
         var isWholeStore = false
+        /// What the report says of survivors that are left out.
+        var omitted: [String] = []
     }
 
     /// A complete database that has not been kept under its next name yet.
@@ -110,7 +112,7 @@ struct RestoreBuilder {
         sources.request.options = question.options
         sources.request.sourceReleases = question.releases
         sources.request.cancellation = self.cancellation
-        let (database, original) = try self.materialize(sources.request)
+        let (database, original) = try self.materialize(sources.request, skipping: question.skippableSurvivors)
         let usesReplica = original.usesBuiltDatabase && base == nil
         var report = original
         // The plan names the replica, and not its temporary copy.
@@ -126,7 +128,7 @@ struct RestoreBuilder {
         resolved.clusterID = report.clusterOfBackups ?? ""
         resolved.timing = report.time?.sentences ?? []
         resolved.sources = report.restored.sources
-        resolved.omitted = report.omitted.map { $0 + sources.remedy }
+        resolved.omitted = report.omitted.map { $0 + sources.remedy } + sources.omitted
         resolved.usesSurvivors =
             question.aside.isEmpty && report.parts.contains { part in question.survivors.contains(where: part.file.hasPrefix) }
         resolved.isAuthEnabled = report.isAuthEnabled
@@ -158,16 +160,27 @@ struct RestoreBuilder {
     }
 
     /// A member whose database is damaged may still have a sound log, so the restore is tried again with that alone.
-    private func materialize(_ request: RestoreRequest) throws(RecoveryError) -> (file: DatabaseFile, report: RestoreReport) {
+    /// - Parameter skippable: The survivors that are left out if reading them fails.
+    private func materialize(
+        _ request: RestoreRequest, skipping skippable: [String]
+    ) throws(RecoveryError) -> (file: DatabaseFile, report: RestoreReport) {
         do throws(RecoveryError) {
             return try Restore.materialize(request, disk: self.disk, progress: self.progress)
         } catch {
+            if error.code == .disk, let survivor = skippable.first(where: { "\(error.file)/".hasPrefix("\($0)/") }) {
+                var request = request
+                request.sources.removeAll { "\($0)/".hasPrefix("\(survivor)/") }
+                guard !request.sources.isEmpty || request.backups?.snapshots.isEmpty == false else { throw error }
+                var result = try self.materialize(request, skipping: skippable.filter { $0 != survivor })
+                result.report.omitted.append(Self.skipped(survivor, because: "\(error)"))
+                return result
+            }
             guard error.code == .damaged, request.backups != nil || request.sources.count > 1,
                 let place = request.sources.firstIndex(where: { error.file.hasPrefix("\($0)/member/snap/") })
             else { throw error }
             var request = request
             request.sources[place] += "/member/wal"
-            var result = try self.materialize(request)
+            var result = try self.materialize(request, skipping: skippable)
             result.report.notes.append("\(error); only that member's WAL is used")
             return result
         }
@@ -180,7 +193,20 @@ struct RestoreBuilder {
             return Sources(request: request)
         }
         if let from = question.from { return try self.sources(named: try SnapshotLocation.parse(from).path, request) }
-        request.sources = try self.survivors(question.survivors, of: question.clusterID)
+        var omitted: [String] = []
+        for survivor in question.survivors {
+            do {
+                let found = try self.survivors([survivor], of: question.clusterID)
+                request.sources += found
+                if found.isEmpty, try self.disk.stat("\(survivor)/member/wal") != nil,
+                    LogIdentity.clusterID(ofData: survivor, self.disk) == nil
+                {
+                    omitted.append(Self.skipped(survivor, because: "its WAL has no readable header"))
+                }
+            } catch  where question.skippableSurvivors.contains(survivor) {
+                omitted.append(Self.skipped(survivor, because: "\(error)"))
+            }
+        }
         var backups = self.places.backupSource(question.snapshots, current: question.clusterID)
         if question.clusterID.isEmpty, let survivor = request.sources.first {
             backups = self.places.backupSource(question.snapshots, current: LogIdentity.clusterID(ofData: survivor, self.disk))
@@ -193,7 +219,12 @@ struct RestoreBuilder {
         return Sources(
             request: request,
             remedy: backups.replaysArchive ? "" : Self.remedy(request, "--to-end (target: {endOfArchive: true})"),
-            isWholeStore: true)
+            isWholeStore: true, omitted: omitted)
+    }
+
+    private static func skipped(_ survivor: String, because cause: String) -> String {
+        "the data in \(survivor) cannot be read (\(cause)), so any writes that reached neither the backups nor another member "
+            + "are left out"
     }
 
     private static func remedy(_ request: RestoreRequest, _ advice: String) -> String {
@@ -283,6 +314,11 @@ struct RestoreBuilder {
 }
 
 extension TargetQuery {
+    /// An I/O error may pass, so a survivor is left out only if a plan shows that. An approval never restores less than its plan.
+    fileprivate var skippableSurvivors: [String] {
+        self.aside.isEmpty && (!self.stagesData || self.plannedRevision != nil) ? self.survivors : []
+    }
+
     /// Where the preview ended, if this approves its revision.
     fileprivate var previewedEnd: PreviewedEnd? {
         guard let preview = self.preview, self.plannedRevision == preview.revision, self.target == .revision(preview.revision)

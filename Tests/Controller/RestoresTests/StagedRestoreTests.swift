@@ -72,6 +72,17 @@ struct StagedRestoreTests {
         #expect(try RealDisk().stat("\(site.data)/.restore") == nil)
     }
 
+    @Test("A plan skips a survivor whose disk fails and says so; a restore without a plan does not", arguments: [false, true])
+    func failingSurvivor(failsAtOnce: Bool) async throws {
+        let site = try LostSite()
+        try site.addSurvivor(failing: failsAtOnce ? "member" : "member/snap")
+        await #expect(throws: (any Error).self) { try await site.resolve(approving: nil, stages: true) }
+        let shown = try await site.resolve(approving: nil)
+        #expect(shown.revision == 2 && shown.omitted.contains { $0.contains("failing/data cannot be read") })
+        try await site.restore(try await site.resolve(approving: shown))
+        #expect(try SnapshotInspector.inspect(site.database, RealDisk()).keys == 1)
+    }
+
     @Test("A staged database that is gone is built again")
     func lostDatabase() async throws {
         let site = try LostSite()
@@ -89,6 +100,7 @@ private final class LostSite {
     private let executor: LiveExecutor
     private let cluster: EtcdCluster
     private let log: WriteAheadLog
+    private var otherSurvivors: [String] = []
 
     var data: String { "\(self.directory.path)/data/orders" }
     var database: String { "\(self.data)/orders-1/data/member/snap/db" }
@@ -143,6 +155,19 @@ private final class LostSite {
         try log.close()
     }
 
+    /// Adds a member whose files below a path give I/O errors.
+    func addSurvivor(failing path: String) throws {
+        let data = "\(self.directory.path)/failing/data"
+        try self.disk.makeDirectory("\(data)/member/snap")
+        let log = try WriteAheadLog.create(
+            "\(data)/member/wal", metadata: WALMetadata(nodeID: 8, clusterID: 9).encoded(), disk: self.disk,
+            configuration: WALConfiguration(segmentBytes: 1 << 20, preallocates: true))
+        try log.append([Self.firstEntry], HardState(term: 1, vote: 7, commit: 1))
+        try log.close()
+        self.otherSurvivors.append(data)
+        self.disk.unreadablePrefix.withLock { $0 = "\(data)/\(path)" }
+    }
+
     func putLater() throws { try self.log.append([Self.put(3)], HardState(term: 2, vote: 7, commit: 3)) }
 
     func inode(of name: String) throws -> UInt64 { try #require(try self.disk.stat("\(self.data)/\(name)")).inode }
@@ -150,7 +175,7 @@ private final class LostSite {
     func resolve(approving preview: ResolvedTarget?, stages: Bool = false) async throws -> ResolvedTarget {
         var question = TargetQuery(asker: "r", target: .latest, snapshots: [], clusterID: "9")
         question.includesLaterWrites = true
-        question.survivors = ["\(self.survivor)/data"]
+        question.survivors = ["\(self.survivor)/data"] + self.otherSurvivors
         question.stagesData = stages || preview != nil
         question.preview = preview
         question.plannedRevision = preview?.revision
@@ -172,7 +197,13 @@ private final class LostSite {
 /// The real disk, on which the staging directory can be a file system of its own, and a member's data can fail to arrive.
 private final class FaultyRenames: Disk {
     let faults = Mutex((crossesFileSystems: false, failsHandOver: false))
+    let unreadablePrefix = Mutex<String?>(nil)
     private let disk = RealDisk()
+
+    private func readable(_ path: String) throws(DiskError) -> String {
+        guard let prefix = self.unreadablePrefix.withLock({ $0 }), path.hasPrefix(prefix) else { return path }
+        throw DiskError(operation: "read", path: path, code: EIO, reason: "Input/output error")
+    }
 
     func rename(_ from: String, to: String) throws(DiskError) {
         let faults = self.faults.withLock { $0 }
@@ -185,10 +216,12 @@ private final class FaultyRenames: Disk {
         try self.disk.rename(from, to: to)
     }
 
-    func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile { try self.disk.open(path, mode) }
+    func open(_ path: String, _ mode: OpenMode) throws(DiskError) -> any DiskFile {
+        try self.disk.open(self.readable(path), mode)
+    }
     func remove(_ path: String) throws(DiskError) { try self.disk.remove(path) }
     func makeDirectory(_ path: String) throws(DiskError) { try self.disk.makeDirectory(path) }
     func syncDirectory(_ path: String) throws(DiskError) { try self.disk.syncDirectory(path) }
-    func list(_ path: String) throws(DiskError) -> [String] { try self.disk.list(path) }
-    func stat(_ path: String) throws(DiskError) -> FileInfo? { try self.disk.stat(path) }
+    func list(_ path: String) throws(DiskError) -> [String] { try self.disk.list(self.readable(path)) }
+    func stat(_ path: String) throws(DiskError) -> FileInfo? { try self.disk.stat(self.readable(path)) }
 }
