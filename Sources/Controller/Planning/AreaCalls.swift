@@ -19,6 +19,10 @@ extension MembershipRules {
         self.enter(RestoreState.self, .key) { $0.requestAutomaticRestore() }
     }
 
+    mutating func restoreHibernatedData() -> RuleResult? {
+        self.enter(RestoreState.self, .key) { $0.restoreHibernatedData() }
+    }
+
     mutating func beginBootstrapRestore(from source: RestoreSource, insteadOf kept: [String]) -> RuleResult? {
         self.enter(RestoreState.self, .key) { $0.beginBootstrapRestore(from: source, insteadOf: kept) }
     }

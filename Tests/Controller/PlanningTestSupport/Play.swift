@@ -44,6 +44,9 @@ struct Play {
     /// False while the WAL archive in the backup store has not been listed.
     var isArchiveListed = true
     var damagedFiles: [String: String] = [:]
+    var volumes: VolumeObservation?
+    /// The Raft entry at which the data of every restore ends, since the model has no WAL archive.
+    var restoredEntry: UInt64?
 
     init(_ name: String = "orders", replicas: Int = 3, _ change: (inout EtcdClusterSpec) -> Void = { _ in }) {
         var spec = EtcdClusterSpec()
@@ -66,6 +69,7 @@ struct Play {
         observed.snapshots?.damaged = self.damagedFiles
         observed.comparison = self.comparison
         observed.migration = self.migration
+        if let volumes = self.volumes { observed.volumes = volumes }
         observed.site = self.sites?.observe(self.cluster, now: self.now)
         for (index, probe) in observed.probes.enumerated() where self.withoutLogin.contains(probe.name) {
             observed.probes[index] = MemberProbe(name: probe.name, status: nil, failure: ModelCluster.userRefusal)
@@ -145,7 +149,11 @@ struct Play {
         }
         do {
             self.model.extraNames = self.cluster.spec.tls?.extraNames ?? []
-            let outcome = try self.model.perform(action, now: self.now)
+            var outcome = try self.model.perform(action, now: self.now)
+            if let entry = self.restoredEntry, case .resolved(.restorable(var resolved)) = outcome {
+                resolved.lastEntry = entry
+                outcome = .resolved(.restorable(resolved))
+            }
             self.memory.record(outcome, of: action, at: self.now)
         } catch {
             self.memory.record(error, of: action, at: self.now)

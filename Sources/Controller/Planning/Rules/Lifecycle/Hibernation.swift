@@ -16,7 +16,7 @@ extension MembershipRules {
         }
         guard var hibernation = self.status.hibernation ?? self.beginHibernation() else { return nil }
         let result = self.spec.hibernated ? self.stop(&hibernation) : self.wake(&hibernation)
-        self.state.hibernation = result == nil ? nil : hibernation
+        self.state.hibernation = result == nil || self.operation?.type == .restore ? nil : hibernation
         return result
     }
 
@@ -136,7 +136,7 @@ extension MembershipRules {
         for member in self.stranded where self.isDrained(member) && !member.isUnreachable {
             self.block(
                 "Drain \(member.host ?? "")",
-                "the volume of \(member.name) is on that node, and the backups are not known to have the last writes",
+                "the volume of \(member.name) is on that node, and no bucket is known to have the last writes",
                 until: "spec.hibernated is false, so that the member moves; or, if the node keeps its disk, spec.paused is true"
             )
         }
@@ -203,6 +203,7 @@ extension MembershipRules {
             if self.status.site?.openHandover != nil { return self.awaitRelease(progress, fence: fence) }
             if checksSource, self.status.site == nil, let result = self.awaitRole() { return result }
         }
+        if let result = self.restoreHibernatedData() { return result }
         for store in hibernation.stores where !stores.contains(store) {
             self.event(
                 "HibernationRecordLeft",
@@ -244,11 +245,36 @@ extension RuleContext {
         let missing = self.view.voters.filter { $0.isLost || $0.isUnreachable }
         guard !missing.isEmpty else { return nil }
         let causes = missing.map { "\($0.name) (\($0.isLost ? Self.lostData : self.unreachable($0)))" }.joined(separator: "; ")
-        let gone = missing.count { $0.isLost || self.hasLostNode($0) }
-        guard gone > 0 else { return (false, "DataUnreachable", "The data of these members cannot be checked: \(causes).") }
-        let needsRestore = self.view.voters.count - gone < ClusterView.quorum(of: self.view.voters.count)
-        let remedy = needsRestore ? "Wake the cluster, and restore it." : "Wake the cluster, so that they are replaced."
+        guard missing.contains(where: self.isGone) else {
+            return (false, "DataUnreachable", "The data of these members cannot be checked: \(causes).")
+        }
+        let remedy =
+            self.wakesByRestore
+            ? "When the cluster is woken, it is restored from its backups, if they still have every write."
+            : self.isMajorityGone ? "Wake the cluster, and restore it." : "Wake the cluster, so that they are replaced."
         return (true, "DataMissing", "The data of these members is missing: \(causes). \(remedy)")
+    }
+
+    /// Whether waking needs a restore, and may begin it without approval. Drains do not wait for volumes whose last write is
+    /// archived, so replacing every node loses them all. No member has run since, so that restore discards nothing.
+    var wakesByRestore: Bool {
+        self.input.observed.volumes != nil && self.status.hibernation?.raftIndex != nil && self.status.standby == nil
+            && self.spec.backup != nil && self.spec.recovery.quorumLossMode != .manual && self.isMajorityGone
+            && !self.view.members.contains { $0.isRunning && !$0.isUnreachable }
+    }
+
+    /// Whether restored data has every write that was acknowledged before the hibernation.
+    func reachesHibernation(_ resolved: ResolvedTarget) -> Bool {
+        guard let index = self.status.hibernation?.raftIndex else { return false }
+        return resolved.clusterID == self.status.clusterID && resolved.lastEntry >= index
+            && resolved.revision >= self.status.revision
+    }
+
+    private func isGone(_ member: MemberView) -> Bool { member.isLost || self.hasLostNode(member) }
+
+    private var isMajorityGone: Bool {
+        let voters = self.view.voters
+        return !voters.isEmpty && voters.count { !self.isGone($0) } < ClusterView.quorum(of: voters.count)
     }
 }
 

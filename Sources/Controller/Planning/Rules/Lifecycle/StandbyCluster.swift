@@ -240,6 +240,7 @@ extension RuleContext {
 
     /// Whether a restore has lost nothing, so that revisions can continue without a bump.
     func isLossless(_ choice: RestoreChoice, for restore: EtcdRestore?) -> Bool {
+        if let restore, self.isWaking(restore) { return self.reachesHibernation(choice.resolved) }
         guard self.isSwitchover(restore), self.isOwnStoreRead, !self.isSourceOutdated, let record = self.sourceHead?.record
         else { return false }
         let resolved = choice.resolved

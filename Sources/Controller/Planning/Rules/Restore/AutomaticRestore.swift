@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import Platform
 internal import Resources
 
@@ -13,12 +14,31 @@ extension RestoreRules {
             // It begins only here, where the loss was proven just now: since it was asked for, members may have come back.
             if open.isAutomatic, let turn = self.attend(to: open) { return turn }
         } else {
-            var restore = EtcdRestore(
-                metadata: ObjectMeta(name: self.automaticName), spec: EtcdRestoreSpec(clusterRef: self.name))
-            restore.metadata.namespace = self.cluster.metadata.namespace
-            restore.spec.approved = true
-            self.write(restore)
+            self.writeAutomaticRestore(named: self.automaticName)
         }
         return self.wait("An automatic restore begins.")
+    }
+
+    /// Restores a waking cluster that has lost its volumes. No member starts meanwhile, so the last write stays the last.
+    /// - Returns: Nil if the cluster wakes on what is left: also if this restore has failed, or a person has asked for another.
+    mutating func restoreHibernatedData() -> RuleResult? {
+        guard self.wakesByRestore, let since = self.status.hibernation?.since else { return nil }
+        let name = EtcdRestore.automaticName(for: self.name, since: since)
+        guard self.openRestores.allSatisfy({ $0.metadata.name == name }) else { return nil }
+        let observed = self.input.observed
+        if !self.input.requests.restores.contains(where: { $0.metadata.name == name }) {
+            self.writeAutomaticRestore(named: name)
+        } else if observed.snapshots != nil || observed.storeTrouble != nil || observed.backupFailure != nil {
+            if let open = self.openRestores.first, let result = self.attend(to: open) { return result }
+            if self.openRestores.isEmpty { return nil }
+        }
+        return self.wait("The members' volumes are gone, so the restore \(name) brings the data back from the backups.")
+    }
+
+    private mutating func writeAutomaticRestore(named name: String) {
+        var restore = EtcdRestore(metadata: ObjectMeta(name: name), spec: EtcdRestoreSpec(clusterRef: self.name))
+        restore.metadata.namespace = self.cluster.metadata.namespace
+        restore.spec.approved = true
+        self.write(restore)
     }
 }

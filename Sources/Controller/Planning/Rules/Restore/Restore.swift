@@ -67,6 +67,9 @@ extension RestoreRules {
                 return nil
             }
             if let difference = self.difference(since: restore, to: choice) { return self.outdate(restore, difference) }
+            if self.isWaking(restore), !self.reachesHibernation(choice.resolved) {
+                return self.outdate(restore, "the backups no longer have every write from before the hibernation")
+            }
             if self.awaitsRestartedMembers(restore) { return self.awaitBuild(of: restore) }
             return self.begin(restore, with: choice)
         case .ask where self.hasJustBuilt(restore) && self.mayHaveSlowMembers: return self.awaitBuild(of: restore)
@@ -74,7 +77,7 @@ extension RestoreRules {
             self.state.attended.insert(restore.metadata.name)
             return self.build(restore, with: action, why: why)
         case .missing(let message)
-        where restore.isAutomatic || self.awaitsStore || self.awaitsSnapshot(of: restore.spec.source):
+        where restore.isAutomatic && !self.isWaking(restore) || self.awaitsStore || self.awaitsSnapshot(of: restore.spec.source):
             // No person would ask again: a store that is unmounted or away for a moment must not end it.
             if restore.status.message != message { self.write(restore, .pending, message) }
         case .missing(let message): self.write(restore, .failed, message)
@@ -426,6 +429,9 @@ extension RuleContext {
         self.effectiveSource(restore.spec.source).from == nil && !restore.spec.source.isUndo && !self.view.isQuorate
     }
 
+    /// Whether it is the restore that wakes a cluster whose volumes are gone.
+    func isWaking(_ restore: EtcdRestore) -> Bool { restore.isAutomatic && self.status.hibernation != nil }
+
     /// What a restore of this data does, without the name of its first member.
     /// - Parameter restore: Nil for a cluster that is created from a backup.
     func restoration(of choice: RestoreChoice, for restore: EtcdRestore?) -> Restoration {
@@ -449,7 +455,9 @@ extension RuleContext {
         restoration.timing = resolved.timing
         restoration.sources = resolved.sources
         restoration.omitted = resolved.omitted
-        if question.includesLaterWrites, case let unread = self.unreadSurvivors.map(\.name), !unread.isEmpty {
+        if question.includesLaterWrites, !restoration.isLossless, case let unread = self.unreadSurvivors.map(\.name),
+            !unread.isEmpty
+        {
             restoration.omitted.append(
                 "the data of \(unread.joined(separator: ", ")) cannot be read, so any writes that reached neither the backups "
                     + "nor another member are left out")

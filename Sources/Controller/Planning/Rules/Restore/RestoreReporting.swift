@@ -136,6 +136,9 @@ extension Restoration {
         let revision = restored ?? self.revision
         let time = (revision == self.revision ? self.writtenBy : nil).map { ", written at or before \($0)" } ?? ""
         let point = "\(restored == nil ? "Restores" : "Restored") up to revision \(revision)\(time)"
+        if self.isLossless, self.lostCluster != nil {
+            return "\(point). That is the last write before the hibernation, so no acknowledged write is lost."
+        }
         if self.isLossless {
             return "\(point). The source has handed over to this site, so no acknowledged write is lost, unless it was forced "
                 + "to wake by removing its spec.standby."
