@@ -55,9 +55,14 @@ struct MemberLog: Sendable {
         let bytes = try file.read(at: max(0, info.size - window), count: Int(window))
         try file.close()
         var words: [String] = []
+        // A power cut leaves zeros in place of what was not synced.
+        let lines = bytes.split { $0 == UInt8(ascii: "\n") || $0 == 0 }
         // The first line of a window is cut where the window begins in the middle of it.
-        for line in bytes.split(separator: UInt8(ascii: "\n")).dropFirst(info.size > window ? 1 : 0).reversed() {
+        for line in lines.dropFirst(info.size > window ? 1 : 0).reversed() {
             guard let parsed = try? JSONDecoder().decode(Line.self, from: Data(line)) else {
+                // The start of this run may have been appended to a torn line.
+                if line.indices.contains(where: { line[$0...].starts(with: Self.mark) }) { break }
+                if Self.isDebris(line) { continue }
                 let text = String(decoding: line.prefix(500), as: UTF8.self)
                 // A trap of the native engine, or a panic of etcd. The stack trace after it says less.
                 let isCause = text.contains("Fatal error: ") || text.hasPrefix("panic: ") || text.hasPrefix("fatal error: ")
@@ -73,6 +78,13 @@ struct MemberLog: Sendable {
             }
         }
         return words.prefix(count).reversed()
+    }
+
+    /// Whether a line is what a crash has left of a log line, or is not text. Neither says why the member exited.
+    private static func isDebris(_ line: ArraySlice<UInt8>) -> Bool {
+        let isTorn = line.first == UInt8(ascii: "{") && line.last != UInt8(ascii: "}")
+        // Tab, carriage return and escape occur in text.
+        return isTorn || line.contains { $0 < 0x20 && ![0x09, 0x0D, 0x1B].contains($0) }
     }
 
     private static let caller = "quorate"

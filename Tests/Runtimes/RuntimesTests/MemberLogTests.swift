@@ -71,4 +71,19 @@ struct MemberLogTests {
             #expect(try log.lastOutput() == ["five"])
         }
     }
+
+    @Test(
+        "What a power cut leaves in the log is not a reason, and does not hide the next start",
+        arguments: [
+            String(repeating: "\0", count: 600), #"{"level":"info","ms"#, #"{"level":"info","ms"# + "\0\0\0", "\u{1}\u{2}x",
+        ])
+    func afterPowerCut(debris: String) async throws {
+        try await Machine.run { machine in
+            let log = MemberLog(path: machine.root + "/etcd.log", limit: 1000, kept: 1, disk: machine.disk)
+            try machine.write(#"{"level":"error","msg":"one"}"# + "\n" + debris, to: log.path)
+            #expect(try log.lastOutput() == ["one"])
+            try log.announce("/usr/bin/etcd --name a", at: Timestamp(seconds: 0))
+            #expect(try log.lastOutput().isEmpty)
+        }
+    }
 }
