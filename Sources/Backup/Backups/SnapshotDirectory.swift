@@ -45,6 +45,7 @@ package struct SnapshotDirectory: Sendable {
         var whole: [String] = []
         var damaged: [String: String] = [:]
         var unreadable: Set<String> = []
+        var faultySnapshots: [String: String] = [:]
         var foreign: Set<String> = []
         var hibernatedClusters: Set<String> = []
         var siteClusters: Set<String> = []
@@ -78,6 +79,7 @@ package struct SnapshotDirectory: Sendable {
                 listing.snapshots[place].coldStorageClass = self.cold[listing.snapshots[place].name]
             }
             listing.unreadable = self.unreadable
+            listing.faultySnapshots = self.faultySnapshots
             listing.foreign = self.foreign
             listing.hibernatedClusters = self.hibernatedClusters
             listing.siteClusters = self.siteClusters
@@ -274,6 +276,7 @@ package struct SnapshotDirectory: Sendable {
             if try self.isThere(file, ifUnknown: true) {
                 catalog.damaged[file] = error.message
                 if !error.provesDamage { catalog.unreadable.insert(file) }
+                if catalog.links[name] != nil { catalog.faultySnapshots[file] = Self.snapshot(name) }
             } else {
                 // Removed since it was listed.
                 catalog.links[name] = nil
@@ -347,6 +350,7 @@ package struct SnapshotDirectory: Sendable {
                 }
                 catalog.damaged[file] =
                     "is missing, although \(link.manifest.name) follows it and it was not removed by retention"
+                if catalog.orphans[name] == nil { catalog.faultySnapshots[file] = Self.snapshot(name) }
                 continue
             }
             catalog.whole.removeAll { $0 == name }

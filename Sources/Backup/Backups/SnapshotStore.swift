@@ -63,6 +63,8 @@ public struct SnapshotListing: Sendable, Hashable {
     public var damaged: [String: String]
     /// The manifests in ``damaged`` that could not be read, and so may be intact.
     package var unreadable: Set<String> = []
+    /// The manifests in ``damaged`` whose snapshot is missing or has the wrong size, each with the name of that file.
+    package var faultySnapshots: [String: String] = [:]
     /// The names of the files and folders that are not part of a backup store, except hidden ones.
     package var foreign: Set<String> = []
     /// The names of the clusters that have a ``HibernationRecord``.
@@ -96,6 +98,11 @@ public struct SnapshotListing: Sendable, Hashable {
     public init(snapshots: [SnapshotManifest], damaged: [String: String]) {
         self.snapshots = snapshots
         self.damaged = damaged
+    }
+
+    /// ``damaged`` for messages: by the name of the file that is at fault, which need not be the manifest.
+    package var damageByFile: [String: String] {
+        Dictionary(self.damaged.map { (self.faultySnapshots[$0.key] ?? $0.key, $0.value) }) { min($0, $1) }
     }
 }
 
