@@ -1,3 +1,4 @@
+internal import Domain
 package import YAML
 
 /// What applying a manifest does to one object: the difference between the stored object and the result of the request.
@@ -21,7 +22,7 @@ package struct ObjectDiff: Sendable, Hashable {
     /// The cluster that it is, or that it is a request for; nil for a host.
     package let cluster: String?
     package let outcome: Outcome
-    /// Empty for a new cluster, whose plan says what is created.
+    /// Of a new cluster only its requests: its plan says what is created.
     package let fields: [Field]
     /// The changes that can lose data or protection, as phrases, those that lose data first.
     package let risks: [String]
@@ -45,12 +46,18 @@ package struct ObjectDiff: Sendable, Hashable {
             fields += Self.fields("metadata.\(key)", before?["metadata"]?[key] ?? none, after["metadata"]?[key] ?? none)
         }
         fields.removeAll { $0.path == "metadata.annotations.\(SpecFileNote.annotation)" }
-        self.fields = old == nil && new is EtcdCluster ? [] : fields
-        if let restore = new as? EtcdRestore, restore.spec.approved, (old as? EtcdRestore)?.spec.approved != true {
-            self.risks = ["is approved, so it replaces the data of \(restore.spec.clusterRef), and later writes are lost"]
-        } else {
-            self.risks = new is EtcdCluster ? self.fields.compactMap(\.risk) : []
+        if old == nil, new is EtcdCluster {
+            fields.removeAll { field in !RequestAnnotation.all.contains { field.path == "metadata.annotations.\($0.key)" } }
         }
+        self.fields = fields
+        var risks = RequestAnnotation.risks(on: new, since: old)
+        if let restore = new as? EtcdRestore, restore.spec.approved, (old as? EtcdRestore)?.spec.approved != true {
+            risks.append("is approved, so it replaces the data of \(restore.spec.clusterRef), and later writes are lost")
+        }
+        if let cluster = new as? EtcdCluster {
+            risks += cluster.spec.risks(since: (old as? EtcdCluster)?.spec) + fields.compactMap(\.risk)
+        }
+        self.risks = risks
     }
 
     private static func fields(_ path: String, _ old: Node?, _ new: Node?) -> [Field] {
@@ -75,6 +82,37 @@ package struct ObjectDiff: Sendable, Hashable {
             "outcome": .string(self.outcome.rawValue), "fields": .sequence(fields),
             "risks": .sequence(self.risks.map { .string($0) }),
         ])
+    }
+}
+
+extension EtcdClusterSpec {
+    /// The risks that a field's text alone does not show, as phrases.
+    /// - Parameter old: Nil for a new cluster.
+    fileprivate func risks(since old: EtcdClusterSpec?) -> [String] {
+        var risks: [String] = []
+        if let uid = self.backup?.supersedes, uid != old?.backup?.supersedes {
+            risks.append("spec.backup.supersedes lets the cluster continue without the data of \(uid), and take over its store")
+        }
+        guard let old else { return risks }
+        if self.recovery.quorumLossMode == .automatic, old.recovery.quorumLossMode != .automatic {
+            risks.append("spec.recovery.quorumLoss.mode allows a restore without approval, which can lose writes")
+        }
+        if let kept = self.recovery.keepRemoved, old.recovery.keepRemoved.map({ kept < $0 }) ?? true {
+            risks.append("spec.recovery.keepRemoved is lowered, so the data of former members is deleted sooner")
+        }
+        if let before = old.backup?.retention, let after = self.backup?.retention {
+            if after.window ?? .zero < before.window ?? .zero {
+                risks.append("spec.backup.retention.window is lowered, so backups are removed sooner")
+            }
+            if after.walOnlyInWindow, !before.walOnlyInWindow {
+                risks.append("spec.backup.retention.walOnlyInWindow removes the WAL from before the window")
+            }
+        }
+        if let before = old.backup?.archive?.maxLag, let after = self.backup?.archive?.maxLag, after > before {
+            risks.append("spec.backup.archive.maxLag is raised, so more writes can be lost")
+        }
+        if self.replicas < old.replicas { risks.append("spec.replicas is lowered, so fewer members have the data") }
+        return risks
     }
 }
 

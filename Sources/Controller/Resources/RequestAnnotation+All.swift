@@ -12,39 +12,43 @@ extension RequestAnnotation {
         ),
         Self(
             replaceMemberAnnotation, on: .managedCluster, "Replaces a member",
-            value: "a member's hexadecimal ID, from `status.members`", isValid: { UInt64($0, radix: 16) != nil }),
+            value: "a member's hexadecimal ID, from `status.members`", risk: "takes a member and its data out of the cluster",
+            isValid: { UInt64($0, radix: 16) != nil }),
         Self(
             Self.rotateAuthority, on: .managedCluster, "Replaces the CA",
             value: "the current CA's ID, from `status.tls.authorities`"),
         Self(
             ReleaseRequest.annotation, on: .cluster, "Stops managing the cluster, and leaves it running",
-            value: "the cluster's `metadata.uid`"),
+            value: "the cluster's `metadata.uid`", risk: "ends the cluster's repairs and backups"),
         Self(
             Self.abandonAdoption, on: .managedCluster,
             "Finishes a deletion although new members cannot leave the adopted cluster",
-            value: "the cluster's `metadata.uid`"),
+            value: "the cluster's `metadata.uid`", risk: "lets a deletion remove members that the adopted cluster may need"),
         Self(
             PinRequest.pinAnnotation, on: .clusterWithBackups, "Exempts snapshots from retention",
             value: "names or URIs of snapshots, separated by spaces or commas", isValid: { _ in true }),
         Self(
             PinRequest.unpinAnnotation, on: .clusterWithBackups, "Returns pinned snapshots to retention",
-            value: "names or URIs of snapshots, separated by spaces or commas", isValid: { _ in true }),
+            value: "names or URIs of snapshots, separated by spaces or commas", risk: "lets retention remove pinned snapshots",
+            isValid: { _ in true }),
         Self(
             BackupRemovalRequest.annotation, on: .clusterWithBackups, "Removes a snapshot, or the backups of predecessors",
             value: "the cluster's `metadata.uid`, then the backups, as the `quorate` command writes them",
+            risk: "removes backups",
             isValid: { $0.split(separator: " ").count > 1 }),
         Self(
             PendingRemoval.approvalAnnotation, on: .clusterWithBackups, "Ends the grace period of a changed retention policy",
-            value: "IDs from `status.backup.pendingRemovals`, separated by spaces or commas", isValid: { !$0.isEmpty }),
+            value: "IDs from `status.backup.pendingRemovals`, separated by spaces or commas",
+            risk: "removes backups without a grace period", isValid: { !$0.isEmpty }),
         Self(
             Self.acceptEmptyStore, on: .clusterWithBackups, "Continues in a backup store that has lost its files",
-            value: "the file name of `status.backup.lastSnapshot`"),
+            value: "the file name of `status.backup.lastSnapshot`", risk: "continues without the earlier backups"),
         Self(
             RollbackAcceptance.annotation, on: .externalCluster, "Lets the backups from before a rollback expire",
-            value: "the ID in `status.rollbackID`"),
+            value: "the ID in `status.rollbackID`", risk: "lets retention remove the backups from before the rollback"),
         Self(
             Self.run, on: .unscheduledDrill, "Runs the drill once, on a copy or on the cluster itself",
-            value: "`Copy` or `Live`",
+            value: "`Copy` or `Live`", risk: "injects faults into the cluster itself",
             isValid: { $0 == "Copy" || $0 == "Live" }),
         Self(
             Self.runBefore, on: .unscheduledDrill, "Fails the drill if it has not started by then. Required with `Live`",

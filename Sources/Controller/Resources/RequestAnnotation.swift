@@ -34,17 +34,20 @@ package struct RequestAnnotation: Sendable {
     package let effect: String
     /// Completes the sentence "The value must be …".
     package let value: String
+    /// How the request can lose data or protection, as a phrase that follows its name; nil if it cannot.
+    private let risk: String?
     private let isValid: @Sendable (String) -> Bool
 
     /// - Parameter isValid: Whether a value is well-formed. By default it must be one word.
     init(
-        _ key: String, on scope: Scope, _ effect: String, value: String,
+        _ key: String, on scope: Scope, _ effect: String, value: String, risk: String? = nil,
         isValid: @escaping @Sendable (String) -> Bool = { !$0.isEmpty && !$0.contains(where: \.isWhitespace) }
     ) {
         self.key = key
         self.scope = scope
         self.effect = effect
         self.value = value
+        self.risk = risk
         self.isValid = isValid
     }
 
@@ -61,6 +64,16 @@ package struct RequestAnnotation: Sendable {
             }
             return request.isValid(value)
                 ? nil : IgnoredRequest(key, "its value must be \(request.value), not \(IgnoredRequest.quote(value))")
+        }
+    }
+
+    /// How the requests that an object has gained or changed can lose data or protection, as phrases.
+    static func risks(on object: any Resource, since old: (any Resource)?) -> [String] {
+        Self.all.compactMap { request in
+            guard let value = object.metadata.annotations[request.key], value != old?.metadata.annotations[request.key],
+                request.scope.includes(object), request.isValid(value), request.key != Self.run || value == "Live"
+            else { return nil }
+            return request.risk.map { "the request \(request.name) \($0)" }
         }
     }
 
