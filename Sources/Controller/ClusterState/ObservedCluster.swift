@@ -65,6 +65,8 @@ public struct ObservedCluster: Sendable, Hashable {
     package var stagedFiles: [String] = []
     /// One for each of `spec.backup.copies`; none in a plan.
     package var copies: [CopyObservation] = []
+    /// Nil unless `bootstrap.mode: Auto` has found no backups of the cluster's own, and may start it empty.
+    @Indirect package var orphanSearch: OrphanSearch?
     /// Nil unless this controller keeps a warm replica.
     package var replica: ReplicaStatus?
     /// Nil unless the cluster is hibernated or has `spec.standby`, and in a plan.

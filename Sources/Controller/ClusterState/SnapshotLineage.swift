@@ -10,8 +10,9 @@ package import Resources
 package struct SnapshotLineage: Sendable {
     /// The snapshots that retention applies to, oldest first.
     package let own: [SnapshotManifest]
-    /// The snapshots of earlier clusters of this name that were deleted, or that `spec.backup.supersedes` names. Only a
-    /// `BackupRemovalRequest` removes them. Empty while the cluster has no ID, because its data is not known yet.
+    /// The snapshots of earlier clusters of this name that were deleted. Whatever its name, also those of the cluster that
+    /// `spec.backup.supersedes` names, or of a deleted one that this was restored from. Only a `BackupRemovalRequest` removes
+    /// them. Empty while the cluster has no ID, because its data is not known yet.
     package let predecessors: [SnapshotManifest]
     /// What the next manifest records, so that the lineage stays connected when retention removes the snapshots in between.
     package let ancestorClusterIDs: [String]
@@ -30,7 +31,11 @@ package struct SnapshotLineage: Sendable {
             self.predecessors = []
             return
         }
-        let superseded = (listing?.others ?? []).filter { $0.labels.uid == backup.supersedes }
+        let others = listing?.others ?? []
+        // The snapshots of a deleted cluster are marked with its key instead of a uid.
+        let deleted = others.map(\.labels).filter { $0.uid.contains("/") }
+        let key = deleted.last { $0.originUID == backup.supersedes || !source.isEmpty && $0.clusterID == source }?.uid
+        let superseded = others.filter { $0.labels.uid == backup.supersedes || $0.labels.uid == key }
         self.predecessors = superseded + snapshots.filter { !links.contains($0) }
     }
 }

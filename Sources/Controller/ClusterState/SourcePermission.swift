@@ -1,6 +1,8 @@
 /// What a cluster reads backups for that may be another namespace's.
 package enum SourceUse: Sendable {
     case standby, restore
+    /// To tell the cluster's namespace that the backups exist. See ``OrphanedBackups``.
+    case search
 }
 
 /// Why a cluster may not read a source now.

@@ -31,8 +31,8 @@ public struct BackupSpec: Sendable, Hashable, DefaultFielded {
         list.field("store", &self.store, .object, "Where backups are stored.")
         list.field(
             "supersedes", &self.supersedes, .text,
-            "The uid of an earlier cluster of this name with backups in the store. This cluster may then start empty and take "
-                + "over the store; the earlier backups are kept. For an external cluster, the value that BackupReady names.")
+            "The uid of an earlier cluster whose backups are in the way. This cluster may then start empty and take over the "
+                + "store; the earlier backups are kept. For an external cluster, the value that BackupReady names.")
         list.field(
             "sharedWith", &self.sharedWith, .list(of: .objectName),
             "On Kubernetes, other namespaces that may restore these backups.", isOmitted: self.sharedWith.isEmpty)
