@@ -2,7 +2,9 @@ public import Platform
 
 /// The controller's metrics. `/metrics`, the alerts and the manual know them from here.
 extension Metric {
-    public static let ofController: [Metric] = [.isLeader, .queueDepth, .reconcileDuration, .reconcileErrors, .drillFailed]
+    public static let ofController: [Metric] = [
+        .isLeader, .queueDepth, .reconcileDuration, .reconcileErrors, .drillFailed, .isMonitored,
+    ]
 
     /// Made of a cluster's object.
     public static let ofClusters = EtcdCluster.metrics.map(\.metric)
@@ -29,6 +31,10 @@ extension Metric {
     package static let drillFailed = Metric(
         "quorate_drill_failed", .gauge, labels: Self.cluster + ["drill"],
         "1 if the latest run of a scheduled drill failed or could not start.")
+    /// The uid tells clusters of one name at different sites apart, and stays the same at a change of leader.
+    package static let isMonitored = Metric(
+        "quorate_cluster_monitored", .gauge, labels: Self.cluster + ["uid"],
+        "1 for a cluster whose series must not disappear. 0 for a drill's copy, and for an hour after a deletion.")
 
     // MARK: Clusters
 

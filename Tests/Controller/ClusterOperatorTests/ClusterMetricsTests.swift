@@ -185,11 +185,36 @@ struct ClusterMetricsTests {
         self.metrics.failed("one", "orders")
         #expect(self.lines.count { $0.hasPrefix("quorate_cluster_quorate{") } == 2)
         self.metrics.forget("one", "orders")
-        #expect(!self.lines.contains { $0.contains(#"namespace="one""#) })
+        let remaining = [#"quorate_cluster_monitored{cluster="orders",namespace="one",uid=""} 0"#]
+        #expect(self.lines.filter { $0.contains(#"namespace="one""#) } == remaining)
         #expect(self.lines.count { $0.hasPrefix("quorate_cluster_quorate{") } == 1)
         self.metrics.failed("three", "never-seen")
         self.metrics.forgetAll()
-        #expect(!self.lines.contains { $0.contains("cluster=") })
+        #expect(self.lines.filter { $0.contains("cluster=") } == remaining)
+    }
+
+    @Test("A deleted or replaced cluster and a drill's copy are exported as unmonitored, for an hour")
+    func unmonitored() {
+        let clock = TestClock()
+        let metrics = ClusterMetricsSource(clock: clock)
+        func isMonitored(_ values: [String: Double]) -> Bool {
+            let samples = metrics.read().filter { $0.metric.name == Metric.isMonitored.name }.flatMap(\.samples)
+            return samples.count == values.count
+                && values.allSatisfy { samples.contains(Metric.Sample(["orders", "default", $0.key], .number($0.value))) }
+        }
+        var cluster = self.cluster()
+        for uid in ["replaced", "deleted"] {
+            cluster.metadata.uid = uid
+            metrics.show(cluster)
+        }
+        #expect(isMonitored(["replaced": 0, "deleted": 1]))
+        metrics.forget("default", "orders")
+        cluster.metadata.uid = "copy"
+        cluster.metadata.annotations[EtcdCluster.drillCopyAnnotation] = "orders"
+        metrics.show(cluster)
+        #expect(isMonitored(["replaced": 0, "deleted": 0, "copy": 0]))
+        clock.advance(by: .seconds(3600))
+        #expect(isMonitored([:]))
     }
 
     @Test("Turns that failed are counted until the cluster is gone")

@@ -5,11 +5,17 @@ internal import Resources
 internal import Synchronization
 
 /// Computes the per-cluster metrics from the last observation, at each scrape. A series ends when its member or cluster is
-/// removed, or another controller takes over.
+/// removed, or another controller takes over. Only ``Metric/isMonitored`` outlasts a deletion, so that the alerts can tell
+/// it from the loss of a controller.
 final class ClusterMetricsSource: Sendable {
     private struct Name: Hashable {
         var namespace: String
         var name: String
+    }
+
+    private struct Identity: Hashable {
+        var name: Name
+        var uid: String
     }
 
     private struct Observation {
@@ -24,16 +30,24 @@ final class ClusterMetricsSource: Sendable {
     /// Figures that are older say nothing of now. Members are asked every 15 seconds.
     static let timeout: Duration = .seconds(120)
 
+    /// How long a deleted cluster is exported as such. Prometheus must scrape it at least once.
+    private static let deletionNoticePeriod: Duration = .seconds(3600)
+
     private let clock: any WallClock
     private let seen = Mutex<[Name: Observation]>([:])
+    /// Drills' copies and deleted clusters, each with the uptime at which it was last seen.
+    private let unmonitored = Mutex<[Identity: Duration]>([:])
 
     init(clock: any WallClock) { self.clock = clock }
 
     /// Takes what was seen of a cluster.
     func show(_ cluster: EtcdCluster, _ histories: [String: MetricsHistory] = [:]) {
         // A drill breaks its copy on purpose, which must not raise alerts.
-        guard !cluster.isDrillCopy else { return }
+        guard !cluster.isDrillCopy else { return self.markUnmonitored(cluster) }
         let name = Name(namespace: cluster.metadata.namespace, name: cluster.metadata.name)
+        if let earlier = self.seen.withLock({ $0[name]?.cluster }), earlier.metadata.uid != cluster.metadata.uid {
+            self.markUnmonitored(earlier)
+        }
         let metrics = histories.compactMapValues(\.latest)
         self.seen.withLock { seen in
             seen[name, default: Observation()].cluster = cluster
@@ -52,8 +66,31 @@ final class ClusterMetricsSource: Sendable {
         self.seen.withLock { $0[Name(namespace: namespace, name: name), default: Observation()].failures += 1 }
     }
 
+    /// Ends the series of a cluster that was deleted.
     func forget(_ namespace: String, _ name: String) {
-        self.seen.withLock { $0[Name(namespace: namespace, name: name)] = nil }
+        let last = self.seen.withLock { $0.removeValue(forKey: Name(namespace: namespace, name: name)) }
+        if let cluster = last?.cluster { self.markUnmonitored(cluster) }
+    }
+
+    private static func identity(of cluster: EtcdCluster) -> Identity {
+        Identity(name: Name(namespace: cluster.metadata.namespace, name: cluster.metadata.name), uid: cluster.metadata.uid)
+    }
+
+    private func markUnmonitored(_ cluster: EtcdCluster) {
+        let now = self.clock.uptime()
+        self.unmonitored.withLock { all in
+            all = all.filter { now - $0.value < Self.deletionNoticePeriod }
+            all[Self.identity(of: cluster)] = now
+        }
+    }
+
+    private func monitoredReading(of clusters: [EtcdCluster]) -> MetricReading {
+        let now = self.clock.uptime()
+        var values = self.unmonitored.withLock { $0 }.filter { now - $0.value < Self.deletionNoticePeriod }.mapValues { _ in 0.0
+        }
+        for cluster in clusters { values[Self.identity(of: cluster)] = cluster.metadata.deletionTimestamp == nil ? 1 : 0 }
+        let samples = values.map { Metric.Sample([$0.key.name.name, $0.key.name.namespace, $0.key.uid], .number($0.value)) }
+        return MetricReading(metric: .isMonitored, samples: samples)
     }
 
     /// Forgets all clusters: who no longer leads does not hear what becomes of them.
@@ -75,6 +112,6 @@ final class ClusterMetricsSource: Sendable {
             Metric.Sample([EtcdCluster.kind, name.name, name.namespace], .number(Double(observation.failures)))
         }
         return EtcdCluster.metrics.map { $0.reading(of: clusters) } + MeasuredMember.metrics.map { $0.reading(of: members) }
-            + [MetricReading(metric: .reconcileErrors, samples: failures)]
+            + [MetricReading(metric: .reconcileErrors, samples: failures), self.monitoredReading(of: clusters)]
     }
 }
