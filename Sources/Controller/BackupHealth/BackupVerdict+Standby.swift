@@ -3,10 +3,23 @@ package import Platform
 package import Resources
 
 extension BackupVerdict {
-    /// Why a standby cluster could not be promoted with recent data. It writes no backups, so it has no other findings.
+    /// The finding of a site with `spec.standby` at which something else may run a member.
+    package static func finding(ofUnknownMember problem: String) -> BackupFinding {
+        BackupFinding(.critical, "UnknownMember", problem, condition: .standbyReady)
+    }
+
+    /// The findings of a standby cluster, which writes no backups.
     /// - Parameter ownTimeline: The cluster that this site last ran itself.
     package static func findings(
         ofStandby spec: StandbySpec?, _ observed: ObservedCluster, ownTimeline: String? = nil, now: Timestamp
+    ) -> [BackupFinding] {
+        let readiness = self.readiness(ofStandby: spec, observed, ownTimeline: ownTimeline, now: now)
+        return self.sorted(readiness + [observed.heartbeatFinding].compactMap(\.self))
+    }
+
+    /// Why a standby cluster could not be promoted with recent data.
+    private static func readiness(
+        ofStandby spec: StandbySpec?, _ observed: ObservedCluster, ownTimeline: String?, now: Timestamp
     ) -> [BackupFinding] {
         func finding(_ severity: BackupFinding.Severity, _ reason: String, _ message: String) -> [BackupFinding] {
             [BackupFinding(severity, reason, message, condition: .standbyReady)]
@@ -57,6 +70,6 @@ extension BackupVerdict {
         guard let stored = source.time, let replayed = replica.sourceTime,
             stored - replayed > spec.maxLag + source.idleAllowance
         else { return [] }
-        return finding(.warning, "ReplicaBehind", "The replica is at \(replayed), and the source's store at \(stored).")
+        return finding(.critical, "ReplicaBehind", "The replica is at \(replayed), and the source's store at \(stored).")
     }
 }

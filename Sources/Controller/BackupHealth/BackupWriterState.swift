@@ -9,11 +9,11 @@ package struct BackupWriterState {
     /// The reason and the message of a finding.
     package typealias Problem = (reason: String, message: String)
 
-    private let cluster: EtcdCluster
-    private var spec: EtcdClusterSpec { self.cluster.spec }
-    private let status: EtcdClusterStatus
+    let cluster: EtcdCluster
+    var spec: EtcdClusterSpec { self.cluster.spec }
+    let status: EtcdClusterStatus
     private let observed: ObservedCluster
-    private let now: Timestamp
+    let now: Timestamp
     // What the controller's rules have found, because they also act on it. Each is documented with its rule.
     package var ownershipProblem: Problem?
     package var storeProblem: Problem?
@@ -24,6 +24,8 @@ package struct BackupWriterState {
     package var rollbackNotice: String?
     package var archiveDamage: Timeline.Gap?
     package var lacksBase = false
+    /// What is blocked because another site may be active too.
+    package var splitBrain: [BlockedAction] = []
 
     package init(
         _ cluster: EtcdCluster, _ status: EtcdClusterStatus, _ observed: ObservedCluster, now: Timestamp
@@ -36,8 +38,8 @@ package struct BackupWriterState {
 
     var findings: [BackupFinding] {
         let single = [
-            self.firstStore, self.missedRestore, self.rollback, self.verification, self.heartbeat, self.election,
-            self.retentionDiffers,
+            self.firstStore, self.missedRestore, self.rollback, self.verification, self.observed.heartbeatFinding,
+            self.election, self.olderSnapshotDamage, self.retentionDiffers,
             self.policyDiffers, self.replayMismatch, self.replicaFailure,
         ]
         return single.compactMap(\.self) + self.copies + self.retention
@@ -176,12 +178,21 @@ package struct BackupWriterState {
                 + "To take over, set on only one host spec.backup.supersedes: \"\(lease.holder)\"")
     }
 
-    // MARK: Verification, copies and the heartbeat
+    // MARK: Verification and copies
 
     private var verification: BackupFinding? {
         var finding = self.status.isPassive ? nil : self.status.backup.verification.flatMap(self.finding)
         finding?.conditionKind = .backupVerified
         return finding
+    }
+
+    /// Damage that a newer, verified snapshot makes up for. The disk is no better for that.
+    private var olderSnapshotDamage: BackupFinding? {
+        let names = (self.status.backup.verification?.proofs ?? []).filter { $0.result == .damaged }.map(\.snapshot)
+        guard !names.isEmpty, !self.status.isPassive, self.verification?.severity != .critical else { return nil }
+        return BackupFinding(
+            .warning, BackupVerdict.olderSnapshotDamagedReason,
+            "Older snapshots are damaged: \(names.sorted().joined(separator: ", ")). Check the backup store's disk.")
     }
 
     private func finding(in known: VerificationStatus) -> BackupFinding? {
@@ -233,10 +244,6 @@ package struct BackupWriterState {
             let failure = self.observed.copies.first { $0.name == copy.name }?.failure
             return failure.map { BackupFinding(.unknown, "CopyFailed", $0.error.message, copy: copy.name) }
         }
-    }
-
-    private var heartbeat: BackupFinding? {
-        self.observed.heartbeatFailure.map { BackupFinding(.critical, "RequestFailed", $0, condition: .heartbeatSent) }
     }
 
     // MARK: The warm replica
@@ -370,6 +377,12 @@ package struct BackupWriterState {
             )
         case nil: self.observed.archives.failure.map { (.warning, "while the WAL archive cannot be listed: \($0)") }
         }
+    }
+}
+
+extension ObservedCluster {
+    var heartbeatFinding: BackupFinding? {
+        self.heartbeatFailure.map { BackupFinding(.critical, "RequestFailed", $0, condition: .heartbeatSent) }
     }
 }
 

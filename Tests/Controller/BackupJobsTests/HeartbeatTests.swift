@@ -55,10 +55,10 @@ struct HeartbeatTests {
     func onlyWhileGood() async {
         let service = Service(url: "https://ping.example/token")
         let heartbeats = self.heartbeats(service, allowing: nil)
-        var (good, suspended) = (self.cluster([.warning, .info]), self.cluster())
+        var (good, passive) = (self.cluster([.warning, .info]), self.cluster())
         good.status.backup.findings.append(BackupFinding(.critical, "RequestFailed", "", condition: .heartbeatSent))
-        suspended.spec.backup?.suspend = true
-        for cluster in [self.cluster([.critical]), self.cluster([.unknown]), suspended] {
+        passive.status.backup.writer = BackupWriter(uid: "u", term: 1, host: "cp-2", isPassive: true)
+        for cluster in [self.cluster([.critical]), self.cluster([.unknown]), passive] {
             await heartbeats.sendIfDue(for: cluster)
         }
         #expect(service.requests.withLock(\.count) == 0)

@@ -134,11 +134,11 @@ package struct BackgroundWork: Sendable, Hashable {
         }.map(\.name)
     }
 
-    /// Nil unless this controller is making backups, and no finding is a failure. The heartbeat's own failure is retried.
+    /// Nil while a finding is a failure. The heartbeat's own failure is retried. A passive host sends none: it does not judge
+    /// the writer's work, and its requests to the same URL would hide that the writer's have stopped.
     private static func heartbeat(of cluster: EtcdCluster) -> HeartbeatSpec? {
-        guard let backup = cluster.spec.backup, !cluster.status.isPassive, cluster.status.standby == nil else { return nil }
-        let isStopped = backup.archive == nil && (cluster.spec.paused || backup.suspend)
+        guard let backup = cluster.spec.backup, !cluster.status.isPassive else { return nil }
         let isFailing = cluster.status.backup.findings.contains { $0.severity.isFailure && $0.conditionKind != .heartbeatSent }
-        return isStopped || isFailing && !planted(.heartbeatIgnoresFindings) ? nil : backup.heartbeat
+        return isFailing && !planted(.heartbeatIgnoresFindings) ? nil : backup.heartbeat
     }
 }

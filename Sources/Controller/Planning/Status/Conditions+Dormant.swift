@@ -29,13 +29,10 @@ extension Conditions {
     func whileDormant(_ all: [Condition]) -> [Condition] {
         var kept: Set<ConditionKind?> = [
             .dataLost, .paused, .synced, .predecessorBackups, .requestIgnored, .hibernated,
-            .standbyReady,
+            .standbyReady, .heartbeatSent,
         ]
         if self.status.standby == nil, self.status.clusterID != nil {
-            kept.formUnion([
-                .backupReady, .backupCopiesReady, .heartbeatSent,
-                .backupRemovalPending,
-            ])
+            kept.formUnion([.backupReady, .backupCopiesReady, .backupRemovalPending])
         }
         let details = all.filter { kept.contains($0.kind) || $0.kind == .backupVerified && $0.status == .false }
         let state = self.status.hibernation == nil ? "Standby" : "Hibernated"

@@ -1,3 +1,4 @@
+internal import BackupHealth
 internal import Backups
 internal import ClusterState
 internal import Domain
@@ -53,7 +54,8 @@ extension DecisionBuilder {
         status.blocked = self.blocked
         status.phase = self.phase(status)
         let findings = self.backupFindings(status)
-        status.backup.findings = self.spec.backup == nil && status.backup.lastSnapshot == nil ? [] : findings
+        status.backup.findings = BackupVerdict.status(
+            findings, of: self.cluster, hasSnapshot: status.backup.lastSnapshot != nil)
         status.conditions = Conditions(builder: self, status: status, why: turn.why, findings: findings).all()
         status.observedGeneration = self.cluster.metadata.generation
         var pause = self.jobs.isEmpty ? turn.requeueAfter : min(turn.requeueAfter, Self.jobInterval)

@@ -10,12 +10,7 @@ internal import Runtimes
 extension DecisionBuilder {
     /// - Parameter status: The status of this turn, except for its conditions.
     package func backupFindings(_ status: EtcdClusterStatus) -> [BackupFinding] {
-        if let problem = self.unknownMemberOfSite {
-            return [
-                BackupFinding(
-                    .critical, "UnknownMember", problem, condition: .standbyReady)
-            ]
-        }
+        if let problem = self.unknownMemberOfSite { return [BackupVerdict.finding(ofUnknownMember: problem)] }
         if status.isDormant, status.standby != nil {
             // A plan does not read the source.
             if self.input.isPlan, self.cluster.status.standby != nil { return self.cluster.status.backup.findings }
@@ -23,11 +18,10 @@ extension DecisionBuilder {
                 ofStandby: self.spec.standby, self.input.observed, ownTimeline: status.clusterID, now: self.now)
         }
         if status.isDormant, status.clusterID == nil {
-            guard self.hasNoMembers, case .otherCluster? = self.input.observed.snapshots?.conflict else { return [] }
-            let message =
-                "\(self.name) is hibernated, but has no data here: \(self.storePath) holds the backups of an earlier cluster "
-                + "that was lost. To restore them, set spec.hibernated: false."
-            return [BackupFinding(.critical, "ExistingBackups", message, condition: .hibernated)]
+            guard self.hasNoMembers, case .otherCluster? = self.input.observed.snapshots?.conflict else {
+                return [BackupVerdict.finding(ofUncreated: self.name, earlierBackups: nil)]
+            }
+            return [BackupVerdict.finding(ofUncreated: self.name, earlierBackups: self.storePath)]
         }
         var writer = BackupWriterState(self.cluster, status, self.input.observed, now: self.now)
         writer.ownershipProblem = self.ownershipProblem
@@ -41,14 +35,8 @@ extension DecisionBuilder {
         writer.rollbackNotice = self.rollbackNotice
         writer.archiveDamage = self.archiveDamage
         writer.lacksBase = self.lacksBase
-        let splitBrain = self.blocked.filter { $0.action == Self.splitBrainAction }.map {
-            // The backups themselves work, so `BackupReady` does not display it.
-            BackupFinding(
-                .critical, "SplitBrain", "Possible split brain: \($0.reason). This lasts until \($0.unblockedWhen).",
-                condition: .standbyReady)
-        }
-        return splitBrain
-            + BackupVerdict.findings(in: writer.stores(self.catalog, divergences: self.divergences), writer: writer)
+        writer.splitBrain = self.blocked.filter { $0.action == Self.splitBrainAction }
+        return BackupVerdict.findings(in: writer.stores(self.catalog, divergences: self.divergences), writer: writer)
     }
 
     private var stalledSnapshot: ClusterMemory.Failure? {
