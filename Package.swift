@@ -73,7 +73,7 @@ let sources: KeyValuePairs<String, [Module]> = [
             "Resources Runtimes WALArchive YAML"),
         Module("WarmReplica", "Backups ControllerRuntime EtcdWire Platform Recovery Resources WALArchive"),
         Module("PlanningCore", "Backups ClusterState Detectors Domain EtcdWire Platform Resources Runtimes"),
-        Module("Monitoring", "Detectors Resources YAML"),
+        Module("Monitoring", "BackupHealth Detectors Resources YAML"),
         Module("ControllerRuntime", "EtcdAPI EtcdWire Platform Logging"),
         Module("EmbeddedStore", "Bolt EtcdAPI EtcdWire Platform Store WriteAheadLog DequeModule"),
         Module(

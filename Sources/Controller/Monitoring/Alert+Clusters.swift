@@ -3,7 +3,7 @@ internal import Resources
 
 /// What the controller that acts tells of its clusters.
 extension Alert {
-    public static let ofClusters: [Alert] = Self.ofService + Self.ofTroubles + Self.ofBackups + [Self.ofOtherFindings]
+    public static let ofClusters: [Alert] = Self.ofService + Self.ofTroubles + Self.ofBackups + [Self.ofDrills]
 
     /// A series for each cluster whose condition has this status. It stays the same one when another controller takes over.
     /// - Parameter status: `true`, `false` or `unknown`.
@@ -14,7 +14,9 @@ extension Alert {
     // One trouble brings several conditions about. People are told of the first alone.
 
     /// But for clusters without a majority that answers, or of which that is not known: those have alerts of their own.
-    private static let whileQuorate = " unless on (namespace, cluster) (quorate_cluster_quorate == 0)"
+    /// A standby of the same name never has a majority, and must not suppress the alerts of the active site.
+    private static let whileQuorate =
+        " unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_quorate) == 0)"
 
     /// Excludes clusters whose members are down or missing only because of what the controller is doing.
     private static let unlessPlanned = " unless on (namespace, cluster) (quorate_cluster_planned_disruption == 1)"
@@ -25,10 +27,25 @@ extension Alert {
         return " unless on (namespace, cluster) (\(minutes == 0 ? cause : "max_over_time(\(cause)[\(minutes)m])") == 1)"
     }
 
-    /// Only clusters that have served clients before, or had a quarter of an hour to begin.
+    /// Only clusters that have served clients before, or had a quarter of an hour to begin, with the alert's own minute.
     private static let onceMade =
         " and on (namespace, cluster) (quorate_member_database_size_bytes > 0 "
-        + "or quorate_cluster_quorate offset 15m == 0)"
+        + "or quorate_cluster_quorate offset 14m == 0)"
+
+    /// The last value that each controller exported for each cluster within a day. It is 0 for a deleted one.
+    static let lastMonitored = "last_over_time(quorate_cluster_monitored[1d])"
+
+    /// The clusters that no controller exports any more, and that none reported as deleted. A new leader exports the same uid. A
+    /// controller that has lost its state and created the cluster again exports another uid from the same instance.
+    private static let absentClusters =
+        "max by (namespace, cluster, uid) (\(Self.lastMonitored) == 1 "
+        + "unless on (namespace, cluster, instance) quorate_cluster_monitored) "
+        + "unless on (namespace, cluster, uid) (quorate_cluster_monitored or \(Self.lastMonitored) == 0)"
+
+    /// A template that lists the controllers that exported the cluster.
+    private static let formerControllers =
+        #"{{ range printf "last_over_time(quorate_cluster_monitored{uid='%s'}[1d])" $labels.uid | query }} "#
+        + "{{ .Labels.instance }}{{ end }}"
 
     /// Whether clients are served, and will be.
     private static let ofService: [Alert] = [
@@ -37,6 +54,12 @@ extension Alert {
             "No controller is the leader, so no members are replaced and no snapshots are taken.",
             advice: "Start one, or check its log for why it is not the leader. Members keep running without it.",
             part: "NotActing"),
+        Alert(
+            "QuorateClusterAbsent", Self.absentClusters, minutes: 5, .critical,
+            "No controller reports on the cluster any more, so its backups and repairs may have stopped.",
+            advice:
+                "Start or recover its controller, and check that Prometheus reaches it. It was at\(Self.formerControllers).",
+            part: "ClusterAbsent"),
         Alert(
             "EtcdQuorumLost",
             Self.holds(.quorate, "false") + Self.onceMade + Self.unless(.clusterIDMismatch) + Self.unlessPlanned,
@@ -101,83 +124,14 @@ extension Alert {
         .slowNetwork: Self.whileQuorate,
         .leaderUnstable: Self.unless(.slowLog, .slowCommits, .slowNetwork, .overloaded, minutes: 15),
         // Without a majority every write fails.
-        .overloaded: " unless on (namespace, cluster) (min_over_time(quorate_cluster_quorate[15m]) == 0)",
+        .overloaded: " unless on (namespace, cluster) "
+            + "(max by (namespace, cluster) (min_over_time(quorate_cluster_quorate[15m])) == 0)",
         .largeDatabase: Self.unless(.alarmsActive),
         .fragmented: Self.unless(.alarmsActive, .largeDatabase),
     ]
 
-    /// A series for each cluster with a WAL archive whose lag is above its limit, or is unknown.
-    /// - Parameter lag: The query for the lag.
-    private static func archiveBehind(_ lag: String) -> String {
-        let limit = "max by (namespace, cluster) (quorate_backup_archive_max_lag_seconds)"
-        return "(\(limit) unless on (namespace, cluster) (min by (namespace, cluster) (\(lag)) <= \(limit)))"
-    }
-
-    /// Every finding about backups whose condition has no alert of its own.
-    private static let ofOtherFindings = Alert(
-        "EtcdBackupFinding",
-        "max by (namespace, cluster, reason) (quorate_backup_findings{severity!='info',"
-            + "condition!~'\(Set(Self.ofBackups.map(\.part)).sorted().joined(separator: "|"))'}) > 0",
-        minutes: 15, .warning, "The backups have a problem: {{ $labels.reason }}.",
-        advice: "Fix the cause that status.backup.findings names.", part: "Findings")
-
-    private static let ofBackups: [Alert] = [
-        Alert(
-            "EtcdArchiveBehind",
-            Self.archiveBehind("quorate_backup_archive_lag_seconds") + Self.whileQuorate
-                + Self.unless(.authenticationRequired),
-            minutes: 5, .critical, "Recent writes are not known to be in the backup store, and could not be restored from it.",
-            advice: "Check whether the backup store is reachable, full or slow.", part: ConditionKind.backupReady),
-        // Where none are wanted the condition is False too.
-        Alert(
-            "EtcdBackupFailed",
-            "(\(Self.holds(.backupReady, "unknown")) or \(Self.holds(.backupReady, "false")) and on (namespace, cluster) "
-                + "(quorate_backup_last_success_timestamp_seconds or quorate_backup_failures_total > 0))" + Self.whileQuorate
-                + Self.unless(.authenticationRequired)
-                + " unless on (namespace, cluster) (\(Self.holds(.backupVerified, "false")))"
-                + " unless on (namespace, cluster) "
-                + Self.archiveBehind("min_over_time(quorate_backup_archive_lag_seconds[6m])"),
-            minutes: 15, .warning, "No snapshot is taken, or the backup store cannot be read.",
-            advice: "Fix the cause that the BackupReady condition names, then take a snapshot.", part: ConditionKind.backupReady
-        ),
-        Alert(
-            "EtcdBackupCopyBehind",
-            "max by (namespace, cluster, copy) (quorate_backup_copy_ready) == 0"
-                + " and on (namespace, cluster) (\(Self.holds(.backupReady, "true")))",
-            minutes: 15, .warning, "A copy of the backups is not up to date, so the loss of the first store would lose data.",
-            advice: "Fix the cause that status.backup.copies names for {{ $labels.copy }}.",
-            part: ConditionKind.backupCopiesReady),
-        Alert(
-            "EtcdBackupDamaged", Self.holds(.backupVerified, "false"), minutes: 0, .critical,
-            "A snapshot is damaged: the cluster cannot be restored from it.",
-            advice: "Take another snapshot, and check the backup store's disk.", part: ConditionKind.backupVerified),
-        Alert(
-            "EtcdRolledBack", Self.holds(.rollbackDetected, "true"), minutes: 0, .critical,
-            "The cluster was restored or replaced, and may lack data that its earlier backups have.",
-            advice: "Restore the earlier timeline, or accept the rollback as the condition says.",
-            part: ConditionKind.rollbackDetected),
-        Alert(
-            "EtcdBackupRemovalPending", Self.holds(.backupRemovalPending, "true"), minutes: 15, .warning,
-            "A changed retention policy will remove backups within 24 hours.",
-            advice: "Revert the change, or approve it as the condition says.", part: ConditionKind.backupRemovalPending),
-        // Longer than a day, so that a daily verification has had another attempt.
-        Alert(
-            "EtcdBackupUnverified", Self.holds(.backupVerified, "unknown"), minutes: 25 * 60, .warning,
-            "Backups could not be verified for over a day, so it is unknown whether they can be restored.",
-            advice: "Fix the cause that the condition names: the identity, the backup store or free space.",
-            part: ConditionKind.backupVerified),
-        Alert(
-            "EtcdDrillFailed", "max by (namespace, cluster, drill) (quorate_drill_failed) == 1", minutes: 0, .warning,
-            "A scheduled drill missed its objectives, or could not start.",
-            advice: "Read the cause with quorate describe ed {{ $labels.drill }} -n {{ $labels.namespace }}.",
-            part: "DrillFailed"),
-        // A newer one may be good again before Prometheus asks. The disk is no better for that.
-        Alert(
-            "EtcdOldBackupDamaged",
-            "max by (namespace, cluster) (quorate_backup_damaged) > 0 unless on (namespace, cluster) "
-                + "(\(Self.holds(.backupVerified, "false")))",
-            minutes: 0, .warning, "An older snapshot is damaged. The newest one is intact.",
-            advice: "Check the backup store's disk. The alert resolves when that snapshot is removed.",
-            part: ConditionKind.backupVerified),
-    ]
+    private static let ofDrills = Alert(
+        "EtcdDrillFailed", "max by (namespace, cluster, drill) (quorate_drill_failed) == 1", minutes: 0, .warning,
+        "A scheduled drill missed its objectives, or could not start.",
+        advice: "Read the cause with quorate describe ed {{ $labels.drill }} -n {{ $labels.namespace }}.", part: "DrillFailed")
 }

@@ -1,6 +1,6 @@
 internal import Resources
 
-/// What members' own metrics tell. The controller knows more: these speak only while none acts.
+/// What members' own metrics tell. The controller knows more: these fire only for clusters that no controller reports on.
 extension Alert {
     public static let ofMembers: [Alert] = [
         // A member that was there within a day and does not answer has none either.
@@ -79,8 +79,10 @@ extension Alert {
         _ name: String, _ expression: String, minutes: Int, severity: Severity = .warning, _ summary: String,
         part: ConditionKind? = nil
     ) -> Alert {
+        // The members of a deleted cluster, or of a drill's copy, are meant to disappear.
+        let covered = "quorate_cluster_quorate or \(Self.lastMonitored) == 0"
         var alert = Alert(
-            "Etcd\(name)", "\(expression) unless on () (quorate_leader == 1)", minutes: minutes, severity, summary,
+            "Etcd\(name)", "\(expression) unless on (namespace, cluster) (\(covered))", minutes: minutes, severity, summary,
             advice: "Start a controller: it reports which member is the cause, and the fix.", part: part?.rawValue ?? name)
         alert.isOfMembers = true
         return alert

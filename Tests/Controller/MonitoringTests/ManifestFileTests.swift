@@ -26,7 +26,7 @@ import YAML
 
     @Test func everyTroubleHasAnAlert() {
         #expect(TroubleKind.all.allSatisfy { kind in Alert.ofClusters.contains { $0.part == kind.type } })
-        #expect(Set(Alert.ofClusters.map(\.name)).count == Alert.ofClusters.count)
+        #expect(Set(Alert.ofClusters.map { [$0.name, $0.severity.rawValue] }).count == Alert.ofClusters.count)
         // The others of these only add to them.
         #expect(Alert.ofMembers.allSatisfy { alert in Alert.ofClusters.contains { $0.name == alert.name } })
     }
