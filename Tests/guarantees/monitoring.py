@@ -17,10 +17,10 @@ from .support import REPOSITORY, SetupError
 
 RULES = REPOSITORY / "manifests/alerts.yaml"
 HEARTBEAT_PORT = 7000
-#: Minutes for which the metrics stay as they were scraped. Every alert for a current problem has fired by then.
-HORIZON = 30
-#: Minutes of history that a controller has from before it stopped.
-HISTORY = 5
+#: Minutes within which an alert must fire. The metrics stay as they were scraped for that long.
+HORIZON = 15
+#: Minutes of the horizon for which a series that has ended is still there.
+HISTORY = 2
 
 
 class HeartbeatReceiver:
@@ -53,6 +53,7 @@ class Alert:
     name: str
     #: Empty if it concerns no single cluster.
     cluster: str
+    severity: str
 
 
 class Prometheus:
@@ -60,7 +61,9 @@ class Prometheus:
 
     def __init__(self) -> None:
         self._used_metrics = set(re.findall(r"\b(?:quorate|etcd)_[a-z_]+", RULES.read_text()))
-        self._last_scrapes: dict[str, list[str]] = {}
+        self._last_scrapes: dict[str, dict[str, float]] = {}
+        #: By host, the last value of each series that says whether a cluster may disappear, also if that series has ended.
+        self._monitored: dict[str, dict[str, float]] = {}
 
     def scrape(self, host: Host) -> bool:
         """Returns whether the controller responded."""
@@ -69,7 +72,11 @@ class Prometheus:
                 with contextlib.closing(http.client.HTTPConnection(host.address, 7303, timeout=20)) as connection:
                     connection.request("GET", "/metrics")
                     lines = connection.getresponse().read().decode().splitlines()
-                self._last_scrapes[host.name] = [line for line in lines if re.split(r"[{ ]", line)[0] in self._used_metrics]
+                samples = (line.rsplit(None, 1) for line in lines if re.split(r"[{ ]", line)[0] in self._used_metrics)
+                self._last_scrapes[host.name] = scraped = {name: float(value) for name, value in samples}
+                self._monitored.setdefault(host.name, {}).update(
+                    {name: value for name, value in scraped.items() if name.startswith("quorate_cluster_monitored{")}
+                )
                 return True
         return False
 
@@ -79,14 +86,15 @@ class Prometheus:
         for host in controllers:
             is_up = self.scrape(host)
             labels = f'job="quorate",instance="{host.name}"'
-            minutes, ending = (HISTORY + HORIZON, "") if is_up else (HISTORY, " stale")
-            series.append({"series": f"up{{{labels}}}", "values": f"1+0x{minutes}" + ("" if is_up else f" 0+0x{HORIZON}")})
-            for line in self._last_scrapes.get(host.name, []):
-                name, value = line.rsplit(None, 1)
-                name = f"{name[:-1]},{labels}}}" if name.endswith("}") else f"{name}{{{labels}}}"
-                series.append({"series": name, "values": f"{float(value):f}+0x{minutes}{ending}"})
+            outage = "" if is_up else f" 0+0x{HORIZON}"
+            series.append({"series": f"up{{{labels}}}", "values": f"1+0x{HORIZON if is_up else HISTORY}{outage}"})
+            scraped = self._last_scrapes.get(host.name, {})
+            for name, value in (self._monitored.get(host.name, {}) | scraped).items():
+                duration = str(HORIZON) if is_up and name in scraped else f"{HISTORY} stale"
+                labelled = f"{name[:-1]},{labels}}}" if name.endswith("}") else f"{name}{{{labels}}}"
+                series.append({"series": labelled, "values": f"{value:f}+0x{duration}"})
         # promtool prints what it got when that is not what a test expects.
-        question = {"expr": 'ALERTS{alertstate="firing"}', "eval_time": f"{HISTORY + HORIZON}m", "exp_samples": []}
+        question = {"expr": 'ALERTS{alertstate="firing"}', "eval_time": f"{HORIZON}m", "exp_samples": []}
         test = {"interval": "1m", "input_series": series, "promql_expr_test": [question]}
         path = SHARED / "scratch/alerts.json"
         path.write_text(json.dumps({"rule_files": [str(RULES)], "evaluation_interval": "1m", "tests": [test]}))
@@ -97,4 +105,4 @@ class Prometheus:
         if done.returncode and not has_result:
             raise SetupError(f"promtool: {done.stdout}{done.stderr}")
         samples = [dict(re.findall(r'(\w+)="([^"]*)"', sample)) for sample in re.findall(r"\{[^}]*\}", result)]
-        return {Alert(labels["alertname"], labels.get("cluster", "")) for labels in samples}
+        return {Alert(labels["alertname"], labels.get("cluster", ""), labels["severity"]) for labels in samples}

@@ -17,7 +17,7 @@ from ..world import ALL_IDENTITIES, World
 from .points_restore import identify
 
 Problem = tuple[str, str] | None
-_BACKUP_ALERTS = re.compile("Backup|Archive|RolledBack")
+_BACKUP_ALERTS = re.compile("Backup|Archive|RolledBack|SpecRefused|ClusterAbsent")
 
 
 @dataclass(frozen=True)
@@ -29,6 +29,12 @@ class Verdict:
     text: str
     #: Names the first failure, or is empty.
     failure: str
+
+    @property
+    def severities(self) -> set[str]:
+        """Those of the alerts that must fire."""
+        warnings = {"warning" for finding in self.findings if finding["severity"] == "Warning"}
+        return warnings if self.passes else warnings | {"critical"}
 
 
 def verdict(world: World, cluster: Cluster, host: Host | None = None) -> Verdict:
@@ -94,16 +100,23 @@ def _heartbeat_agrees(world: World, cluster: Cluster, checked: Verdict) -> Probl
 
 
 def _alerts_agree(world: World, cluster: Cluster, checked: Verdict) -> Problem:
-    alerts = {alert.name for alert in world.prometheus.firing(world.controllers) if alert.cluster in ("", cluster.name)}
-    world.seen |= alerts
-    if not checked.passes and not alerts:
+    alerts = {alert for alert in world.prometheus.firing(world.controllers) if alert.cluster == cluster.name}
+    world.seen |= {alert.name for alert in alerts}
+    missing = checked.severities - {alert.severity for alert in alerts}
+    stored = cluster.stored_object()
+    # The promise leaves out a cluster that asks for no backups, which `check` always fails.
+    is_excluded = stored and lookup(stored, "spec.backup") is None and not lookup(stored, "status.backup.lastScheduledTime")
+    if "critical" in missing and not is_excluded:
         return f"check-fails-without-alert:{checked.failure}", checked.text
-    if about_backups := sorted(filter(_BACKUP_ALERTS.search, alerts)):
+    if "warning" in missing:
+        return "check-warns-without-alert", checked.text
+    if about_backups := {(alert.name, alert.severity) for alert in alerts if _BACKUP_ALERTS.search(alert.name)}:
         # The rules do not tell sites and hosts apart.
         namesakes = [other for other in world.clusters.values() if other.name == cluster.name]
         verdicts = [verdict(world, other, host) for other in namesakes for host in other.controllers]
-        if all(item.passes and all(finding["severity"] == "Info" for finding in item.findings) for item in verdicts):
-            return f"alert-fires-but-check-passes:{about_backups[0]}", checked.text
+        reported = {severity for item in verdicts for severity in item.severities}
+        if unexplained := sorted(name for name, severity in about_backups if severity not in reported):
+            return f"alert-fires-but-check-passes:{unexplained[0]}", checked.text
     return None
 
 
