@@ -36,7 +36,7 @@ def play(name, engine, directory, quorate, tools):
         took = time.monotonic() - made
         # What it draws after it has begun by then, though rules wait for up to 15 minutes.
         time.sleep(60)
-        fired, pending = stage.fired(), stage.pending()
+        fired, pending = ([name for name in names if name not in trouble.also] for names in (stage.fired(), stage.pending()))
     except Failure as failure:
         raise Failure(f"{failure}; alerts that fired: {', '.join(stage.fired()) or 'none'}") from failure
     finally:

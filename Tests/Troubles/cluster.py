@@ -13,7 +13,7 @@ from made import trouble
 from stage import Failure
 
 
-@trouble("NotActing", alert="QuorateNotActing", status=None, how="the controller is killed")
+@trouble("NotActing", alert="QuorateNotActing", status=None, how="the controller is killed", also=("QuorateClusterAbsent",))
 def not_acting(stage):
     stage.start(stage.spec())
     stage.write_keys()
@@ -140,7 +140,9 @@ def corrupt(stage):
 # Access
 
 
-@trouble("AuthenticationRequired", alert="EtcdControllerRefused", how="somebody enables etcd's users with etcdctl")
+@trouble(
+    "AuthenticationRequired", alert="EtcdControllerRefused", how="somebody enables etcd's users with etcdctl",
+    also=("EtcdBackupFailed",))
 def refused(stage):
     stage.start(stage.spec(backup=backup(stage, "* * * * *")))
     await_condition(stage, "BackupReady", "True")

@@ -20,14 +20,18 @@ class Trouble:
     limit: int = 2400
     # The members that can have it.
     engines: typing.Tuple[str, ...] = ("native", "etcd")
+    # Other alerts that may fire with it.
+    also: typing.Tuple[str, ...] = ()
 
 
 ALL: typing.Dict[str, Trouble] = {}
 
 
-def trouble(name, alert, how, status="True", limit=2400, key=None, engines=("native", "etcd")):
+def trouble(
+    name, alert, how, status="True", limit=2400, key=None, engines=("native", "etcd"), also: typing.Tuple[str, ...] = ()
+):
     """Adds a trouble. `key` names it where one condition can be made in several ways."""
     def add(make):
-        ALL[key or name] = Trouble(name, status, alert, how, make, limit, engines)
+        ALL[key or name] = Trouble(name, status, alert, how, make, limit, engines, also)
         return make
     return add

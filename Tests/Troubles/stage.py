@@ -52,7 +52,6 @@ class Stage:
         spec = {
             "replicas": 3, "engine": engine,
             "runtime": {"process": {"dataDirectory": str(self.directory / "data")}},
-            "backup": {"store": {"directory": {"path": str(self.directory / "backups")}}},
             "recovery": {"quorumLoss": {"mode": "Manual"}},
         }
         spec.update(fields)
