@@ -370,7 +370,10 @@ let tests: KeyValuePairs<String, [Module]> = [
     "CLI": [
         Module("AdoptionTests", "Adoption CLITestSupport Domain EtcdAPI EtcdWire Resources Runtimes"),
         Module("CLITestSupport", "Domain EtcdAPI EtcdWire Platform Rendering Resources"),
-        Module("OfflineBackupsTests", "Backups Domain OfflineBackups Platform Recovery Rendering TestSupport"),
+        Module(
+            "OfflineBackupsTests",
+            "BackupHealth Backups ClusterModel ClusterState Domain OfflineBackups Planning PlanningCore PlanningTestSupport",
+            "Platform Recovery Rendering Resources Runtimes TestSupport YAML"),
         Module("RenderingTests", "CLITestSupport Domain Platform Rendering Resources"),
         Module("SupportBundleTests", "CLITestSupport Domain Platform Resources SupportBundle TestSupport YAML"),
         Module("APIClientTests", "APIClient CLITestSupport Domain Platform Resources"),

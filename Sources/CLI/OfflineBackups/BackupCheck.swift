@@ -73,7 +73,7 @@ package struct BackupCheck {
         let findings = status.reportedBackupFindings.filter { !AgeLimits.isAboutAge($0) }
         guard cluster.spec.backup != nil else {
             self.add(name, "it has no spec.backup", isGood: false)
-            return self.add(status.backup.findings.filter { $0.conditionKind == .synced }, of: cluster)
+            return self.add(status.backup.findings.filter { $0.severity != .info }, of: cluster)
         }
         if let standby = status.conditions[.standbyReady] {
             self.add(name, standby.message, isGood: standby.status == .true)

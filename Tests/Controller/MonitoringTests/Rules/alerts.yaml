@@ -13,9 +13,10 @@ tests:
   - {series: "quorate_cluster_condition{namespace='shop',cluster='DataLost',type='DataLost',status='true'}", values: "1+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='ClusterMixed',type='ClusterIDMismatch',status='true'}", values: "1+0x30"}
   - {series: "quorate_backup_copy_ready{namespace='shop',cluster='BackupCopyBehind',copy='offsite'}", values: "0+0x30"}
-  - {series: "quorate_cluster_condition{namespace='shop',cluster='BackupCopyBehind',type='BackupReady',status='true'}", values: "1+0x30"}
-  - {series: "quorate_cluster_condition{namespace='shop',cluster='RolledBack',type='RollbackDetected',status='true'}", values: "1+0x30"}
-  - {series: "quorate_cluster_condition{namespace='shop',cluster='BackupRemovalPending',type='BackupRemovalPending',status='true'}", values: "1+0x30"}
+  - {series: "quorate_backup_findings{namespace='shop',cluster='BackupCopyBehind',severity='critical',reason='Behind',condition='BackupCopiesReady'}", values: "1+0x30"}
+  - {series: "quorate_backup_findings{namespace='shop',cluster='RolledBack',severity='critical',reason='NotAccepted',condition='RollbackDetected'}", values: "1+0x30"}
+  - {series: "quorate_backup_findings{namespace='shop',cluster='BackupRemovalPending',severity='warning',reason='PolicyChanged',condition='BackupRemovalPending'}", values: "1+0x30"}
+  - {series: "quorate_backup_findings{namespace='shop',cluster='SpecRefused',severity='warning',reason='SpecRefused',condition='Synced'}", values: "1+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='Alarm',type='AlarmsActive',status='true'}", values: "1+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='MemberDown',type='Degraded',status='true'}", values: "1+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='MemberDown',type='Quorate',status='true'}", values: "1+0x30"}
@@ -33,32 +34,31 @@ tests:
   - {series: "quorate_cluster_condition{namespace='shop',cluster='DiskFilling',type='DiskFilling',status='true'}", values: "1+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='LogGrowing',type='LogGrowing',status='true'}", values: "1+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='MemberDiffers',type='MemberDiffers',status='true'}", values: "1+0x30"}
-  - {series: "quorate_cluster_condition{namespace='shop',cluster='BackupFailed',type='BackupReady',status='false'}", values: "1+0x30"}
-  - {series: "quorate_backup_last_success_timestamp_seconds{namespace='shop',cluster='BackupFailed'}", values: "9+0x30"}
-  - {series: "quorate_cluster_condition{namespace='shop',cluster='BackupDamaged',type='BackupVerified',status='false'}", values: "1+0x30"}
-  - {series: "quorate_backup_damaged{namespace='shop',cluster='BackupDamaged'}", values: "1+0x30"}
-  - {series: "quorate_backup_damaged{namespace='shop',cluster='OldBackupDamaged'}", values: "1+0x30"}
-  - {series: "quorate_backup_damaged{namespace='shop',cluster='fine'}", values: "0+0x30"}
+  - {series: "quorate_backup_findings{namespace='shop',cluster='BackupFailed',severity='critical',reason='SnapshotFailed',condition='BackupReady'}", values: "1+0x30"}
+  - {series: "quorate_backup_findings{namespace='shop',cluster='BackupDamaged',severity='critical',reason='SnapshotDamaged',condition='BackupVerified'}", values: "1+0x30"}
+  - {series: "quorate_backup_findings{namespace='shop',cluster='OldBackupDamaged',severity='warning',reason='OlderSnapshotDamaged'}", values: "1+0x30"}
+  - {series: "quorate_backup_findings{namespace='shop',cluster='BackupUnverified',severity='unknown',reason='NotProven',condition='BackupVerified'}", values: "1+0x30"}
   - {series: "quorate_backup_archive_max_lag_seconds{namespace='shop',cluster='ArchiveBehind'}", values: "5+0x30"}
   - {series: "quorate_backup_archive_lag_seconds{namespace='shop',cluster='ArchiveBehind'}", values: "6+60x30"}
-  - {series: "quorate_cluster_condition{namespace='shop',cluster='ArchiveBehind',type='BackupReady',status='false'}", values: "1+0x30"}
-  - {series: "quorate_backup_last_success_timestamp_seconds{namespace='shop',cluster='ArchiveBehind'}", values: "9+0x30"}
+  - {series: "quorate_backup_findings{namespace='shop',cluster='ArchiveBehind',severity='unknown',reason='StoreUnavailable',condition='BackupReady'}", values: "1+0x30"}
   - {series: "quorate_backup_archive_max_lag_seconds{namespace='shop',cluster='LagUnknown'}", values: "5+0x30"}
-  - {series: "quorate_cluster_condition{namespace='shop',cluster='LagUnknown',type='BackupReady',status='unknown'}", values: "1+0x30"}
+  - {series: "quorate_backup_findings{namespace='shop',cluster='LagUnknown',severity='unknown',reason='ArchiveLagUnknown',condition='BackupReady'}", values: "1+0x30"}
   - {series: "quorate_backup_archive_max_lag_seconds{namespace='shop',cluster='fine'}", values: "5+0x30"}
   - {series: "quorate_backup_archive_lag_seconds{namespace='shop',cluster='fine'}", values: "5+0x30"}
   # A lag that comes and goes does not hide failing snapshots.
   - {series: "quorate_backup_archive_max_lag_seconds{namespace='shop',cluster='BackupFailed'}", values: "5+0x30"}
   - {series: "quorate_backup_archive_lag_seconds{namespace='shop',cluster='BackupFailed'}", values: "0 9 9 0 9 9 0 9 9 0 9 9 0 9 9 0 9 9 0 9 9 0 9 9 0 9 9 0 9 9"}
   # A store that cannot be read.
-  - {series: "quorate_cluster_condition{namespace='shop',cluster='Unreadable',type='BackupReady',status='unknown'}", values: "1+0x30"}
+  - {series: "quorate_backup_findings{namespace='shop',cluster='Unreadable',severity='unknown',reason='StoreUnreadable',condition='BackupReady'}", values: "1+0x30"}
+  # The reason changes, and the failure lasts.
+  - {series: "quorate_backup_findings{namespace='shop',cluster='Changing',severity='critical',reason='SnapshotFailed',condition='BackupReady'}", values: "1+0x6 stale _x7 1+0x15"}
+  - {series: "quorate_backup_findings{namespace='shop',cluster='Changing',severity='unknown',reason='StoreFull',condition='BackupReady'}", values: "_x7 1+0x7 stale"}
   # One trouble brings others about; it alone is told of.
   - {series: "quorate_cluster_quorate{namespace='shop',cluster='QuorumLost'}", values: "0+0x30"}
   - {series: "quorate_member_database_size_bytes{namespace='shop',cluster='QuorumLost'}", values: "20480+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='QuorumLost',type='Overloaded',status='true'}", values: "1+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='QuorumLost',type='SlowNetwork',status='true'}", values: "1+0x30"}
-  - {series: "quorate_cluster_condition{namespace='shop',cluster='QuorumLost',type='BackupReady',status='false'}", values: "1+0x30"}
-  - {series: "quorate_backup_last_success_timestamp_seconds{namespace='shop',cluster='QuorumLost'}", values: "9+0x30"}
+  - {series: "quorate_backup_findings{namespace='shop',cluster='QuorumLost',severity='critical',reason='SnapshotOverdue',condition='BackupReady'}", values: "1+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='ClusterMixed',type='Quorate',status='false'}", values: "1+0x30"}
   - {series: "quorate_cluster_quorate{namespace='shop',cluster='ClusterMixed'}", values: "0+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='ClusterMixed',type='Degraded',status='true'}", values: "1+0x30"}
@@ -71,10 +71,8 @@ tests:
   - {series: "quorate_cluster_condition{namespace='shop',cluster='SlowLog',type='LeaderUnstable',status='true'}", values: "1+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='ControllerRefused',type='Available',status='unknown'}", values: "1+0x30"}
   - {series: "quorate_cluster_quorate{namespace='shop',cluster='ControllerRefused'}", values: "0+0x30"}
-  - {series: "quorate_cluster_condition{namespace='shop',cluster='Unobserved',type='BackupReady',status='unknown'}", values: "1+0x30"}
   - {series: "quorate_cluster_quorate{namespace='shop',cluster='Unobserved'}", values: "0+0x30"}
-  - {series: "quorate_cluster_condition{namespace='shop',cluster='BackupDamaged',type='BackupReady',status='false'}", values: "1+0x30"}
-  - {series: "quorate_backup_last_success_timestamp_seconds{namespace='shop',cluster='BackupDamaged'}", values: "9+0x30"}
+  - {series: "quorate_backup_findings{namespace='shop',cluster='BackupDamaged',severity='critical',reason='DamagedSnapshot',condition='BackupReady'}", values: "1+0x30"}
   # The disk is quick again; elections are counted for a quarter of an hour.
   - {series: "quorate_cluster_condition{namespace='shop',cluster='Over',type='SlowLog',status='true'}", values: "1+0x10 0+0x20"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='Over',type='LeaderUnstable',status='true'}", values: "1+0x30"}
@@ -87,6 +85,7 @@ tests:
   - {series: "quorate_cluster_quorate{namespace='shop',cluster='NeverMade'}", values: "0+0x30"}
   # A long restore, and a new member that takes long to catch up.
   - {series: "quorate_cluster_condition{namespace='shop',cluster='Restoring',type='Quorate',status='false'}", values: "1+0x30"}
+  - {series: "quorate_backup_findings{namespace='shop',cluster='Restoring',severity='unknown',reason='ArchiveLagUnknown',condition='BackupReady'}", values: "1+0x30"}
   - {series: "quorate_cluster_quorate{namespace='shop',cluster='Restoring'}", values: "0+0x30"}
   - {series: "quorate_cluster_planned_disruption{namespace='shop',cluster='Restoring'}", values: "1+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='Growing',type='Degraded',status='true'}", values: "1+0x30"}
@@ -99,11 +98,14 @@ tests:
   - {series: "grpc_server_handled_total{namespace='shop',cluster='SlowLog',grpc_service='etcdserverpb.KV',grpc_type='unary',grpc_code='Unavailable'}", values: "0+10x30"}
   # It wants no backups; and its troubles are over.
   - {series: "quorate_cluster_condition{namespace='shop',cluster='fine',type='BackupReady',status='false'}", values: "1+0x30"}
-  - {series: "quorate_backup_failures_total{namespace='shop',cluster='fine'}", values: "0+0x30"}
   - {series: "quorate_cluster_condition{namespace='shop',cluster='fine',type='SlowLog',status='true'}", values: "1+0x10 0+0x20"}
   # Another of the same name.
   - {series: "quorate_cluster_condition{namespace='other',cluster='SlowLog',type='SlowLog',status='true'}", values: "0+0x30"}
+  # A standby of the same name suppresses nothing.
+  - {series: "quorate_cluster_quorate{namespace='shop',cluster='MemberDown',instance='b'}", values: "1+0x30"}
+  - {series: "quorate_cluster_quorate{namespace='shop',cluster='MemberDown',instance='standby'}", values: "0+0x30"}
   # The controller speaks for its members.
+  - {series: "quorate_cluster_quorate{namespace='shop',cluster='fine'}", values: "1+0x30"}
   - {series: "etcd_server_has_leader{namespace='shop',cluster='fine',instance='x'}", values: "0+0x30"}
   promql_expr_test:
   - expr: count by (alertname, namespace, cluster) (ALERTS{alertstate='firing'})
@@ -137,6 +139,9 @@ tests:
     - {labels: "{alertname='EtcdArchiveBehind',namespace='shop',cluster='LagUnknown'}", value: 1}
     - {labels: "{alertname='EtcdOldBackupDamaged',namespace='shop',cluster='OldBackupDamaged'}", value: 1}
     - {labels: "{alertname='EtcdBackupFailed',namespace='shop',cluster='Unreadable'}", value: 1}
+    - {labels: "{alertname='EtcdBackupFailed',namespace='shop',cluster='Changing'}", value: 1}
+    - {labels: "{alertname='EtcdBackupUnverified',namespace='shop',cluster='BackupUnverified'}", value: 1}
+    - {labels: "{alertname='EtcdSpecRefused',namespace='shop',cluster='SpecRefused'}", value: 1}
     - {labels: "{alertname='EtcdQuorumLost',namespace='shop',cluster='NeverMade'}", value: 1}
     - {labels: "{alertname='EtcdRequestsFail',namespace='shop',cluster='RequestsFail'}", value: 1}
 # None acts: members speak for themselves.
@@ -203,17 +208,47 @@ tests:
         summary: "shop/SlowLog: WAL fsync takes 1.019s on x."
         description: "Start a controller: it reports which member is the cause, and the fix."
         runbook_url: "docs/guides/troubleshooting.md#slowlog"
-# Verification stays Unknown for over a day, or succeeds at the next attempt.
+# Series vanish while another controller keeps running.
 - interval: 1m
   input_series:
-  - {series: "quorate_leader{instance='a'}", values: "1+0x1510"}
-  - {series: "quorate_cluster_condition{namespace='shop',cluster='BackupUnverified',type='BackupVerified',status='unknown'}", values: "1+0x1510"}
-  - {series: "quorate_cluster_condition{namespace='shop',cluster='fine',type='BackupVerified',status='unknown'}", values: "1+0x1450 0+0x60"}
+  - {series: "quorate_leader{instance='b'}", values: "1+0x120"}
+  - {series: "quorate_cluster_monitored{namespace='shop',cluster='dead',uid='1',instance='a'}", values: "1+0x5 stale"}
+  - {series: "etcd_server_has_leader{namespace='shop',cluster='dead',instance='x'}", values: "0+0x120"}
+  # Another site has a cluster of the same name.
+  - {series: "quorate_cluster_monitored{namespace='shop',cluster='site',uid='2',instance='a'}", values: "1+0x5 stale"}
+  - {series: "quorate_cluster_monitored{namespace='shop',cluster='site',uid='3',instance='b'}", values: "1+0x120"}
+  # The controller runs, but has lost its state.
+  - {series: "quorate_cluster_monitored{namespace='shop',cluster='forgotten',uid='4',instance='b'}", values: "1+0x5 stale"}
+  # It has lost its state, and created the cluster again.
+  - {series: "quorate_cluster_monitored{namespace='shop',cluster='recreated',uid='5',instance='b'}", values: "1+0x5 stale"}
+  - {series: "quorate_cluster_monitored{namespace='shop',cluster='recreated',uid='6',instance='b'}", values: "_x7 1+0x113"}
+  # A change of leader.
+  - {series: "quorate_cluster_monitored{namespace='shop',cluster='moved',uid='7',instance='a'}", values: "1+0x5 stale"}
+  - {series: "quorate_cluster_monitored{namespace='shop',cluster='moved',uid='7',instance='b'}", values: "_x8 1+0x112"}
+  # Deleted, with its members, after a change of leader.
+  - {series: "quorate_cluster_monitored{namespace='shop',cluster='deleted',uid='8',instance='a'}", values: "1+0x5 stale"}
+  - {series: "quorate_cluster_monitored{namespace='shop',cluster='deleted',uid='8',instance='b'}", values: "_x6 1 0+0x60 stale"}
+  - {series: "etcd_server_has_leader{namespace='shop',cluster='deleted',instance='x'}", values: "1+0x5 stale"}
   promql_expr_test:
-  - expr: count by (alertname, namespace, cluster) (ALERTS{alertstate='firing'})
-    eval_time: 1505m
+  - expr: count by (alertname, namespace, cluster) (max_over_time(ALERTS{alertstate='firing'}[2h]))
+    eval_time: 120m
     exp_samples:
-    - {labels: "{alertname='EtcdBackupUnverified',namespace='shop',cluster='BackupUnverified'}", value: 1}
+    - {labels: "{alertname='QuorateClusterAbsent',namespace='shop',cluster='dead'}", value: 1}
+    - {labels: "{alertname='EtcdQuorumLost',namespace='shop',cluster='dead'}", value: 1}
+    - {labels: "{alertname='QuorateClusterAbsent',namespace='shop',cluster='site'}", value: 1}
+    - {labels: "{alertname='QuorateClusterAbsent',namespace='shop',cluster='forgotten'}", value: 1}
+- interval: 1m
+  input_series:
+  - {series: "quorate_cluster_monitored{namespace='shop',cluster='dead',uid='1',instance='10.0.0.1:7303'}", values: "1+0x5 stale"}
+  alert_rule_test:
+  - alertname: QuorateClusterAbsent
+    eval_time: 15m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, cluster: dead, uid: "1"}
+      exp_annotations:
+        summary: "shop/dead: No controller reports on the cluster any more, so its backups and repairs may have stopped."
+        description: "Start or recover its controller, and check that Prometheus reaches it. It was at 10.0.0.1:7303. More: quorate describe dead -n shop"
+        runbook_url: "docs/guides/troubleshooting.md#clusterabsent"
 # A scheduled drill fails.
 - interval: 1m
   input_series:
@@ -239,3 +274,4 @@ tests:
     exp_samples:
     - {labels: "{alertname='EtcdBackupFinding',namespace='shop',cluster='keys'}", value: 1}
     - {labels: "{alertname='EtcdBackupFinding',namespace='shop',cluster='pin'}", value: 1}
+    - {labels: "{alertname='EtcdBackupFailed',namespace='shop',cluster='other'}", value: 1}
