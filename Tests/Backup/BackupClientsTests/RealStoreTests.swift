@@ -1,4 +1,5 @@
 import Backups
+import FoundationEssentials
 import Glibc
 import Platform
 import TestSupport
@@ -26,7 +27,7 @@ struct RealStoreTests {
         }
     }
 
-    private static func small(_ files: S3Files) throws {
+    fileprivate static func small(_ files: S3Files) throws {
         let name = "a&b +ü"
         #expect(try files.stat(name) == nil)
         let first = try files.put(name, [1, 2, 3], if: .absent)
@@ -43,7 +44,7 @@ struct RealStoreTests {
         #expect(trouble { () throws(BackupError) in _ = try files.read("never", at: 0, count: 1) }?.code == .notFound)
     }
 
-    private static func large(_ files: S3Files) throws {
+    fileprivate static func large(_ files: S3Files) throws {
         var random = SeededRandom(seed: 1)
         let bytes = (0..<12 << 20).map { _ in UInt8(truncatingIfNeeded: random.next()) }
         let upload = try files.upload("orders.snapshot")
@@ -67,6 +68,29 @@ struct RealStoreTests {
         let nowhere = try server.files(bucket: "missing")
         let missing = trouble { () throws(BackupError) in _ = try nowhere.stat("a") }
         #expect(missing?.message.contains("there is no bucket missing") == true)
+    }
+}
+
+/// The same checks in a bucket that `scripts/try-bucket` names.
+@Suite(.enabled(if: ProcessInfo.processInfo.environment["QUORATE_BUCKET"] != nil, "scripts/try-bucket runs it"))
+struct NamedBucketTests {
+    @Test func conformance() async throws {
+        let environment = ProcessInfo.processInfo.environment
+        let place = S3Location(
+            endpoint: environment["QUORATE_BUCKET_ENDPOINT"] ?? "", bucket: try #require(environment["QUORATE_BUCKET"]),
+            prefix: try #require(environment["QUORATE_BUCKET_PREFIX"]))
+        let files = try S3Files(
+            place, environment: environment, over: HTTPS3Transport(environment: environment), disk: RealDisk(),
+            clock: SystemClock(), limits: S3Limits(part: 5 << 20)
+        ) { wait in usleep(UInt32(clamping: wait.nanoseconds / 1000)) }
+        try await WorkerThread(named: "bucket").run {
+            try #require(try files.list("").isEmpty, "the prefix is in use")
+            try RealStoreTests.small(files)
+            try RealStoreTests.large(files)
+            try files.sweep()
+            try files.remove(["a&b +ü", "empty", "orders.snapshot"])
+            #expect(try files.list("") == [])
+        }
     }
 }
 
