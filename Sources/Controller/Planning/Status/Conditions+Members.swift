@@ -10,7 +10,7 @@ extension Conditions {
     /// another reason where a person has to do something first.
     /// - Parameter updated: The condition `AllMembersUpdated`.
     func progressing(_ updated: Condition) -> Condition {
-        if self.isBlind { return self.make(.progressing, .unknown, "RuntimeUnreadable", self.why) }
+        if self.isBlind { return self.make(.progressing, .unknown, "RuntimeUnreadable", self.outageCause) }
         let operation = self.status.operation
         let lack = self.lack
         guard operation != nil || lack != nil || updated.status == .false else {
@@ -21,7 +21,7 @@ extension Conditions {
             let remedy = "Nothing is changed until you \(self.builder.cluster.howTo(.resume, "run: "))"
             return self.make(.progressing, .false, "Paused", "\(wanted) \(remedy)")
         }
-        if self.status.phase == .quorumLost { return self.make(.progressing, .false, "QuorumLost", self.why) }
+        if self.status.phase == .quorumLost { return self.make(.progressing, .false, "QuorumLost", self.outageCause) }
         if self.builder.restoration?.failure != nil { return self.make(.progressing, .false, "RestoreFailed", wanted) }
         let blocked = self.status.blocked.filter(Self.concernsMembers)
         if let first = blocked.first(where: { !$0.goesOnByItself }) {
@@ -195,7 +195,7 @@ extension Conditions {
         let member = self.status.members.first { $0.name == operation.member }
         let memberError = member.flatMap { member in member.errors.last.map { "\(member.name): \($0)" } }
         let blocked = self.status.blocked.filter(Self.concernsMembers).first ?? self.status.blocked.first
-        let cause = memberError ?? blocked.map { "\($0.action): \($0.reason)" } ?? self.why
+        let cause = memberError ?? blocked.map { "\($0.action): \($0.reason)" } ?? self.obstacle ?? "No error was reported"
         let restart = self.builder.runtime.usesSecrets ? " If you correct a Secret, delete the member's pod." : ""
         let hint =
             isRefused && self.builder.isAdopting

@@ -9,8 +9,10 @@ internal import Resources
 package final class Conditions {
     let builder: DecisionBuilder
     let status: EtcdClusterStatus
-    /// Why the turn does what it does.
+    /// Why the turn does what it does. It describes progress; for the cause of a problem, see ``outageCause``.
     let why: String
+    /// See ``RuleResult/obstacle``.
+    let obstacle: String?
     /// See ``BackupVerdict``.
     let findings: [BackupFinding]
     let view: ClusterView
@@ -19,10 +21,11 @@ package final class Conditions {
     private let previousByType: [String: Condition]
     private let specGeneration: Int64
 
-    init(builder: DecisionBuilder, status: EtcdClusterStatus, why: String, findings: [BackupFinding]) {
+    init(builder: DecisionBuilder, status: EtcdClusterStatus, turn: RuleResult, findings: [BackupFinding]) {
         self.builder = builder
         self.status = status
-        self.why = why
+        self.why = turn.why
+        self.obstacle = turn.obstacle
         self.findings = findings
         self.view = builder.view
         self.isBlind = builder.input.observed.runtimeFailure != nil
@@ -40,7 +43,7 @@ package final class Conditions {
     }
 
     func available() -> Condition {
-        if self.isBlind { return self.make(.available, .unknown, "RuntimeUnreadable", self.why) }
+        if self.isBlind { return self.make(.available, .unknown, "RuntimeUnreadable", self.outageCause) }
         if self.view.isServing {
             let alarms = self.builder.input.observed.alarms ?? []
             if alarms.contains(where: { $0.alarm == .corrupt }) {
@@ -63,12 +66,12 @@ package final class Conditions {
         if let withheld = self.withheld(.available) { return withheld }
         if let kept = self.kept(.available) { return kept }
         if let member = self.builder.memberHoldingUpQuorum {
-            return self.make(.available, .false, member.disruption.rawValue, self.why)
+            return self.make(.available, .false, member.disruption.rawValue, self.outageCause)
         }
         if let failure = self.failure { return self.make(.available, .false, failure.reason, failure.message) }
-        if self.status.phase == .quorumLost { return self.make(.available, .false, "QuorumLost", self.why) }
+        if self.status.phase == .quorumLost { return self.make(.available, .false, "QuorumLost", self.outageCause) }
         let reason = self.status.clusterID == nil ? "Creating" : "NoLeader"
-        return self.make(.available, .false, reason, self.why)
+        return self.make(.available, .false, reason, self.outageCause)
     }
 
     /// What was said of the quorum, while a silence is too short to say anything else.
@@ -86,7 +89,7 @@ package final class Conditions {
     }
 
     func degraded() -> Condition {
-        if self.isBlind { return self.make(.degraded, .unknown, "RuntimeUnreadable", self.why) }
+        if self.isBlind { return self.make(.degraded, .unknown, "RuntimeUnreadable", self.outageCause) }
         let sick = self.status.members.filter { $0.state == .unhealthy }
         if !sick.isEmpty {
             // The last is what the controller itself found.
@@ -113,21 +116,21 @@ package final class Conditions {
     }
 
     func quorate() -> Condition {
-        if self.isBlind { return self.make(.quorate, .unknown, "RuntimeUnreadable", self.why) }
+        if self.isBlind { return self.make(.quorate, .unknown, "RuntimeUnreadable", self.outageCause) }
         if self.view.isServing {
             let following = self.view.voters.count(where: \.isHealthy)
             return self.make(.quorate, .true, "Quorate", "\(following) of \(self.view.voters.count) voters follow the leader.")
         }
         if let withheld = self.withheld(.quorate) { return withheld }
-        if self.status.operation?.type == .restore { return self.make(.quorate, .false, "Restoring", self.why) }
+        if self.status.operation?.type == .restore { return self.make(.quorate, .false, "Restoring", self.outageCause) }
         if let kept = self.kept(.quorate) { return kept }
         if let member = self.builder.memberHoldingUpQuorum {
-            return self.make(.quorate, .unknown, member.disruption.rawValue, self.why)
+            return self.make(.quorate, .unknown, member.disruption.rawValue, self.outageCause)
         }
         if self.status.clusterID == nil, self.status.phase != .quorumLost {
             return self.make(.quorate, .false, "Creating", "The cluster is being created.")
         }
-        return self.make(.quorate, .false, "QuorumLost", self.why)
+        return self.make(.quorate, .false, "QuorumLost", self.outageCause)
     }
 
     /// The most severe of the findings that belong to a condition; nil if it has none.

@@ -51,10 +51,18 @@ extension RuleContext {
 extension MaintenanceRules {
     mutating func awaitDisruptedMember() -> RuleResult? {
         guard let member = self.memberHoldingUpQuorum else { return nil }
-        return switch member.disruption {
-        case .defragmenting:
-            self.wait("\(member.name) is being defragmented, and serves no requests meanwhile.", for: Self.jobInterval)
-        case .restarting: self.wait("\(member.name) is restarting, and serves no requests meanwhile.")
-        }
+        let pause = member.disruption == .defragmenting ? Self.jobInterval : Self.busyInterval
+        return self.wait(member.disruption.message(of: member.name), for: pause)
+    }
+}
+
+extension MemberDisruption {
+    func message(of member: String) -> String {
+        let state =
+            switch self {
+            case .defragmenting: "being defragmented"
+            case .restarting: "restarting"
+            }
+        return "\(member) is \(state), and serves no requests meanwhile."
     }
 }

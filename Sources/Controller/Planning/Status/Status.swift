@@ -56,7 +56,7 @@ extension DecisionBuilder {
         let findings = self.backupFindings(status)
         status.backup.findings = BackupVerdict.status(
             findings, of: self.cluster, hasSnapshot: status.backup.lastSnapshot != nil)
-        status.conditions = Conditions(builder: self, status: status, why: turn.why, findings: findings).all()
+        status.conditions = Conditions(builder: self, status: status, turn: turn, findings: findings).all()
         status.observedGeneration = self.cluster.metadata.generation
         var pause = self.jobs.isEmpty ? turn.requeueAfter : min(turn.requeueAfter, Self.jobInterval)
         if self.previewAwaitsArchive { pause = min(pause, Self.busyInterval) }

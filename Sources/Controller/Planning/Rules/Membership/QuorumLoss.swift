@@ -17,7 +17,7 @@ extension MembershipRules {
         guard certain || overdue else {
             let hung = self.hung(of: survivors).joined(separator: ", ")
             return self.wait(
-                "No quorum: waiting for members to come back, for up to "
+                "The controller waits for members to come back, for up to "
                     + "\(self.spec.recovery.quorumLossWaitFor.components.seconds) s (spec.recovery.quorumLoss.waitFor)."
                     + (hung.isEmpty ? "" : " After that, the controller may restart the unresponsive members: \(hung)."))
         }
