@@ -313,7 +313,7 @@ package struct BackupWriterState {
             findings.append(BackupFinding(pause.severity, "RetentionPaused", "No snapshot expires \(pause.period)."))
         }
         func addOlderDamage(in listing: SnapshotListing?, copy: String?) {
-            guard let file = listing?.damaged.keys.min() else { return }
+            guard let file = listing?.damageByFile.keys.min() else { return }
             let message =
                 "\(file) is damaged or missing, which can keep old WAL from expiring. Put that snapshot's files back. Otherwise, "
                 + "move away what is left of them, and wait until retention removes the snapshot that follows it."

@@ -70,7 +70,7 @@ package struct StoreFacts {
         self.pins.subtracting(self.catalog.usableSnapshots.map(\.name)).sorted().map { name in
             let cause =
                 self.damagedFiles[name + SnapshotDirectory.manifestSuffix] ?? self.catalog.unusableReason(of: name)
-                ?? "its manifest is missing or damaged"
+                ?? self.damagedFiles[name + SnapshotDirectory.snapshotSuffix] ?? "it is missing or unreadable"
             let message = "The pinned snapshot \(name) cannot be restored: \(cause). Repair it, or unpin it."
             return BackupFinding(.critical, "PinnedSnapshotUnusable", message, copy: self.copy)
         }

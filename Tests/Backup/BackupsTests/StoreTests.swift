@@ -127,6 +127,17 @@ import Testing
         #expect(error?.code == .refused)
     }
 
+    @Test func damageIsDisplayedWithTheFileAtFault() async throws {
+        for (index, name) in ["a", "b", "c", "d", "e"].enumerated() {
+            try await self.store.receive(name, Feed(revision: UInt8(index)), at: Int64(index))
+        }
+        try self.disk.edit("/backups/a.manifest.json") { $0[40] ^= 1 }
+        for file in ["b.snapshot", "c.snapshot", "c.manifest.json"] { try self.disk.remove("/backups/\(file)") }
+        try self.disk.edit("/backups/e.snapshot") { $0.removeLast() }
+        let files = try await self.store.list().damageByFile.keys.sorted()
+        #expect(files == ["a.manifest.json", "b.snapshot", "c.snapshot", "e.snapshot"])
+    }
+
     @Test func damageIsNamedAndForeignFilesAreIgnored() async throws {
         for (index, name) in ["a", "b", "c", "d", "e"].enumerated() {
             try await self.store.receive(name, Feed(revision: UInt8(index)), at: Int64(index))

@@ -50,6 +50,6 @@ extension RuleContext {
         guard let listing = self.input.observed.snapshots else { return nil }
         let newest = listing.snapshots.last?.name
         let recent = listing.damaged.filter { newest == nil || self.memory.snapshotAtDamage[$0.key] ?? newest == newest }
-        return recent.min { $0.key < $1.key }.map { "\($0.key): \($0.value)" }
+        return recent.min { $0.key < $1.key }.map { "\(listing.faultySnapshots[$0.key] ?? $0.key): \($0.value)" }
     }
 }

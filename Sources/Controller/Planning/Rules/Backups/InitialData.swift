@@ -61,9 +61,9 @@ extension RuleContext {
             return .undecided(why: wait.why, until: wait.until)
         }
         // A manifest that cannot be read may be the newest.
-        if let name = listing.damaged.keys.min() {
+        if let name = listing.damageByFile.keys.min() {
             return .undecided(
-                why: "\(name) in the backup store is damaged or unreadable, so the latest point is not known",
+                why: "\(name) in the backup store is missing, damaged or unreadable, so the latest point is not known",
                 until: "it is repaired or moved away; or you "
                     + self.cluster.howTo(.restore(from: self.storePath), "choose the data with "))
         }
