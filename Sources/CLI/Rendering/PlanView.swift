@@ -6,6 +6,9 @@ internal import YAML
 package enum PlanView {
     package static func lines(_ plan: Plan, of cluster: String, now: Timestamp, style: Style = .plain) -> [String] {
         var lines = ["\(cluster): \(plan.summary)"]
+        if !plan.pendingRemovals.isEmpty {
+            lines += ["", style.paint("Pending removal", .bold)] + BackupsView.pending(plan.pendingRemovals)
+        }
         if !plan.steps.isEmpty {
             var table = TextTable(header: ["STEP", "ACTION", "RISK", "TOLERANCE", "WHY"])
             table.rows = plan.steps.enumerated().map { index, step in
@@ -16,9 +19,6 @@ package enum PlanView {
             }
             lines += [""] + table.lines(style: style, indent: 2)
             lines += ["", "  TOLERANCE is how many members can fail without losing quorum, before and after the step."]
-        }
-        if !plan.pendingRemovals.isEmpty {
-            lines += ["", style.paint("Pending removal", .bold)] + BackupsView.pending(plan.pendingRemovals)
         }
         if !plan.notes.isEmpty {
             lines += ["", style.paint("Spec file", .bold)] + plan.notes.map { "  \(style.paint($0, .yellow))" }

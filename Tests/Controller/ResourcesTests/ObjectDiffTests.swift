@@ -19,12 +19,34 @@ struct ObjectDiffTests {
             ("backup: {copies: [{name: far, store: {directory: {path: /far}}}]}", "backup: {}", "spec.backup.copies"),
             ("backup: {retention: {keepLast: 9}}", "backup: {retention: {keepLast: 2}}", "keepLast is lowered"),
             ("backup: {}", "backup: {suspend: true}", "suspend"),
+            ("backup: {}", "backup: {supersedes: u1}", "without the data"),
+            (
+                "backup: {archive: {}, retention: {window: 7d}}", "backup: {archive: {}, retention: {window: 1d}}",
+                "window is lowered"
+            ),
+            ("backup: {archive: {}}", "backup: {archive: {maxLag: 1m}}", "maxLag"), ("", "replicas: 1", "replicas"),
+            ("", "recovery: {keepRemoved: 1d}", "keepRemoved"),
+            ("backup: {}", "backup: {}, recovery: {quorumLoss: {mode: Automatic}}", "without approval"),
             ("auth: {rootPasswordFile: /password}", "", "auth disable"), ("", "deletionPolicy: Delete", "deletionPolicy"),
         ])
     func risks(stronger: String, weaker: String, risk: String) throws {
         let (stronger, weaker) = (try Self.cluster(stronger), try Self.cluster(weaker))
         #expect(ObjectDiff(from: stronger, to: weaker).risks.contains { $0.contains(risk) })
         #expect(ObjectDiff(from: weaker, to: stronger).risks == [])
+    }
+
+    @Test("A request is a risk once, and a new cluster's requests are listed")
+    func requests() throws {
+        let cluster = try Self.cluster("backup: {}")
+        var requesting = cluster
+        requesting.metadata.annotations = [BackupRemovalRequest.annotation: "u1 a=1", "team": "shop"]
+        #expect(ObjectDiff(from: cluster, to: requesting).risks == ["the request remove-backups removes backups"])
+        #expect(ObjectDiff(from: requesting, to: requesting).risks == [])
+        #expect(ObjectDiff(from: requesting, to: cluster).risks == [])
+        #expect(
+            ObjectDiff(from: nil, to: requesting).fields.map(\.path) == [
+                "metadata.annotations.\(BackupRemovalRequest.annotation)"
+            ])
     }
 
     @Test("Only an unchanged object leaves a plan with nothing to do")
