@@ -193,6 +193,7 @@ package enum Controller {
             buckets: stores)
         observer.http = HTTPMetricsReader()
         observer.findCache = executor.planCache
+        observer.permission = state?.permission
         return (executor, observer)
     }
 

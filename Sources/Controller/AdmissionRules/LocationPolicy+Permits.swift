@@ -54,7 +54,9 @@ extension LocationPolicy {
         toRead from: String, as use: SourceUse, in namespace: String, for cluster: EtcdCluster?, _ usage: Usage,
         permits: inout [StorePermit]
     ) -> SourceRefusal? {
-        guard let path = Self.sourcePath(from) else { return nil }
+        guard let path = Self.sourcePath(from) else { return use == .search ? SourceRefusal("\(from) is malformed") : nil }
+        // A search neither uses a permit nor changes one.
+        if use == .search { return self.refusal(ofSource: from, in: namespace, for: cluster, usage).map { SourceRefusal($0) } }
         func covers(_ permit: StorePermit) -> Bool { permit.namespace == namespace && Self.isWithin(path, permit.path) }
         if let (owner, store) = self.sharer(of: path, with: namespace, usage) {
             let permit = StorePermit(

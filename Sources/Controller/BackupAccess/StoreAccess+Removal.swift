@@ -11,12 +11,35 @@ internal import WALArchive
 extension StoreAccess {
     package func removeSnapshots(_ old: [SnapshotManifest], of cluster: EtcdCluster, _ places: ClusterPaths) async throws {
         try await self.requireMatchingIdentity(places)
+        try await self.requireLostOwners(of: old, cluster, places)
         try await self.removeRequestedArchives(of: old, cluster)
         defer { self.noteChange(places.backups) }
         let store = try await self.store(places.backups).claimed(by: places.snapshotOwner)
         try self.requireNoReader(of: places.backups)
         try Task.checkCancellation()
         try await store.remove(old)
+    }
+
+    /// Refuses to remove the backups of a cluster of another name or namespace that is still running. Such a cluster may share
+    /// the store under another controller, and `spec.backup.supersedes` does not stop it.
+    private func requireLostOwners(of old: [SnapshotManifest], _ cluster: EtcdCluster, _ places: ClusterPaths) async throws {
+        let owner = places.snapshotOwner
+        guard let uid = cluster.spec.backup?.supersedes, uid != owner.uid, old.contains(where: { $0.labels.uid == uid }) else {
+            return
+        }
+        let store = OtherStore(places.backups, self.disk)
+        guard let entry = try await blocking({ try StoreOwners(reading: try self.files(of: places.backups))[uid] }),
+            entry.cluster != owner.key, entry.supersededBy == nil,
+            let newest = try await self.store(places.backups).list().snapshots.last(where: { $0.labels.uid == uid })
+        else { return }
+        let activity = try await blocking { store.activity(after: newest) }
+        // The time of creation is rounded down to a second.
+        let createdBy = cluster.metadata.creationTimestamp.map { $0 + .seconds(1) } ?? activity.end
+        guard activity.hasOtherController || activity.end > createdBy else { return }
+        throw BackupError(
+            .refused,
+            "the backups of \(entry.cluster) are kept, because another controller manages it, or has backed it up since this "
+                + "cluster was created: delete that cluster first, or remove spec.backup.supersedes to withdraw the request")
     }
 
     /// A restore may have begun since a removal was decided.

@@ -53,6 +53,7 @@ package struct StoreAccess: Sendable {
     package let listings: RemoteListings
     package let archiveListings: ArchiveListings
     package let retentionRecorder: RetentionRecorder
+    package let orphans: OrphanFinder
     /// Has every cluster that uses a store list it again.
     package let noteChange: @Sendable (BackupLocation) -> Void
     package let quota: DiskQuota?
@@ -70,6 +71,7 @@ package struct StoreAccess: Sendable {
         self.listings = RemoteListings(workers)
         self.archiveListings = ArchiveListings(disk: environment.disk, workers: workers, limiter: environment.limiter)
         self.retentionRecorder = RetentionRecorder(clock: workers.clock)
+        self.orphans = OrphanFinder(disk: environment.disk, workers: workers, permission: environment.permission)
         self.noteChange = noteChange
         self.quota = environment.quota
         self.permission = environment.permission

@@ -7,6 +7,8 @@ package import Resources
 public struct BackupLister: Sendable {
     package let copies: @Sendable (EtcdCluster, _ findsRecipients: Bool) async -> [CopyObservation]
     package let archiveListings: @Sendable (EtcdCluster) -> ArchiveListings?
+    /// Nil if there is no disk to read other stores from.
+    package let orphanFinder: @Sendable (EtcdCluster) -> OrphanFinder?
     /// For a caller that lists the WAL archives itself. A week's archive takes about a hundred requests.
     package let observerWithoutArchives: any ClusterObserver
 }
@@ -18,7 +20,9 @@ extension LiveObserver {
         return BackupLister(
             copies: { await self.observeCopies(of: $0, findsRecipients: $1) },
             archiveListings: { self.cache(of: $0).archiveListings },
-            observerWithoutArchives: observer)
+            orphanFinder: { cluster in
+                self.disk.map { OrphanFinder(disk: $0, workers: self.cache(of: cluster).workers, permission: self.permission) }
+            }, observerWithoutArchives: observer)
     }
 
     /// Lists a cluster's copies for a plan or a report, and changes nothing. One that cannot be listed is left out.

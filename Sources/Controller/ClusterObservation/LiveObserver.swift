@@ -31,6 +31,8 @@ public struct LiveObserver: ClusterObserver {
     private(set) var externalTasks: ExternalTasks?
     /// Finds the cache in a cluster's supervisor. Without one, nothing is remembered between calls.
     package var findCache: @Sendable (EtcdCluster) -> PlanCache? = { _ in nil }
+    /// Nil unless tenants share the controller.
+    package var permission: SourcePermission?
     /// Nil if the members of an adopted cluster are not probed over HTTP.
     package var http: (any HTTPProbe)?
 

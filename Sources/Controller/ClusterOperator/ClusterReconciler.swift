@@ -200,7 +200,10 @@ public final class ClusterReconciler: Sendable {
     private func observe(_ cluster: EtcdCluster, _ supervisor: ClusterSupervisor?) async throws -> ObservedCluster {
         func observe() async throws -> ObservedCluster {
             guard let supervisor else { return await self.executor.observe(cluster) }
-            let observed = await supervisor.beginTurn(cluster, mayAct: self.mayAct, observe: self.executor.observe)
+            var observed = await supervisor.beginTurn(cluster, mayAct: self.mayAct, observe: self.executor.observe)
+            observed.orphanSearch = await supervisor.stores.orphans.search(for: cluster, observed) { [objects] in
+                try await objects.reader.list(EtcdCluster.self).items
+            }
             // A cancelled turn has waited for no response.
             try Task.checkCancellation()
             return observed

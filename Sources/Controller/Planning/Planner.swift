@@ -152,6 +152,7 @@ extension ObservedCluster {
         self.engineRefusal = start.engineRefusal
         self.hosts = start.hosts
         self.copies = start.copies
+        self.orphanSearch = start.orphanSearch
         self.archives = start.archives
         self.snapshots?.others = start.snapshots?.others ?? []
         self.snapshots?.pinned = start.snapshots?.pinned ?? []

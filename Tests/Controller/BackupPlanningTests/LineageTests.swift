@@ -48,6 +48,29 @@ struct LineageTests {
         #expect(predecessors() == ["d5", "b3", "c4"])
     }
 
+    @Test("A deleted cluster of another name is a predecessor only if the spec names it, or the cluster was restored from it")
+    func formerName() {
+        var listing = SnapshotListing(snapshots: [], damaged: [:])
+        listing.others = [("a", "default/former"), ("b", "default/former"), ("c", "default/other"), ("d", "d")].map {
+            uid, mark in
+            var snapshot = Self.snapshot(uid, uid: uid, id: uid)
+            snapshot.labels.mark(as: mark)
+            return snapshot
+        }
+        var cluster = Play { $0.backup = BackupSpec() }.cluster
+        func predecessors() -> [String] { SnapshotLineage(cluster, cluster.status, listing).predecessors.map(\.name) }
+        cluster.status.clusterID = "9"
+        #expect(predecessors() == [])
+        cluster.status.lastRestore = LastRestore(name: "", startRevision: 1)
+        cluster.status.lastRestore?.sourceClusterID = "c"
+        #expect(predecessors() == ["c"])
+        // It was never deleted, and may still be running.
+        cluster.status.lastRestore?.sourceClusterID = "d"
+        #expect(predecessors() == [])
+        cluster.spec.backup?.supersedes = "b"
+        #expect(predecessors() == ["a", "b"])
+    }
+
     @Test("A cluster that started empty warns of a predecessor's snapshots, and removes them only on request")
     func startedEmpty() {
         var play = Play(replicas: 1) { spec in

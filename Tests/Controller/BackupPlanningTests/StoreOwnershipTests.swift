@@ -40,6 +40,37 @@ struct StoreOwnershipTests {
         #expect(decide(input).restores.map(\.status.message) == [available.message])
     }
 
+    @Test("With mode Auto, it waits beside backups that no cluster accounts for, until the spec names the newest")
+    func orphans() throws {
+        var input = Self.newCluster()
+        input.cluster.spec.bootstrap = BootstrapSpec()
+        input.cluster.spec.bootstrap?.mode = .auto
+        input.observed.orphanSearch = .finished([])
+        #expect(decide(input).action != nil)
+        input.observed.orphanSearch = .pending
+        #expect(decide(input).action == nil && decide(input).status.conditions[.stalled] == nil)
+        input.observed.orphanSearch = .failed("no response")
+        #expect(decide(input).action == nil && Self.condition("Available", decide(input))?.reason == "BackupStoreUnreadable")
+
+        input.observed.orphanSearch = .finished([
+            OrphanedBackups(store: "/b/former", cluster: "default/former", uid: "u2", takenAt: input.now),
+            OrphanedBackups(store: "/b/all", cluster: "shop/orders", uid: "u1", takenAt: Timestamp(seconds: 1), timeline: "a1"),
+        ])
+        let decision = decide(input)
+        #expect(decision.action == nil && decision.status.token == nil)
+        #expect(decision.status.backup.findings.contains { $0.severity == .critical })
+        let available = try #require(Self.condition("Available", decision))
+        #expect(available.reason == "ExistingBackups")
+        let parts = [
+            "default/former in /b/former", "restore.from: /b/all", "timeline: \"a1\"", "namespace shop", "supersedes: u2",
+        ]
+        for part in parts { #expect(available.message.contains(part), "\(available.message)") }
+        input.cluster.spec.backup?.supersedes = "u1"
+        #expect(decide(input).action == nil)
+        input.cluster.spec.backup?.supersedes = "u2"
+        #expect(decide(input).action != nil)
+    }
+
     @Test("A new cluster waits for a store that cannot be read, but not for a bucket that does not exist")
     func unreadable() {
         func decision(_ error: BackupError, hasBackup: Bool = true) -> Decision {

@@ -1,3 +1,4 @@
+internal import BackupAccess
 public import ClusterObservation
 internal import ClusterState
 public import ControllerRuntime
@@ -42,6 +43,10 @@ public struct ClusterPlans: Sendable {
         var input = try await self.input(for: cluster)
         input.observed.engineRefusal = await self.observer.engineRefusal(of: cluster)
         input.observed.copies = await self.observer.backupLister?.copies(input.cluster, false) ?? []
+        let finder = self.observer.backupLister?.orphanFinder(input.cluster)
+        input.observed.orphanSearch = await finder?.search(for: input.cluster, input.observed, waitingAtMost: .seconds(10)) {
+            [objects] in try await objects.list(EtcdCluster.self).items
+        }
         if cluster.sharesPolicy, cluster.status.backup.policy?.shared.id.isEmpty == false {
             if input.cluster.spec.policyValues != inForce.policyValues {
                 warnings.append("This changes the backup policy that the cluster's hosts share.")

@@ -60,6 +60,17 @@ extension TenantTests {
         #expect(try await Self.check(desk) == nil)
     }
 
+    @Test("A search for backups covers only what a restore may name, even where no namespace owns a location")
+    func search() async throws {
+        let desk = try await Self.desk()
+        try #require(try await Self.refusal(Self.bucket, desk) == nil)
+        let copy = try #require(try await desk.cluster("copy", "shop"))
+        for (prefix, isPermitted) in [("shop/former", true), ("default/orders", false), ("lost/copy", false)] {
+            let refusal = await desk.pushed.refusal(toRead: "s3://etcd/\(prefix)", as: .search, for: copy)
+            #expect((refusal == nil) == isPermitted, "\(prefix)")
+        }
+    }
+
     @Test("A standby whose source is gone reads its store, and can be edited")
     func lostSource() async throws {
         let desk = try await Self.following()

@@ -24,7 +24,7 @@ package enum BackupAccount {
             return report
         }
         report.others = listing.others.map(BackupRow.init)
-        report.damaged = listing.damaged.sorted { $0.key < $1.key }.map { DamagedSnapshot(name: $0.key, reason: $0.value) }
+        report.damaged = listing.damageByFile.sorted { $0.key < $1.key }.map { DamagedSnapshot(name: $0.key, reason: $0.value) }
         let catalog = BackupCatalog(input.observed, builder.status, includesSpool: true)
         self.addDamage(catalog, builder, to: &report)
         self.addSnapshots(catalog, builder, to: &report)
@@ -131,6 +131,7 @@ package enum BackupAccount {
         report.snapshots.insert(contentsOf: inherited, at: 0)
         report.others = report.others.map(labelled)
         if let notice = builder.predecessorNotice { report.notes.append(notice) }
+        report.notes += builder.formerNameNotices
         if let notice = builder.rollbackNotice { report.notes.append(notice) }
     }
 

@@ -18,10 +18,26 @@ extension RuleContext {
 
     /// Why retention leaves some snapshots alone, as a sentence without its full stop; nil if there are none.
     package var predecessorNotice: String? {
-        let count = self.lineage.predecessors.count
-        guard count > 0 else { return nil }
+        let predecessors = self.lineage.predecessors
+        let count = predecessors.count
+        guard let name = predecessors.first?.labels.cluster else { return nil }
         let run = self.cluster.isOperatedWithKubectl ? "an administrator can run" : "run"
-        return "Retention keeps \(count) snapshot\(count == 1 ? "" : "s") of an earlier \(self.name), whose data this cluster "
+        return "Retention keeps \(count) snapshot\(count == 1 ? "" : "s") of an earlier \(name), whose data this cluster "
             + "may not have. If that data is not needed, \(run): quorate backups \(self.name) --remove-predecessors"
+    }
+
+    /// How to remove the backups in the store that may be from before a rename: those of a deleted cluster, and those that this
+    /// cluster was restored from. A sentence for each such cluster, without its full stop.
+    var formerNameNotices: [String] {
+        let (predecessors, source) = (Set(self.lineage.predecessors.map(\.uri)), self.status.lastRestore?.sourceClusterID)
+        let former = (self.input.observed.snapshots?.others ?? []).filter { !predecessors.contains($0.uri) }.map(\.labels)
+            .filter {
+                !$0.originUID.isEmpty && ($0.uid.contains("/") || $0.clusterID == source)
+            }
+        return Dictionary(former.map { ($0.uid, $0) }) { $1 }.sorted { $0.key < $1.key }.map { mark, labels in
+            "the store also has backups of \(mark.contains("/") ? mark : labels.cluster). If that cluster is gone and they are "
+                + "not needed, set spec.backup.supersedes: \(mark.contains("/") ? labels.originUID : mark), and run: quorate "
+                + "backups \(self.name) --remove-predecessors"
+        }
     }
 }

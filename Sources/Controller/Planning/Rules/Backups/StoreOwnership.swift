@@ -9,11 +9,13 @@ internal import Resources
 
 extension BackupRules {
     /// Keeps a new cluster from starting empty while its backup store has, or may have, the backups of a lost cluster of the
-    /// same name. Clients would take the empty cluster for their data.
+    /// same name, or with `mode: Auto` of a similar one. Clients would take the empty cluster for their data.
     package mutating func waitForBackupStore() -> RuleResult? {
         guard let wait = self.emptyStartObstacle else { return nil }
-        self.block("Bootstrap", wait.why, until: wait.until)
-        return self.wait("\(self.name) will not start empty: \(wait.why).", for: Self.steadyInterval)
+        let isSearching = self.input.observed.orphanSearch == .pending && self.orphanWait?.why == wait.why
+        self.block("Bootstrap", wait.why, until: wait.until, isTransient: isSearching)
+        return self.wait(
+            "\(self.name) will not start empty: \(wait.why).", for: isSearching ? .seconds(1) : Self.steadyInterval)
     }
 
     /// Remembers the store's ID together with the last snapshot, whose URI says at which location that ID is expected.
@@ -66,6 +68,12 @@ extension RuleContext {
             return isPending
                 ? nil : ("ExistingBackups", "\(self.name) will not start empty: \(wait.why). It waits until \(wait.until).")
         }
+        if self.orphanWait?.why == wait.why {
+            guard self.input.observed.orphanSearch != .pending else { return nil }
+            let reason =
+                if case .failed? = self.input.observed.orphanSearch { "BackupStoreUnreadable" } else { "ExistingBackups" }
+            return (reason, "\(self.name) will not start empty: \(wait.why). It waits until \(wait.until)")
+        }
         guard self.storeProblem != nil else { return nil }
         return ("BackupStoreUnreadable", "\(self.name) will not start empty: \(wait.why). It starts when \(wait.until).")
     }
@@ -95,7 +103,7 @@ extension RuleContext {
         case .unknown(let reason)?: failure = reason
         default: break
         }
-        guard let failure else { return self.backupsElsewhere }
+        guard let failure else { return self.backupsElsewhere ?? self.orphanWait }
         return (
             "its backup store cannot be read, and may hold the backups of a lost cluster: \(failure)",
             "the store can be read, or spec.backup is removed until then\(self.copyChoice)"

@@ -1,0 +1,285 @@
+internal import Backups
+package import ClusterState
+package import ControllerRuntime
+package import Platform
+internal import Recovery
+package import Resources
+internal import Runtimes
+internal import StateStore
+internal import WALArchive
+
+/// Searches for the ``OrphanedBackups`` of one new cluster, in its own stores and in those that it would have under another name
+/// or namespace. It only reads, and with that cluster's credentials.
+package struct OrphanFinder: Sendable {
+    package typealias Clusters = @Sendable () async throws -> [EtcdCluster]
+
+    private struct Output {
+        var search = OrphanSearch.pending
+        /// The latest point of each lost cluster's backups when they were first found, by its uid.
+        var firstEnds: [String: Timestamp] = [:]
+    }
+
+    /// A store, and the newest snapshot of one cluster there.
+    private struct Candidate {
+        var store: OtherStore
+        var key: String
+        var snapshot: SnapshotManifest
+        var isStoreShared: Bool
+    }
+
+    /// How many folders are examined beside each store.
+    private static let maxFolders = 2000
+
+    private let disk: any Disk
+    private let clock: any WallClock
+    private let permission: SourcePermission?
+    private let task: PeriodicTask<[BackupLocation], Output>
+
+    /// - Parameter permission: Nil unless tenants share the controller.
+    package init(disk: any Disk, workers: WorkerGroup, permission: SourcePermission?) {
+        self.disk = disk
+        self.clock = workers.clock
+        self.permission = permission
+        self.task = PeriodicTask(in: workers)
+    }
+
+    /// Searches if that is due, and returns the last result; nil unless `mode: Auto` may start the cluster empty.
+    /// - Parameters:
+    ///   - limit: How long to wait for the search; nil for as long as a turn does.
+    ///   - clusters: Lists this controller's clusters.
+    package func search(
+        for cluster: EtcdCluster, _ observed: ObservedCluster, waitingAtMost limit: Duration? = nil,
+        among clusters: @escaping Clusters
+    ) async -> OrphanSearch? {
+        let (spec, status) = (cluster.spec, cluster.status)
+        guard spec.bootstrap?.mode == .auto, spec.bootstrap?.restore == nil, spec.backup != nil, status.clusterID == nil,
+            status.operation == nil, status.standby == nil, cluster.metadata.deletionTimestamp == nil,
+            let listing = observed.snapshots, listing.snapshots.isEmpty, listing.conflict == nil
+        else { return nil }
+        let stores = ClusterPaths(cluster).writtenStores
+        await self.task.startIfDue(for: stores, waitingAtMost: limit ?? self.task.turnTimeout) { last in
+            var output = last ?? Output()
+            do {
+                output.search = .finished(try await self.orphans(of: cluster, clusters, firstEnds: &output.firstEnds))
+            } catch {
+                output.search = .failed((error as? BackupError)?.message ?? "\(error)")
+            }
+            // Buckets charge for each request, and a cluster may wait for days.
+            let age = cluster.metadata.creationTimestamp.map { self.clock.now() - $0 } ?? .zero
+            return (output, .after(min(max(age / 4, .seconds(5)), .seconds(600))))
+        }
+        return self.task.output(for: stores)?.search ?? .pending
+    }
+
+    private func orphans(
+        of cluster: EtcdCluster, _ clusters: Clusters, firstEnds: inout [String: Timestamp]
+    ) async throws -> [OrphanedBackups] {
+        let paths = ClusterPaths(cluster)
+        var candidates: [Candidate] = []
+        for location in paths.writtenStores {
+            // Other rules report a store of the cluster's own that cannot be read.
+            do { candidates += try await self.candidates(in: location, for: cluster, assumesNamespace: true) } catch {
+                if Self.isTemporary(error) { throw error }
+            }
+        }
+        // A cluster that finds backups under its own name is not misplaced, and other rules decide about those.
+        if candidates.contains(where: { $0.key == paths.cluster.key }) { return [] }
+        let neighbours = try await self.neighbours(of: cluster)
+        guard !candidates.isEmpty || !neighbours.isEmpty else { return [] }
+
+        let others = try await clusters().filter { $0.storeKey != cluster.storeKey }
+        // A rename in Git deletes one cluster and creates another.
+        let staying = others.filter { $0.metadata.deletionTimestamp == nil }
+        let used = Set(([cluster] + staying).flatMap { ClusterPaths($0).knownStores }.map(\.path))
+        for location in neighbours where !used.contains(location.path) {
+            candidates += try await self.permittedCandidates(in: location, for: cluster)
+        }
+        var orphans: [OrphanedBackups] = []
+        for candidate in candidates where !staying.contains(where: { $0.accounts(for: candidate.key, candidate.snapshot) }) {
+            let labels = candidate.snapshot.labels
+            let isDeleted = labels.uid.contains("/")
+            if !isDeleted, !others.contains(where: { $0.metadata.uid == labels.uid }) {
+                let activity = try await blocking { candidate.store.activity(after: candidate.snapshot) }
+                let place = "\(labels.uid) \(candidate.store.location.path)"
+                let first = firstEnds[place] ?? activity.end
+                firstEnds[place] = first
+                // Neither comparison is enough: the lost host's clock may have been ahead, and a store grows while it is copied.
+                let isWritten = activity.end > first && activity.end > cluster.metadata.creationTimestamp ?? activity.end
+                if activity.hasOtherController || isWritten { continue }
+            }
+            orphans.append(
+                OrphanedBackups(
+                    store: candidate.store.location.path, cluster: candidate.key,
+                    uid: isDeleted ? labels.originUID : labels.uid, takenAt: labels.takenAt,
+                    timeline: candidate.isStoreShared ? labels.clusterID : nil))
+        }
+        // The sort is stable, so a first store comes before its copies.
+        var seen: Set<String> = []
+        return orphans.sorted { $0.takenAt > $1.takenAt }.filter { seen.insert($0.cluster).inserted }
+    }
+
+    /// The stores whose path differs from one of the cluster's in a part that has its name or its namespace. For
+    /// `s3://etcd/shop/orders`, those match `s3://etcd/shop/*` and `s3://etcd/*/orders`.
+    private func neighbours(of cluster: EtcdCluster) async throws -> [BackupLocation] {
+        let names = [cluster.metadata.name, cluster.metadata.namespace]
+        var found: [BackupLocation] = []
+        for store in ClusterPaths(cluster).writtenStores {
+            let parts = store.pathParts
+            for index in parts.indices.suffix(3) where names.contains(where: { Self.isWord($0, in: parts[index]) }) {
+                let (parent, rest) = (Array(parts[..<index]), Array(parts[(index + 1)...]))
+                let root = store.replacingPath(parent)
+                do {
+                    let folders = try await blocking { [disk] in try Self.stores(in: root, at: rest, disk) }
+                    found += folders.map { store.replacingPath(parent + [$0] + rest) }
+                } catch {
+                    // Credentials may be limited to the cluster's own prefix. The error may name another tenant's.
+                    guard Self.isTemporary(error) else { continue }
+                    throw self.permission == nil ? error : BackupError(.unavailable, "\(root.path) does not respond")
+                }
+            }
+        }
+        var seen: Set<String> = []
+        return found.filter { seen.insert($0.path).inserted }
+    }
+
+    /// The names of the folders that have snapshots at a relative path. Blocks.
+    private static func stores(in root: BackupLocation, at rest: [String], _ disk: any Disk) throws -> [String] {
+        let files = try OtherStore(root, disk).files()
+        let folders = try files.entries("").map(\.name).filter { $0.hasSuffix("/") && !$0.hasPrefix(".") }
+        return try folders.prefix(self.maxFolders).filter { folder in
+            do {
+                let entries = try files.entries(folder + rest.map { "\($0)/" }.joined())
+                return entries.contains { $0.name.hasSuffix(SnapshotDirectory.manifestSuffix) }
+            } catch {
+                if self.isTemporary(error) { throw error }
+                return false
+            }
+        }.map { String($0.dropLast()) }
+    }
+
+    /// The candidates in a neighbouring store that the cluster's namespace may know of.
+    private func permittedCandidates(in location: BackupLocation, for cluster: EtcdCluster) async throws -> [Candidate] {
+        if await self.permission?(location.path, .search, cluster) == nil {
+            return try await self.candidates(in: location, for: cluster, assumesNamespace: true)
+        }
+        // After a total loss, only the backups show that a location is the namespace's.
+        guard await self.permission?(location.path, .restore, cluster) == nil else { return [] }
+        let all = (try? await self.candidates(in: location, for: cluster, assumesNamespace: false)) ?? []
+        return all.filter { $0.key.hasPrefix("\(cluster.metadata.namespace)/") }
+    }
+
+    /// The clusters in a store that have the cluster's name or namespace, except external ones.
+    /// - Parameter assumesNamespace: Whether snapshots count as the namespace's if the store has lost the record of their owner.
+    private func candidates(
+        in location: BackupLocation, for cluster: EtcdCluster, assumesNamespace: Bool
+    ) async throws -> [Candidate] {
+        let store = OtherStore(location, self.disk)
+        let snapshots = try await store.snapshots()
+        guard !snapshots.isEmpty else { return [] }
+        let owners = try await blocking { try StoreOwners(reading: try store.files()) }
+        let (namespace, name) = (cluster.metadata.namespace, cluster.metadata.name)
+        var newest: [String: SnapshotManifest] = [:]
+        for snapshot in snapshots {
+            let labels = snapshot.labels
+            // A manifest has no namespace. The snapshots of a deleted cluster are marked with its key instead of a uid.
+            let recorded = labels.uid.contains("/") ? labels.uid : owners[labels.uid]?.cluster
+            if let key = recorded ?? (assumesNamespace ? "\(namespace)/\(labels.cluster)" : nil) { newest[key] = snapshot }
+        }
+        return newest.sorted { $0.key < $1.key }.filter { key, snapshot in
+            (key.hasPrefix("\(namespace)/") || key.hasSuffix("/\(name)")) && snapshot.labels.externalClusterID == nil
+                && !snapshot.labels.originUID.isEmpty
+        }.map { Candidate(store: store, key: $0.key, snapshot: $0.value, isStoreShared: newest.count > 1) }
+    }
+
+    /// Whether a part of a path has a name, alone or with others: `orders`, `shop.orders` or `etcd-orders`.
+    private static func isWord(_ name: String, in part: String) -> Bool {
+        func words(_ text: String) -> String {
+            "-\(text.split(whereSeparator: { ".-_".contains($0) }).joined(separator: "-"))-"
+        }
+        return words(part).contains(words(name))
+    }
+
+    private static func isTemporary(_ error: any Error) -> Bool {
+        (error as? BackupError).map { $0.code == .unavailable && !$0.isLasting } ?? false
+    }
+}
+
+/// Reads a store that may be another cluster's. `BackupStores.files(of:)` would make this reader's credentials those of every
+/// later reader of that location.
+struct OtherStore: Sendable {
+    let location: BackupLocation
+    private let disk: any Disk
+
+    init(_ location: BackupLocation, _ disk: any Disk) {
+        self.location = location
+        if case .s3(let bucket) = location, let buckets = disk.stored as? BackupDisk {
+            self.disk = buckets.reading(bucketOf: bucket)
+        } else {
+            self.disk = disk
+        }
+    }
+
+    /// Blocks.
+    func files() throws(BackupError) -> any BackupFiles {
+        guard self.location.isInBucket else { return DirectoryFiles(path: self.location.path, disk: self.disk) }
+        guard let buckets = self.disk as? BackupDisk else {
+            throw BackupError(.refused, "\(self.location.path): buckets are not supported here")
+        }
+        return try buckets.stores.files(at: self.location.path).files
+    }
+
+    /// Oldest first.
+    func snapshots() async throws -> [SnapshotManifest] {
+        let files = try await blocking { try self.files() }
+        return try await FileSnapshotStore(
+            files: files, path: self.location.path, disk: self.disk, known: KnownManifests(), inspect: SnapshotInspector.inspect
+        ).list().snapshots
+    }
+
+    /// The signs that the cluster of a snapshot is still being backed up. What cannot be read is no sign. Blocks.
+    /// - Returns: Whether its controller is another running process of this host, and the time of its latest backup.
+    func activity(after snapshot: SnapshotManifest) -> (hasOtherController: Bool, end: Timestamp) {
+        let file = try? RecordFile.record(of: snapshot.labels.uid, in: try self.files())
+        let controller = file.flatMap { try? ClusterRecord(file: $0.bytes) }?.controller
+        let archives = "\(self.location.path)/archive"
+        defer { self.disk.releasePieces(at: archives) }
+        var source = BackupSource(snapshots: [snapshot], archiveRoots: [archives])
+        source.clusterIDs = [snapshot.labels.clusterID]
+        let marks = CatalogReader(source, disk: self.disk).contents.segments.compactMap { $0.times?.upperBound }
+        return (
+            controller.map { $0 != ControllerIdentity.current && $0.isRunningHere } ?? false,
+            marks.reduce(snapshot.labels.takenAt) { max($0, $1) }
+        )
+    }
+}
+
+extension EtcdCluster {
+    /// Whether backups are this cluster's, or those of the data that it was restored from.
+    /// - Parameter key: `NAMESPACE/NAME` of their cluster.
+    fileprivate func accounts(for key: String, _ snapshot: SnapshotManifest) -> Bool {
+        key == "\(self.metadata.namespace)/\(self.metadata.name)"
+            || snapshot.labels.clusterID == self.status.lastRestore?.sourceClusterID
+    }
+}
+
+extension ClusterPaths {
+    fileprivate var writtenStores: [BackupLocation] { [self.backups] + self.copies.map(\.store) }
+    fileprivate var knownStores: [BackupLocation] { self.writtenStores + [self.standbySource].compactMap(\.self) }
+}
+
+extension BackupLocation {
+    /// The parts of a directory's path, or of the prefix in a bucket.
+    fileprivate var pathParts: [String] {
+        switch self {
+        case .directory(let path): path.split(separator: "/").map(String.init)
+        case .s3(let bucket): bucket.prefix.split(separator: "/").map(String.init)
+        }
+    }
+
+    /// Another directory, or another prefix of the same bucket.
+    fileprivate func replacingPath(_ parts: [String]) -> BackupLocation {
+        guard case .s3(var bucket) = self else { return .directory("/" + parts.joined(separator: "/")) }
+        bucket.prefix = parts.joined(separator: "/")
+        return .s3(bucket)
+    }
+}
