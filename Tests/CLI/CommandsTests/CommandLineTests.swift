@@ -103,7 +103,7 @@ struct CommandLineTests {
         let ofPerson = ["/run/user/7/quorate.sock", "/tmp/quorate-7/quorate.sock", "/run/quorate/quorate.sock"]
         #expect(paths("/run/user/7", nil, 7) == ofPerson)
         #expect(paths(nil, nil, 7)[0] == "/run/user/7/quorate.sock")
-        #expect(paths(nil, nil, 0) == ["/run/quorate/quorate.sock", "/tmp/quorate-0/quorate.sock"])
+        #expect(paths(nil, nil, 0) == ["/run/quorate/quorate.sock", "/tmp/quorate-0/quorate.sock", "/run/user/0/quorate.sock"])
         #expect(paths(nil, "/run/quorate:/run/more", 9)[0] == "/run/quorate/quorate.sock")
     }
 
@@ -118,7 +118,7 @@ struct CommandLineTests {
             return unsafe lstat(directory, &info) == 0 ? info.st_mode & 0o777 : 0
         }
         #expect(try socket.toListen() == "unix:\(directory)/quorate.sock")
-        #expect(socket.toAsk() == "unix:\(directory)/quorate.sock")
+        #expect(try socket.toAsk() == "unix:\(directory)/quorate.sock")
         #expect(mode() == 0o700)
         unsafe chmod(directory, 0o755)
         _ = try socket.toListen()

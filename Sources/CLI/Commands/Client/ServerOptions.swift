@@ -59,8 +59,8 @@ struct ServerOptions: ParsableArguments {
         let files = try TLSFiles.ofClient(
             cacert: value(self.cacert, "QUORATE_CACERT"), cert: value(self.cert, "QUORATE_CERT"),
             key: value(self.key, "QUORATE_KEY"))
-        var address = try ServerAddress(
-            value(self.server, "QUORATE_SERVER") ?? StandardSocket.own.toAsk(), as: files)
+        let text = if let given = value(self.server, "QUORATE_SERVER") { given } else { try StandardSocket.own.toAsk() }
+        var address = try ServerAddress(text, as: files)
         address.namespace = self.namespace
         return address
     }
