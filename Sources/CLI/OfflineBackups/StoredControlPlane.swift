@@ -141,9 +141,10 @@ package struct StoredControlPlane: HostRestoreSource {
         let own = ["this member's own data, which has all that the backups have"]
         let replica = report.usesBuiltDatabase ? ["this host's warm replica, so no snapshot was read"] : []
         let fields = [
+            ("Lost", ["any writes after revision \(report.revision)"] + report.omitted),
             ("Up to", [RestoreView.recoveryPoint(report.revision, report.writtenBy)]),
             ("From", report.snapshot == nil ? own : replica + report.parts.map { "\($0.file): \($0.what)" }),
-            ("Lost", ["any writes after revision \(report.revision)"] + report.omitted), ("Notes", report.notes),
+            ("Notes", report.notes),
         ]
         return fields.flatMap { RestoreView.field($0.0, $0.1) }
     }

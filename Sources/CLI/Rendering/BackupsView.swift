@@ -3,46 +3,77 @@ package import Resources
 
 /// What a cluster can be restored from, for how long, and how.
 package enum BackupsView {
-    package static func lines(_ report: BackupReport, of cluster: String, style: Style = .plain) -> [String] {
-        var lines: [String] = []
+    /// The default view lists this many of the newest snapshots, and older ones only if they are unusable.
+    private static let snapshotCount = 5
+
+    /// What is wrong, what can be restored and how, and then the snapshots.
+    /// - Parameter hasArchive: Whether the spec has a WAL archive, without which `--to-end` is refused.
+    package static func lines(
+        _ report: BackupReport, of cluster: String, hasArchive: Bool = false, isWide: Bool = false, style: Style = .plain
+    ) -> [String] {
+        var lines = self.problems(report, style) + [""]
         if report.isStoreUnreadable {
             lines.append("It is not known what \(cluster) can be restored from.")
         } else if report.snapshots.isEmpty {
             lines.append("\(cluster) has no restorable snapshot.")
         } else {
-            lines += self.snapshots(report).lines(style: style)
-            lines += [""] + self.next(report) + self.times(report) + self.places(report)
+            lines += self.times(report) + self.places(report)
             if let newest = report.newestCommand {
-                let table = self.commands(report, newest: newest, of: cluster)
-                lines += ["", style.paint("To restore", .bold)] + table.lines(indent: 2).dropFirst()
+                let offers = self.offers(report, newest: newest, of: cluster, hasArchive: hasArchive, isWide: isWide)
+                lines += style.section("To restore", self.lines(of: offers))
             }
+            lines +=
+                isWide
+                ? style.section("Snapshots", self.allSnapshots(report).lines(style: style, indent: 2))
+                : self.newestSnapshots(report, style)
+            lines += self.next(report)
         }
         if !report.pendingRemovals.isEmpty {
-            lines += ["", style.paint("Pending removal", .bold)] + self.pending(report.pendingRemovals, listsFirstStore: false)
-            lines.append("  \(PendingRemoval.remedy(cluster: cluster))")
+            // Only the wide table shows when each of the first store's snapshots is removed.
+            let removals = self.pending(report.pendingRemovals, listsFirstStore: !isWide)
+            lines += style.section("Pending removal", removals + ["  \(PendingRemoval.remedy(cluster: cluster))"])
         }
-        if !report.copies.isEmpty { lines += ["", style.paint("Copies", .bold)] + self.copies(report.copies) }
-        if !report.recipients.isEmpty { lines += ["", style.paint("Recipients", .bold)] + self.recipients(report.recipients) }
-        if !report.damaged.isEmpty {
-            lines += ["", style.paint("Damaged, and not used for restores", .bold)]
-            lines += report.damaged.map { "  \(style.paint($0.name, .red)): \($0.reason)" }
+        if !report.copies.isEmpty { lines += style.section("Copies", self.copies(report, isWide: isWide)) }
+        if report.recipients.contains(where: { isWide || $0.snapshots == nil || $0.wal == nil }) {
+            lines += style.section("Recipients", self.recipients(report.recipients))
         }
         let groups = [
             ("Of a predecessor, and removed only on request", report.others.filter { !$0.keptBy.isEmpty }),
             ("Not known to belong to this cluster, and never removed", report.others.filter { $0.keptBy.isEmpty }),
         ]
         for (title, rows) in groups where !rows.isEmpty {
-            lines += ["", style.paint(title, .bold)]
-            lines += rows.map { "  \($0.takenAt)  \($0.uri)" }
+            // These are restored by their URI, so it stays whole.
+            let shown = isWide ? rows : Array(rows.suffix(Self.snapshotCount))
+            lines += style.section(title, self.omitted(rows.count - shown.count) + shown.map { "  \($0.takenAt)  \($0.uri)" })
         }
-        let findings = report.findings.filter { $0.severity != .info }
-        if !findings.isEmpty {
-            lines += ["", style.paint("Findings", .bold)] + findings.map { "  \($0.severity.label) \($0.text)" }
-        }
-        let notes = report.notes.filter { note in !findings.contains { $0.message == note } }
-        if !notes.isEmpty { lines += ["", style.paint("Note", .bold)] + notes.map { "  \($0)" } }
-        return lines
+        if !isWide, !report.snapshots.isEmpty { lines += ["", "For every snapshot with its URI and expiry, add -o wide."] }
+        return Array(lines.drop(while: \.isEmpty))
     }
+
+    /// The findings, the damage and the notes, each message once.
+    private static func problems(_ report: BackupReport, _ style: Style) -> [String] {
+        var findings: [String] = []
+        for finding in report.findings where finding.severity != .info {
+            let line = "  \(finding.severity.label) \(finding.text)"
+            if !findings.contains(line) { findings.append(line) }
+        }
+        func isNew(_ message: String) -> Bool { !findings.contains { $0.contains(message) } }
+        let damaged = report.damaged.map { "  \(style.paint($0.name, .red))\(isNew($0.reason) ? ": \($0.reason)" : "")" }
+        let notes = report.notes.filter(isNew).flatMap { Prose.wrap($0, after: "  ") }
+        return [("Findings", findings), ("Damaged, and not used for restores", damaged), ("Note", notes)]
+            .flatMap { title, lines in lines.isEmpty ? [] : style.section(title, lines) }
+    }
+
+    /// A snapshot's name, as `--from` and `--pin` take it.
+    static func name(of uri: String) -> String {
+        let file = uri.split(separator: "/").last ?? ""
+        return String(file.hasSuffix(".snapshot") ? file.dropLast(".snapshot".count) : file)
+    }
+
+    /// A URI without its last component.
+    static func directory(of uri: String) -> String { String(uri[..<(uri.lastIndex(of: "/") ?? uri.endIndex)]) }
+
+    private static func omitted(_ count: Int) -> [String] { count == 0 ? [] : ["  (\(count) older not shown)"] }
 
     /// What changed retention policies will remove, and when.
     /// - Parameter listsFirstStore: False if the first store's snapshots are in a table already.
@@ -75,7 +106,8 @@ package enum BackupsView {
             + copies.map { "The copy \($0) keeps it until its own retention removes it." }
     }
 
-    private static func copies(_ copies: [BackupCopyStatus]) -> [String] {
+    private static func copies(_ report: BackupReport, isWide: Bool) -> [String] {
+        let copies = report.copies
         var table = TextTable(header: ["NAME", "STATE", "LAG", "FROM", "TO", "STORE"])
         table.rows = copies.map { copy in
             [
@@ -91,7 +123,12 @@ package enum BackupsView {
                 table.rows[index].append(.init(last.map { "\($0.time)" } ?? "-"))
             }
         }
-        return table.lines(indent: 2) + copies.filter { !$0.message.isEmpty }.map { "  \($0.name): \($0.message)" }
+        if !isWide { table = table.dropping(["STORE", "VERIFIED", "FROM"], indent: 2) }
+        let untold = copies.filter { copy in
+            !copy.message.isEmpty
+                && !report.findings.contains { $0.severity != .info && $0.copy == copy.name && $0.message == copy.message }
+        }
+        return table.lines(indent: 2) + untold.flatMap { Prose.wrap("\($0.name): \($0.message)", after: "  ") }
     }
 
     private static func recipients(_ stores: [StoreRecipients]) -> [String] {
@@ -104,7 +141,28 @@ package enum BackupsView {
         return table.lines(indent: 2) + (isComplete ? [] : ["  What could not be listed may need any earlier identity."])
     }
 
-    private static func snapshots(_ report: BackupReport) -> TextTable {
+    /// By name, below the directory that they share.
+    private static func newestSnapshots(_ report: BackupReport, _ style: Style) -> [String] {
+        let first = report.snapshots.count - Self.snapshotCount
+        let rows = report.snapshots.enumerated().filter { $0 >= first || $1.unusableReason != nil }.map(\.element)
+        let showsTimelines = report.isExternal && Set(report.snapshots.map(\.clusterID)).count > 1
+        var table = TextTable(header: ["SNAPSHOT", "AGE", "REVISION", "SIZE", "VERIFIED", "KEPT BY"])
+        if showsTimelines { table.header.append("TIMELINE") }
+        table.rows = rows.map { row in
+            let cells = [
+                row.name + (row.unusableReason == nil ? "" : " (unusable)"), Human.age(report.time - row.takenAt),
+                String(row.revision), Human.bytes(row.storedBytes ?? row.sizeBytes), row.verifiedAt == nil ? "-" : "yes",
+                self.keptBy(row),
+            ]
+            return (cells + (showsTimelines ? [row.clusterID] : [])).map { TextTable.Cell($0) }
+        }
+        let lines = table.dropping(["SIZE", "KEPT BY", "VERIFIED", "REVISION"], indent: 2).lines(style: style, indent: 2)
+        let title = "Snapshots in "
+        let store = Prose.shortened(self.directory(of: rows.last?.uri ?? ""), to: Prose.width - title.count)
+        return style.section(title + store, [lines[0]] + self.omitted(report.snapshots.count - rows.count) + lines.dropFirst())
+    }
+
+    private static func allSnapshots(_ report: BackupReport) -> TextTable {
         var table = TextTable(header: ["TAKEN", "REVISION", "SIZE", "KEPT BY", "UNTIL"])
         let showsVerified = report.snapshots.contains { $0.verifiedAt != nil }
         if showsVerified { table.header.append("VERIFIED") }
@@ -140,8 +198,8 @@ package enum BackupsView {
 
     private static func next(_ report: BackupReport) -> [String] {
         let going = report.snapshots.count { $0.isRemovedNext }
-        let removes = "removes \(going == 0 ? "none" : String(going)) of these"
-        return [report.nextRun.map { "The next snapshot is due at \($0), and \(removes)." } ?? "The next snapshot \(removes)."]
+        let removes = "removes \(going == 0 ? "none" : String(going)) of \(report.snapshots.count)"
+        return ["  The next snapshot \(report.nextRun.map { "is due at \($0), and " } ?? "")\(removes)."]
     }
 
     private static func times(_ report: BackupReport) -> [String] {
@@ -163,7 +221,7 @@ package enum BackupsView {
                 runs.append((gap, 0))
             }
         }
-        return ["\(head), except for these gaps:"]
+        return ["\(head), except:"]
             + runs.map { gap, count in
                 let rest = count == 0 ? "" : ", where there \(count == 1 ? "is" : "are") only \(Human.count(count, "snapshot"))"
                 let isArchived = report.revisionOnly.contains { $0.earliest == gap.earliest }
@@ -189,23 +247,59 @@ package enum BackupsView {
         ]
     }
 
-    private static func commands(_ report: BackupReport, newest: String, of cluster: String) -> TextTable {
-        var table = TextTable(header: ["", ""])
-        func add(_ target: String, _ command: String, missing: [String] = [], for subject: String = "this") {
-            table.rows.append([.init(target), .init(command)])
-            guard !missing.isEmpty else { return }
-            table.rows.append(["", .init("\(subject) needs another identity, for \(missing.joined(separator: ","))")])
-        }
-        add(
-            report.isExternal ? "the latest point in the store" : "the newest snapshot", newest,
-            missing: report.newestMissingIdentities)
-        if !report.isExternal { add("another snapshot", "quorate restore \(cluster) --from SNAPSHOT") }
+    /// A point to restore, and its command.
+    private struct Offer {
+        var target: String
+        var command: String
+        /// The recipients whose identity the command needs, and the spec is not known to have.
+        var missingIdentities: [String] = []
+        var isPeriod = false
+    }
+
+    /// The latest point comes first, because it loses the least. `restore NAME` alone leaves out the WAL archive.
+    private static func offers(
+        _ report: BackupReport, newest: String, of cluster: String, hasArchive: Bool, isWide: Bool
+    ) -> [Offer] {
+        var periods: [Offer] = []
         for stretch in report.stretches.reversed() {
-            add(
-                "a point in time from \(stretch.earliest) to \(stretch.latest)", stretch.command,
-                missing: stretch.missingIdentities, for: "some or all of this period")
+            // The commands differ only in their time, and the periods are listed above.
+            let isNamed = isWide || !stretch.missingIdentities.isEmpty
+            guard isNamed || periods.isEmpty else { continue }
+            let target = "a point in time" + (isNamed ? " from \(stretch.earliest) to \(stretch.latest)" : "")
+            periods.append(
+                Offer(target: target, command: stretch.command, missingIdentities: stretch.missingIdentities, isPeriod: true))
         }
-        return table
+        var snapshot = Offer(target: "the newest snapshot", command: newest, missingIdentities: report.newestMissingIdentities)
+        guard !report.isExternal else {
+            snapshot.target = "the latest point in the store"
+            return [snapshot] + periods
+        }
+        let snapshots = [snapshot, Offer(target: "another snapshot", command: "quorate restore \(cluster) --from SNAPSHOT")]
+        guard let last = report.stretches.last else { return snapshots }
+        guard hasArchive else {
+            // What remains of an archive that the spec no longer has.
+            let isLater = report.snapshots.allSatisfy { $0.takenAt <= last.latest }
+            return isLater ? periods + snapshots : snapshots + periods
+        }
+        let latest = Offer(
+            target: "the latest point", command: "quorate restore \(cluster) --to-end",
+            missingIdentities: report.newestMissingIdentities)
+        return [latest] + periods + snapshots
+    }
+
+    private static func lines(of offers: [Offer]) -> [String] {
+        var table = TextTable(header: ["", ""])
+        for offer in offers {
+            table.rows.append([.init(offer.target), .init(offer.command)])
+            guard !offer.missingIdentities.isEmpty else { continue }
+            let subject = offer.isPeriod ? "some or all of this period" : "this"
+            let missing = offer.missingIdentities.joined(separator: ",")
+            table.rows.append(["", .init("\(subject) needs another identity, for \(missing)")])
+        }
+        let lines = Array(table.lines(indent: 2).dropFirst())
+        guard lines.contains(where: { $0.count > Prose.width }) else { return lines }
+        // A long command gets a line of its own, and is never broken.
+        return table.rows.flatMap { row in (row[0].text.isEmpty ? [] : ["  \(row[0].text)"]) + ["    \(row[1].text)"] }
     }
 }
 

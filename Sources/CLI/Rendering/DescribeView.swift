@@ -1,7 +1,7 @@
 package import Platform
 package import Resources
 
-/// One cluster in full, top to bottom: what it is, what is done, what is not and why, and what happened.
+/// What `describe` prints of a cluster: a summary by default, and everything with `-o wide`.
 package struct DescribeView {
     package var cluster: EtcdCluster
     package var events: [Event]
@@ -17,10 +17,11 @@ package struct DescribeView {
         self.style = style
     }
 
-    package func lines() -> [String] {
-        self.heading() + self.troubles() + self.operation() + self.blocked() + self.members() + self.oldMembers()
-            + self.conditions()
-            + self.backup() + self.maintenance() + self.history()
+    /// Everything, top to bottom: what the cluster is, what is done, what is not and why, and what happened.
+    package func wideLines() -> [String] {
+        self.heading() + self.troubles() + self.operation() + self.blocked(self.cluster.status.blocked)
+            + self.members(isWide: true) + self.oldMembers() + self.conditions() + self.backup() + self.maintenance()
+            + self.history()
     }
 
     private func heading() -> [String] {
@@ -39,10 +40,17 @@ package struct DescribeView {
             ("Deletion", spec.deletionPolicy.rawValue),
         ]
         if let timeline = status.timelineID { fields.append(("Timeline", timeline)) }
-        if let deleted = meta.deletionTimestamp { fields.append(("Being deleted", Human.time(deleted, at: self.now))) }
         if let note = SpecFileNote(meta.annotations[SpecFileNote.annotation]) { fields.append(("File", self.file(note))) }
-        if spec.paused { fields.append(("Paused", "yes: nothing is changed until  quorate resume \(meta.name)")) }
-        return fields.map { Self.field($0.0, $0.1) }
+        return (fields + self.unusualStates()).map { Self.field($0.0, $0.1) }
+    }
+
+    /// The fields of a cluster that is being deleted or is paused.
+    func unusualStates() -> [(String, String)] {
+        let meta = self.cluster.metadata
+        var fields: [(String, String)] = []
+        if let deleted = meta.deletionTimestamp { fields.append(("Being deleted", Human.time(deleted, at: self.now))) }
+        if self.cluster.spec.paused { fields.append(("Paused", "yes: nothing is changed until  quorate resume \(meta.name)")) }
+        return fields
     }
 
     /// What a person should act on, the most urgent first, each with what to do.
@@ -65,12 +73,12 @@ package struct DescribeView {
         return self.style.paint("\(note.file) (\(condition.reason): see Synced below)", .yellow)
     }
 
-    private func generation() -> String {
+    func generation() -> String {
         let (wanted, seen) = (self.cluster.metadata.generation, self.cluster.status.observedGeneration)
         return wanted == seen ? "\(wanted)" : "\(wanted) (the status below is still for \(seen))"
     }
 
-    private func operation() -> [String] {
+    func operation() -> [String] {
         let jobs = self.cluster.status.jobs.map { "  \($0.summary(at: self.now))" }
         guard let operation = self.cluster.status.operation else {
             return self.style.section("In progress", jobs.isEmpty ? ["  nothing"] : jobs)
@@ -86,8 +94,7 @@ package struct DescribeView {
         return self.style.section("In progress", lines + jobs)
     }
 
-    private func blocked() -> [String] {
-        let blocked = self.cluster.status.blocked
+    func blocked(_ blocked: [BlockedAction]) -> [String] {
         guard !blocked.isEmpty else { return [] }
         return self.style.section("Blocked", Self.blocked(blocked, now: self.now))
     }
@@ -103,10 +110,12 @@ package struct DescribeView {
         }
     }
 
-    private func members() -> [String] {
+    func members(isWide: Bool) -> [String] {
         let members = self.cluster.status.members
         guard !members.isEmpty else { return self.style.section("Members", ["  none yet"]) }
-        var lines = Columns.table(MemberStatus.rows, of: members, now: self.now, wide: true).lines(style: self.style, indent: 2)
+        var table = Columns.table(MemberStatus.rows, of: members, now: self.now, wide: isWide)
+        if !isWide { table = table.dropping(["RAFT INDEX", "IN USE", "ENDPOINT", "ENGINE", "DB SIZE"], indent: 2) }
+        var lines = table.lines(style: self.style, indent: 2)
         for member in members {
             for error in member.errors { lines.append(self.style.paint("  \(member.name): \(error)", .red)) }
             if let since = member.unhealthySince {
@@ -116,12 +125,12 @@ package struct DescribeView {
         lines += members.filter(\.runsOldProgram).map {
             self.style.paint("  \($0.name): runs a binary that was replaced after it started", .yellow)
         }
-        lines += members.filter { !$0.dataDirectory.isEmpty }.map { "  \($0.name): data in \($0.dataDirectory)" }
+        lines += members.filter { isWide && !$0.dataDirectory.isEmpty }.map { "  \($0.name): data in \($0.dataDirectory)" }
         return self.style.section("Members", lines)
     }
 
     /// The members of a cluster that is being adopted, and who uses them.
-    private func oldMembers() -> [String] {
+    func oldMembers() -> [String] {
         guard let adoption = self.cluster.status.adoption, adoption.completedAt == nil, adoption.withdrawnAt == nil else {
             return []
         }
@@ -140,11 +149,10 @@ package struct DescribeView {
         return lines.isEmpty ? [] : self.style.section("Connected to old members", lines)
     }
 
-    private func conditions() -> [String] {
-        let all = self.cluster.status.conditions
-        guard !all.isEmpty else { return [] }
+    /// The conditions that are not normal, and those that say whether the cluster serves and is backed up.
+    var notableConditions: [Condition] {
         // `Reconciling` and `Stalled` repeat `Ready`. `Progressing` is False when a person must act, too.
-        let shown = all.filter { condition in
+        self.cluster.status.conditions.filter { condition in
             switch condition.kind {
             case .ready, .available, .quorate, .backupReady, .adopting, .standbyReady: true
             case .hibernated: condition.reason != "NotHibernated"
@@ -153,6 +161,11 @@ package struct DescribeView {
             default: !condition.isNormal && condition.reason != "Measuring"
             }
         }
+    }
+
+    private func conditions() -> [String] {
+        let (all, shown) = (self.cluster.status.conditions, self.notableConditions)
+        guard !all.isEmpty else { return [] }
         var printed = Set(self.cluster.troubles(at: self.now).map(\.message))
         let rows = shown.map { condition in
             var row = condition
@@ -168,37 +181,12 @@ package struct DescribeView {
         return self.style.section("Conditions", lines)
     }
 
-    private func backup() -> [String] {
-        guard let spec = self.cluster.spec.backup else {
+    func backup() -> [String] {
+        guard self.cluster.spec.backup != nil else {
             return self.style.section("Backup", ["  none: add spec.backup to be able to restore this cluster"])
         }
         let status = self.cluster.status.backup
-        var lines: [String] = []
-        let zone = spec.timeZone.map { " \($0)" } ?? " UTC"
-        let schedule = spec.schedule.map { "\($0)\(zone)\(spec.suspend ? " (suspended)" : "")" }
-        if let writer = status.writer {
-            let standby = "; this controller stands by, and sees changes to the backups up to a minute late"
-            lines.append(Self.field("Writer", writer.host + (writer.isPassive ? standby : ""), indent: 2))
-            let others = writer.standbyHosts + writer.stoppedHosts.map { "\($0) (stopped reporting)" }
-            if !others.isEmpty { lines.append(Self.field("Standbys", others.joined(separator: ", "), indent: 2)) }
-        }
-        lines.append(Self.field("Schedule", schedule ?? "none, only on request", indent: 2))
-        if let next = status.nextScheduledTime, !spec.suspend { lines.append(Self.field("Next", "\(next)", indent: 2)) }
-        if status.missedRuns > 0 { lines.append(Self.field("Missed runs", "\(status.missedRuns)", indent: 2)) }
-        if let window = status.recoveryWindow {
-            // Rounded up, so that the time as printed is in the window. A window may have no whole second yet.
-            let earliest = window.earliest + .nanoseconds(999_999_999)
-            let period = earliest.seconds > window.latest.seconds ? window.latest.rfc3339 : "\(earliest) to \(window.latest)"
-            let all = "for earlier and later times: quorate backups \(self.cluster.metadata.name)"
-            lines.append(Self.field("Restorable", "\(period); \(all)", indent: 2))
-            if let start = window.byRevision {
-                lines.append(Self.field("By revision", "from revision \(start.revision), of \(start.time)", indent: 2))
-            }
-        }
-        if let lag = status.archiveLag, lag.revisions > 0 {
-            let entries = "\(lag.revisions) \(lag.revisions == 1 ? "entry" : "entries")"
-            lines.append(Self.field("Archive lag", "\(entries), \(lag.seconds) s", indent: 2))
-        }
+        var lines = (self.backupSettings() + self.recoveryWindow()).map { Self.field($0.0, $0.1, indent: 2) }
         if let proof = status.verification?.proofs.last {
             lines.append(
                 Self.field("Verified", "\(proof.snapshot), \(Human.time(proof.time, at: self.now)): \(proof.words)", indent: 2))
@@ -219,6 +207,42 @@ package struct DescribeView {
             lines += [""] + table.lines(style: self.style, indent: 2)
         }
         return self.style.section("Backup", lines)
+    }
+
+    /// Who takes the snapshots, and when.
+    func backupSettings() -> [(String, String)] {
+        guard let spec = self.cluster.spec.backup else { return [] }
+        let status = self.cluster.status.backup
+        var fields: [(String, String)] = []
+        if let writer = status.writer {
+            let standby = "; this controller stands by, and sees changes to the backups up to a minute late"
+            fields.append(("Writer", writer.host + (writer.isPassive ? standby : "")))
+            let others = writer.standbyHosts + writer.stoppedHosts.map { "\($0) (stopped reporting)" }
+            if !others.isEmpty { fields.append(("Standbys", others.joined(separator: ", "))) }
+        }
+        let next = spec.suspend ? " (suspended)" : status.nextScheduledTime.map { ", next at \($0)" } ?? ""
+        fields.append(("Schedule", spec.schedule.map { "\($0) \(spec.timeZone ?? "UTC")\(next)" } ?? "none, only on request"))
+        if status.missedRuns > 0 { fields.append(("Missed runs", "\(status.missedRuns)")) }
+        return fields
+    }
+
+    /// What can be restored, and what cannot be yet.
+    func recoveryWindow() -> [(String, String)] {
+        let status = self.cluster.status.backup
+        var fields: [(String, String)] = []
+        if let window = status.recoveryWindow {
+            // Rounded up, so that the time as printed is in the window. A window may have no whole second yet.
+            let earliest = window.earliest + .nanoseconds(999_999_999)
+            let period = earliest.seconds > window.latest.seconds ? window.latest.rfc3339 : "\(earliest) to \(window.latest)"
+            fields.append(("Restorable", "\(period); see  quorate backups \(self.cluster.metadata.name)"))
+            if let start = window.byRevision {
+                fields.append(("By revision", "from revision \(start.revision), of \(start.time)"))
+            }
+        }
+        if let lag = status.archiveLag, lag.revisions > 0 {
+            fields.append(("Archive lag", "\(lag.revisions) \(lag.revisions == 1 ? "entry" : "entries"), \(lag.seconds) s"))
+        }
+        return fields
     }
 
     /// One snapshot, as names and values.

@@ -50,6 +50,14 @@ package enum DocumentFormat: String, CaseIterable, Decodable, ExpressibleByArgum
     }
 }
 
+/// The value of `-o` for a command whose text leaves out details by default.
+package enum ViewFormat: String, CaseIterable, Decodable, ExpressibleByArgument {
+    case json, yaml, wide
+
+    /// Nil for text.
+    package var document: DocumentFormat? { DocumentFormat(rawValue: self.rawValue) }
+}
+
 extension Node {
     /// Indented JSON.
     package var jsonText: String { String(decoding: self.json(isPretty: true), as: UTF8.self) }

@@ -4,39 +4,61 @@ package import Resources
 
 /// What a restore would do, and what one did.
 package enum RestoreView {
-    package static func proposal(for cluster: EtcdCluster, by restore: EtcdRestore, now: Timestamp) -> [String] {
-        let status = cluster.status
-        let source = restore.spec.source.isUndo ? "the data that the last restore moved aside" : "these sources"
-        let trial = restore.status.report?.usesReplica == true ? "the warm replica" : "a copy"
-        var lines = [
-            "Restoring \(cluster.metadata.name) would:", "", "  1. build the data from \(source); this was tested on \(trial)",
-        ]
-        if let report = restore.status.report {
-            lines += (self.moment(report) + self.source(report, now)).map { DescribeView.field($0.0, $0.1, indent: 5) }
-            lines += self.field("From", report.sources, indent: 5)
-        }
-        let old = status.clusterID.map { ", with a new cluster ID instead of \($0)" } ?? ""
-        lines += [
-            "  2. stop any old members that are still running",
-            "  3. move the old data aside; nothing is deleted",
-            "  4. start one member from that data, as a new cluster\(old)",
-            "  5. scale up to \(Human.count(cluster.spec.replicas, "member"))",
-        ]
+    /// The preview of a restore: what will be lost, and then the steps.
+    /// - Parameter isWide: Whether paths stay whole, and the snapshot has its size and hash.
+    package static func proposal(
+        for cluster: EtcdCluster, by restore: EtcdRestore, now: Timestamp, isWide: Bool = false
+    ) -> [String] {
+        var lines = ["What will be lost by restoring \(cluster.metadata.name):"]
         if let report = restore.status.report {
             // An earlier version's plan has no restored revision, and its summary does not list the lost ones.
             let lost = report.revision > 0 ? "" : " Possible data loss: \(self.lost(report))."
-            lines += ["", report.summary + lost]
+            lines += Prose.wrap(report.summary + lost, after: "  ", bySentence: true)
         }
         if cluster.condition(.quorate)?.status == .true {
-            lines.append("The cluster has quorum now. Anything written before the restore starts will also be lost.")
+            lines.append("  The cluster has quorum now. Anything written before the restore starts will also be lost.")
         }
-        return lines
+        let source = restore.spec.source.isUndo ? "the data that the last restore moved aside" : "these sources"
+        let trial = restore.status.report?.usesReplica == true ? "the warm replica" : "a copy"
+        lines +=
+            ["", "The restore would:"]
+            + Prose.wrap("build the data from \(source); this was tested on \(trial)", after: "  1. ")
+        if let report = restore.status.report, isWide {
+            lines += (self.moment(report) + self.source(report, now)).map { DescribeView.field($0.0, $0.1, indent: 5) }
+            lines += self.field("From", report.sources, indent: 5)
+        } else if let report = restore.status.report {
+            lines += (self.moment(report) + self.shortSources(report, now)).flatMap { Prose.field($0.0, $0.1, indent: 5) }
+        }
+        let old = cluster.status.clusterID.map { ", with a new cluster ID instead of \($0)" } ?? ""
+        return lines + [
+            "  2. stop any old members that are still running",
+            "  3. move the old data aside; nothing is deleted",
+            "  4. start one member from that data\(old)",
+            "  5. scale up to \(Human.count(cluster.spec.replicas, "member"))", "",
+        ]
+    }
+
+    /// The sources with shortened paths, without what the summary says already. Every note about them is kept.
+    private static func shortSources(_ report: RestoreResult, _ now: Timestamp) -> [(String, String)] {
+        let width = Prose.width - DescribeView.field("", "").count
+        var fields: [(String, String)] = []
+        if !report.usesReplica, let artifact = report.artifact {
+            fields = [("Snapshot", Prose.shortened(artifact.uri, to: width)), ("Taken", Human.time(artifact.takenAt, at: now))]
+        }
+        // The summary has them as sentences, with a capital.
+        let sources = report.sources.filter { !report.summary.contains($0.dropFirst()) }.map { source -> String in
+            guard source.hasPrefix("/") || source.hasPrefix("s3://"), let end = source.firstRange(of: ": ")?.lowerBound else {
+                return source
+            }
+            return Prose.shortened(String(source[..<end]), to: max(width - source[end...].count, 60)) + source[end...]
+        }
+        return fields + sources.enumerated().map { ($0 == 0 ? "From" : "", $1) }
     }
 
     /// How to carry out exactly what a plan shows.
     package static func approval(of plan: EtcdRestore) -> String {
         let end = plan.end.map { " (until \($0))" } ?? ""
-        return "To run this plan\(end):  \(plan.approvalCommand)"
+        return "To run this plan\(end):\n  \(plan.approvalCommand)"
     }
 
     /// What to ask a person whose words may mean two things.

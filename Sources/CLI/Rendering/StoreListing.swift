@@ -15,21 +15,28 @@ package struct StoreListing {
         self.problems = problems + planners.compactMap(\.catalog.coldStorageNotice).map { "Some \($0)." }
     }
 
-    package var lines: [String] {
+    /// - Parameter isWide: Whether each snapshot has its whole URI, instead of its file name below their directory.
+    package func lines(isWide: Bool) -> [String] {
         var lines: [String] = []
         for (timeline, windows) in self.timelines {
+            let directories = Set(timeline.snapshots.map { BackupsView.directory(of: $0.uri) })
+            let directory = !isWide && directories.count == 1 ? directories.first : nil
             var table = TextTable(header: ["TAKEN", "REVISION", "SIZE", "SNAPSHOT"])
             table.rows = timeline.snapshots.map { snapshot in
                 let cells = ["\(snapshot.labels.takenAt)", "\(snapshot.contents.reached)", Human.bytes(snapshot.sizeBytes)]
-                return (cells + [snapshot.uri]).map { TextTable.Cell($0) }
+                return (cells + [String(snapshot.uri.dropFirst(directory.map { $0.count + 1 } ?? 0))]).map {
+                    TextTable.Cell($0)
+                }
             }
             let name = timeline.snapshots.map(\.labels.cluster).last { !$0.isEmpty }.map { " (\($0))" } ?? ""
-            lines += ["Cluster \(timeline.clusterID)\(name)"] + table.lines(indent: 2)
-            lines += RestoreView.field(
-                "Window", windows.map { "\($0.lowerBound) to \($0.upperBound)" }, indent: 2)
-            lines += RestoreView.field("Gaps", timeline.gaps.map(\.message), indent: 2) + [""]
+            lines.append("Cluster \(timeline.clusterID)\(name)")
+            lines += RestoreView.field("Window", windows.map { "\($0.lowerBound) to \($0.upperBound)" }, indent: 2)
+            lines += RestoreView.field("Gaps", timeline.gaps.map(\.message), indent: 2)
+            lines += RestoreView.field("Directory", directory.map { [$0] } ?? [], indent: 2) + table.lines(indent: 2) + [""]
         }
-        return lines + self.problems + ["The data was not read. To verify it:  quorate verify \(shellQuoted(self.path))"]
+        return self.problems + (self.problems.isEmpty ? [] : [""]) + lines + [
+            "The data was not read. To verify it:", "  quorate verify \(shellQuoted(self.path))",
+        ]
     }
 
     package var document: Node {

@@ -31,4 +31,15 @@ extension TextTable {
         for row in table.rows.indices { table.rows[row][0].text = Self.cut(table.rows[row][0].text, to: nameWidth) }
         return table
     }
+
+    /// The table without as many of these columns, from the first on, as it takes to fit a default view. No cell is cut.
+    func dropping(_ names: [String], indent: Int) -> TextTable {
+        var table = self
+        for name in names where table.lines(indent: indent).contains(where: { $0.count > Prose.width }) {
+            guard let column = table.header.firstIndex(of: name) else { continue }
+            table.header.remove(at: column)
+            for row in table.rows.indices { table.rows[row].remove(at: column) }
+        }
+        return table
+    }
 }

@@ -32,7 +32,7 @@ package struct DirectoryReport {
         contents.setSummary(
             ["", "The controller was not reached. This report has its last known state, and the members' logs."]
                 + view.troubles())
-        contents.addText("describe.txt", view.lines())
+        contents.addText("describe.txt", view.wideLines())
         contents.addObjects("cluster.yaml", [document])
         for member in cluster.status.members {
             for isPrevious in [false, true] { self.addLog(&contents, member.name, isPrevious: isPrevious) }

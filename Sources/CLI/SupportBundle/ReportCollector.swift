@@ -63,7 +63,7 @@ package struct ReportCollector: Sendable {
                 .filter { $0.uid.isEmpty || $0.uid == cluster.metadata.uid },
             snapshots: snapshots.map(\.object), now: self.now)
         contents.setSummary(view.troubles())
-        contents.addText("describe.txt", view.lines())
+        contents.addText("describe.txt", view.wideLines())
         contents.addObjects("cluster.yaml", [document])
         for (file, nodes) in orders { contents.addObjects(file, nodes) }
         contents.addText("events.txt", Self.lines(events))

@@ -41,31 +41,70 @@ struct BackupsCommandTests {
         return report
     }
 
-    @Test("It prints snapshots, times and commands")
-    func text() async throws {
-        let response = Self.report.json()
-        try await FakeController.run { _ in
-            .ok(response)
-        } _: { controller, address in
-            let recorder = Recorder()
-            #expect(await recorder.run(["backups", "orders"], at: address) == .done)
-            #expect(recorder.out == Self.printed)
-            #expect(controller.requests.map(\.path) == [Self.path])
+    /// The output of `backups`, for a cluster with a WAL archive.
+    private static func output(of report: BackupReport, _ flags: [String] = []) async throws -> String {
+        var object = Samples.cluster()
+        object.spec.backup?.archive = ArchiveSpec()
+        let (response, cluster, recorder) = (report.json(), object.json(), Recorder())
+        try await FakeController.run { request in
+            .ok(request.path == Self.path ? response : cluster)
+        } _: { _, address in
+            #expect(await recorder.run(["backups", "orders"] + flags, at: address) == .done)
         }
+        return recorder.out
+    }
+
+    @Test("It prints times, commands with the latest point first, and snapshots")
+    func text() async throws {
+        let text = try await Self.output(of: Self.report)
+        #expect(text == Self.printed, "\(text)")
+    }
+
+    @Test("-o wide has each snapshot's URI and expiry, and each period")
+    func wide() async throws {
+        let text = try await Self.output(of: Self.report, ["-o", "wide"])
+        #expect(Self.report.snapshots.allSatisfy { text.contains("   \($0.uri)\n") }, "\(text)")
+        #expect(text.contains(" 2026-12-23T00:00:00Z ") && text.contains("a point in time from 2026-12-19T00:00:02Z to "))
+    }
+
+    @Test("Without a WAL archive in the spec, --to-end would be refused, and is not offered")
+    func latestPointWithoutArchive() {
+        var report = Self.report
+        func first() -> String? {
+            BackupsView.lines(report, of: "orders").drop { $0 != "To restore" }.dropFirst().first
+        }
+        #expect(first()?.hasSuffix("--to-time 2026-12-20T08:49:00Z") == true)
+        report.snapshots[2].takenAt = report.time
+        #expect(first()?.hasSuffix("quorate restore orders") == true)
+    }
+
+    @Test("Of many snapshots the newest are listed, and every unusable one")
+    func manySnapshots() {
+        var report = Self.report
+        report.snapshots = (10...20).map { Self.row("\($0)", 1_000_000_000, 1 << 30, ["newest", "keepLast"], until: "23") }
+        report.snapshots[1].unusableReason = "it is in cold storage"
+        let lines = BackupsView.lines(report, of: "orders")
+        let rows = lines.filter { $0.hasPrefix("  orders-scheduled-") }
+        #expect(rows.count == 6 && rows[0].contains("11t000000z (unusable)") && lines.contains("  (5 older not shown)"))
+        #expect(lines.allSatisfy { $0.count <= 100 }, "\(lines)")
+    }
+
+    @Test("A problem comes first, and once")
+    func problemsOnce() {
+        var report = Self.report
+        let message = "piece 1 is missing"
+        report.findings = [BackupFinding(.critical, "A", message), BackupFinding(.critical, "B", message)]
+        report.damaged = [DamagedSnapshot(name: DamagedSnapshot.archiveName, reason: message)]
+        report.notes = [message]
+        let lines = BackupsView.lines(report, of: "orders")
+        #expect(lines.starts(with: ["Findings", "  FAIL \(message)"]) && lines.count { $0.contains(message) } == 1, "\(lines)")
     }
 
     @Test("A pin is shown also on a snapshot from before a rollback")
     func pinBeforeRollback() async throws {
         var report = Self.report
         (report.snapshots[0].keptBy, report.snapshots[0].isPinned) = ([RollbackAcceptance.keptBy], true)
-        let response = report.json()
-        try await FakeController.run { _ in
-            .ok(response)
-        } _: { _, address in
-            let recorder = Recorder()
-            #expect(await recorder.run(["backups", "orders"], at: address) == .done)
-            #expect(recorder.out.contains(" rollback,pinned "), "\(recorder.out)")
-        }
+        #expect(try await Self.output(of: report).contains(" rollback,pinned\n"))
     }
 
     @Test(
@@ -158,11 +197,12 @@ struct BackupsCommandTests {
         report.snapshots[2].verifiedAt = days[2]
         report.damaged = [DamagedSnapshot(name: "orders-x", reason: "its hash is another")]
         report.notes = ["no scheduled snapshots are taken"]
-        let text = BackupsView.lines(report, of: "orders").joined(separator: "\n")
+        let text = BackupsView.lines(report, of: "orders", isWide: true).joined(separator: "\n")
         #expect(text.contains("  2026-12-13T00:00:00Z to 2026-12-19T00:00:02Z, where there is only 1 snapshot\n"))
-        #expect(text.split(separator: "\n")[0].split(separator: " ").suffix(3) == ["UNTIL", "VERIFIED", "SNAPSHOT"])
+        #expect(
+            text.split(separator: "\n").contains { $0.split(separator: " ").suffix(3) == ["UNTIL", "VERIFIED", "SNAPSHOT"] })
         #expect(text.contains("  now  ") && text.contains("  orders-x: its hash is another\n"))
-        #expect(text.hasSuffix("Note\n  no scheduled snapshots are taken"))
+        #expect(text.contains("Note\n  no scheduled snapshots are taken\n"))
         report.gaps.removeFirst()
         report.revisionOnly = report.gaps
         #expect(BackupsView.lines(report, of: "orders").contains { $0.hasSuffix("which can be restored only by revision") })
@@ -197,25 +237,24 @@ struct BackupsCommandTests {
         #expect(told().contains("\nOnly the controller's host has the writes since then, 41s ago: the bucket has not"))
     }
 
-    private static let store = "file:///srv/backups/orders/orders-scheduled-202612"
     private static let printed = """
-        TAKEN                  REVISION   SIZE      KEPT BY                 UNTIL                  SNAPSHOT
-        2026-12-14T00:00:00Z   9120       1 MiB     daily                   next snapshot          \
-        \(Self.store)14t000000z.snapshot
-        2026-12-19T00:00:00Z   20411      1.5 MiB   daily                   2026-12-22T00:00:00Z   \
-        \(Self.store)19t000000z.snapshot
-        2026-12-20T00:00:00Z   20987      1.5 MiB   newest,keepLast,daily   2026-12-23T00:00:00Z   \
-        \(Self.store)20t000000z.snapshot
-
-        The next snapshot is due at 2026-12-21T00:00:00Z, and removes 1 of these.
-        Any point in time from 2026-12-14T00:00:00Z to 2026-12-20T08:49:00Z can be restored, except for these gaps:
+        Any point in time from 2026-12-14T00:00:00Z to 2026-12-20T08:49:00Z can be restored, except:
           2026-12-14T00:00:00Z to 2026-12-19T00:00:02Z
 
         To restore
-          the newest snapshot                                                 quorate restore orders
-          another snapshot                                                    quorate restore orders --from SNAPSHOT
-          a point in time from 2026-12-19T00:00:02Z to 2026-12-20T08:49:00Z   quorate restore orders --to-time \
-        2026-12-20T08:49:00Z
+          the latest point      quorate restore orders --to-end
+          a point in time       quorate restore orders --to-time 2026-12-20T08:49:00Z
+          the newest snapshot   quorate restore orders
+          another snapshot      quorate restore orders --from SNAPSHOT
+
+        Snapshots in file:///srv/backups/orders
+          SNAPSHOT                            AGE    REVISION   SIZE      VERIFIED   KEPT BY
+          orders-scheduled-20261214t000000z   6d8h   9120       1 MiB     -          daily
+          orders-scheduled-20261219t000000z   32h    20411      1.5 MiB   -          daily
+          orders-scheduled-20261220t000000z   8h     20987      1.5 MiB   -          newest,keepLast,daily
+          The next snapshot is due at 2026-12-21T00:00:00Z, and removes 1 of 3.
+
+        For every snapshot with its URI and expiry, add -o wide.
 
         """
 }

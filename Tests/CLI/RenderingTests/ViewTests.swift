@@ -167,7 +167,7 @@ struct ViewTests {
         #expect(screen.redraw(["c"]) == "\u{1B}[2A\rc\u{1B}[K\n\u{1B}[J")
     }
 
-    @Test("describe ec")
+    @Test("describe ec -o wide")
     func describe() {
         var event = Event(
             regarding: "EtcdCluster/orders", type: .warning, reason: "DefragmentationDeferred",
@@ -175,7 +175,7 @@ struct ViewTests {
             time: Samples.now - .seconds(5))
         event.count = 3
         let view = DescribeView(cluster: Samples.growing(), events: [event], snapshots: [], now: Samples.now)
-        expectLines(view.lines(), described)
+        expectLines(view.wideLines(), described)
     }
 
     @Test("While a cluster is adopted, describe ec lists who is connected to its old members")
@@ -239,12 +239,16 @@ struct ViewTests {
 
     @Test("restore, before it is approved")
     func proposal() {
-        let lines = RestoreView.proposal(for: Samples.cluster(), by: Samples.restore(), now: Samples.now)
+        let lines = RestoreView.proposal(for: Samples.cluster(), by: Samples.restore(), now: Samples.now, isWide: true)
         expectLines(
             lines,
             """
-            Restoring orders would:
+            What will be lost by restoring orders:
+              Restored.
+              Possible data loss: revisions 41901 to 42000, and any later writes.
+              The cluster has quorum now. Anything written before the restore starts will also be lost.
 
+            The restore would:
               1. build the data from these sources; this was tested on a copy
                  Snapshot  file:///srv/backups/orders/orders-20261122T225756Z.snapshot
                  Taken     2026-11-22T22:57:56Z (5m ago) from orders-2
@@ -253,11 +257,9 @@ struct ViewTests {
                  SHA-256   abababababababababababababababababababababababababababababababab
               2. stop any old members that are still running
               3. move the old data aside; nothing is deleted
-              4. start one member from that data, as a new cluster, with a new cluster ID instead of cdf818194e3a8c32
+              4. start one member from that data, with a new cluster ID instead of cdf818194e3a8c32
               5. scale up to 3 members
 
-            Restored. Possible data loss: revisions 41901 to 42000, and any later writes.
-            The cluster has quorum now. Anything written before the restore starts will also be lost.
             """)
     }
 
@@ -272,7 +274,7 @@ struct ViewTests {
         ]
         let lines = RestoreView.proposal(for: Samples.cluster(), by: restore, now: Samples.now)
         expectLines(
-            Array(lines[2..<8]) + [lines.last ?? ""],
+            Array(lines[6..<12]),
             """
               1. build the data from these sources; this was tested on a copy
                  Target    before the last deletion of /orders/2
@@ -280,7 +282,6 @@ struct ViewTests {
                  When      by 2026-11-22T23:02:56Z, when the WAL archive recorded it
                            nothing was written after it until 2026-11-22T23:03:10Z
                  Snapshot  file:///srv/backups/orders/orders-20261122T225756Z.snapshot
-            The cluster has quorum now. Anything written before the restore starts will also be lost.
             """)
     }
 
@@ -305,14 +306,11 @@ struct ViewTests {
         restore.status.report?.sources = ["/srv/data/orders/orders-2/data/member/snap/db: the database"]
         let lines = RestoreView.proposal(for: Samples.cluster(), by: restore, now: Samples.now)
         expectLines(
-            Array(lines[2..<8]),
+            Array(lines[5..<8]),
             """
               1. build the data from these sources; this was tested on a copy
-                 Up to     revision 42000, written at or before 2026-11-22T23:02:56Z
                  From      /srv/data/orders/orders-2/data/member/snap/db: the database
               2. stop any old members that are still running
-              3. move the old data aside; nothing is deleted
-              4. start one member from that data, as a new cluster, with a new cluster ID instead of cdf818194e3a8c32
             """)
     }
 

@@ -87,7 +87,7 @@ extension EndToEnd {
             #expect(table.exitCode == 0 && table.text.contains("orders") && table.text.contains("1/1"), "\(table.text)")
             let json = try await stage.quorate("get", "ec", "orders", "-o", "json")
             #expect(try EtcdCluster(json: Array(json.text.utf8)).metadata.name == "orders")
-            let described = try await stage.quorate("describe", "ec", "orders")
+            let described = try await stage.quorate("describe", "ec", "orders", "-o", "wide")
             #expect(described.exitCode == 0 && described.text.contains("ClusterCreated"), "\(described.text)")
             #expect(try await stage.quorate("get", "ec", "nobody").exitCode == 1)
             #expect(try await stage.quorate("get", "everything").exitCode == 2)

@@ -12,8 +12,8 @@ struct BackupsCommand: ControllerCommand {
         commandName: "backups",
         abstract: "List a cluster's backups and its recovery window.",
         discussion: """
-            Lists each snapshot with the retention rules that keep it, the points in time that can be restored and any gaps, \
-            and the commands to restore them.
+            Shows any problems, the points in time that can be restored, the commands to restore them, and the newest \
+            snapshots. -o wide lists every snapshot with its URI, the retention rules that keep it, and its expiry.
 
             What only a changed retention policy would remove is kept for 24 hours. --apply-retention lists it, asks for \
             confirmation unless --approve is given, and ends that grace period in the store and its copies.
@@ -50,8 +50,8 @@ struct BackupsCommand: ControllerCommand {
         completion: .names(.clusters), transform: { try ClusterOrStore($0) })
     var target: ClusterOrStore
 
-    @Option(name: .shortAndLong, help: .format)
-    var output: DocumentFormat?
+    @Option(name: .shortAndLong, help: .viewFormat)
+    var output: ViewFormat?
 
     @Option(name: .long, help: ArgumentHelp("Keep this snapshot, whatever the retention rules say.", valueName: "snapshot"))
     var pin: String?
@@ -115,7 +115,7 @@ struct BackupsCommand: ControllerCommand {
             guard let listing else {
                 throw CommandError(.failed, "\(path) is not a backup store: it has no snapshot and no WAL archive")
             }
-            output.print(listing.lines, or: listing.document, as: self.output)
+            output.print(listing.lines(isWide: self.output == .wide), or: listing.document, as: self.output?.document)
         }
     }
 
@@ -129,9 +129,12 @@ struct BackupsCommand: ControllerCommand {
         if self.acceptEmptyStore { return try await self.acceptStore(in: context) }
         let report = try await context.client.backups(of: self.name)
         // `print` adds the caller's options to the commands in a text. A document needs them in its values.
+        if let format = self.output?.document { return context.write(format.text(of: context.caller.adapt(report).document)) }
+        let spec = try await context.client.get(EtcdCluster.self, self.name).effective.spec
         context.print(
-            BackupsView.lines(report, of: self.name, style: context.terminal.style), or: context.caller.adapt(report).document,
-            as: self.output)
+            BackupsView.lines(
+                report, of: self.name, hasArchive: spec.backup?.archive != nil, isWide: self.output == .wide,
+                style: context.terminal.style))
     }
 
     private func accept(rollback id: String, in context: Context) async throws {

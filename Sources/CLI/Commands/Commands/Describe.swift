@@ -6,11 +6,13 @@ internal import Resources
 struct Describe: ControllerCommand {
     static let configuration = CommandConfiguration(
         commandName: "describe",
-        abstract: "Show an object in detail: for a cluster, its members, conditions, operations, backups and events.",
+        abstract: "Show an object's state: for a cluster, its problems, backups, members and latest events.",
         discussion: """
+            For a cluster, what is normal is left out. -o wide adds its settings, paths, IDs and more events.
+
             Examples:
               quorate describe orders
-              quorate describe ec orders
+              quorate describe ec orders -o wide
               quorate describe host b
               quorate describe er/orders-20261122t230256z
             """)
@@ -23,14 +25,18 @@ struct Describe: ControllerCommand {
     @Argument(help: "The names of the objects, after their kind.", completion: .names(.ofKind))
     var names: [String] = []
 
-    /// Refused with a remedy. Undeclared, its value would be taken for an object's name.
-    @Option(name: .shortAndLong, help: .hidden)
+    /// A string, so that `json` is refused with a remedy.
+    @Option(
+        name: .shortAndLong, help: ArgumentHelp("With wide, print every detail of a cluster.", valueName: "format"),
+        completion: .list(["wide"]))
     var output: String?
 
     @OptionGroup var server: ServerOptions
 
     func validate() throws {
-        guard self.output == nil else { throw ValidationError("describe prints only text. Use: quorate get ec NAME -o json") }
+        guard self.output == nil || self.output == "wide" else {
+            throw ValidationError("describe prints only text, and -o takes only wide. Use: quorate get ec NAME -o json")
+        }
         _ = try ObjectName.all(self.kind, self.names, mayBeCluster: true)
     }
 
@@ -51,7 +57,7 @@ struct Describe: ControllerCommand {
             let snapshots = try await context.client.list(EtcdSnapshot.self).items.filter { $0.spec.clusterRef == name }
             let view = DescribeView(
                 cluster: cluster, events: events, snapshots: snapshots, now: context.now, style: context.terminal.style)
-            return context.print(view.lines())
+            return context.print(self.output == nil ? view.lines() : view.wideLines())
         case .snapshot:
             context.write(try await context.client.get(EtcdSnapshot.self, name).yaml())
         case .restore:

@@ -13,9 +13,9 @@ struct Restore: ControllerCommand {
             Without a target, a cluster that has quorum is restored from its newest snapshot alone; --to-end adds the WAL \
             archive. After a quorum loss, everything that remains is restored.
 
-            Without --approve, the controller tests the restore on a copy or on the warm replica. The command prints the plan, \
-            its name and how to approve it, and exits with code 3. A preview changes and blocks nothing; --cancel \
-            withdraws it.
+            Without --approve, the controller tests the restore on a copy or on the warm replica. The command prints what \
+            will be lost, the plan and how to approve it, and exits with code 3. -o wide adds whole paths and the snapshot's \
+            hash. A preview changes and blocks nothing; --cancel withdraws it.
 
             --approve --plan ID runs that plan, or shows a new one if anything has changed since. --approve alone runs the \
             same restore's waiting plan, or a new restore. The command shows each phase, and prints a report. Repeating a request \
@@ -95,8 +95,8 @@ struct Restore: ControllerCommand {
     @Flag(exclusivity: .chooseLast, help: "Wait until the restore is complete.")
     var waiting = WaitFlag.wait
 
-    @Option(name: .shortAndLong, help: .format)
-    var output: DocumentFormat?
+    @Option(name: .shortAndLong, help: .viewFormat)
+    var output: ViewFormat?
 
     @OptionGroup(title: "Point-in-time recovery") var moment: RestoreTargetOptions
     @OptionGroup(title: "Restoring only deleted keys") var keys: UndeleteOptions
@@ -157,7 +157,7 @@ struct Restore: ControllerCommand {
         guard self.files.isGiven else {
             return try await RequestCancellation.onSignal { try await command.runWithController() }
         }
-        self.files.format = self.output
+        self.files.format = self.output?.document
         try await self.files.run(from: self.from, to: self.moment)
     }
 
@@ -233,7 +233,7 @@ struct Restore: ControllerCommand {
 
     /// With `--prefix`, a plan is only the ID of a list of keys.
     private var plan: String? { self.planArgument ?? (self.keys.isGiven ? nil : self.planOption) }
-    private var format: DocumentFormat? { self.files.json ? .json : self.output }
+    private var format: DocumentFormat? { self.files.json ? .json : self.output?.document }
 
     private func print(_ restore: EtcdRestore, in context: Context) {
         context.print(RestoreView.report(restore, now: context.now), or: restore.document, as: self.format)
@@ -342,7 +342,9 @@ struct Restore: ControllerCommand {
         }
         let plan = try await self.proposal(restore, in: context)
         let cluster = try await context.client.get(EtcdCluster.self, self.cluster)
-        context.print(RestoreView.proposal(for: cluster, by: plan, now: context.now), or: plan.document, as: self.format)
+        context.print(
+            RestoreView.proposal(for: cluster, by: plan, now: context.now, isWide: self.output == .wide), or: plan.document,
+            as: self.format)
         throw CommandError.preview("Nothing was done. \(RestoreView.approval(of: plan))")
     }
 

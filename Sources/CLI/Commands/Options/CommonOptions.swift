@@ -66,6 +66,7 @@ struct SpecDirectoryOptions: ParsableArguments {
 extension ArgumentHelp {
     static var cluster: Self { "The cluster, as NAME or ec/NAME." }
     static var format: Self { Self("Print a document instead of text.", valueName: "format") }
+    static var viewFormat: Self { Self("Print a document instead of text, or with wide, every detail.", valueName: "format") }
     static var skipsConfirmation: Self { "Do not ask for confirmation." }
     static var waitTimeout: Self {
         Self("How long to wait, such as 90s or 10m. The work goes on afterwards. The default is no limit.", valueName: "time")

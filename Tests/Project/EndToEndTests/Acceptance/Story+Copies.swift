@@ -14,7 +14,7 @@ extension Story {
         _ = try await poll(every: .seconds(1), "only its pin keeps the snapshot") {
             try await self.backups().snapshots.first { $0.name == pinned.name && $0.keptBy == ["pinned"] }
         }
-        let plan = try await self.quorate("restore", Workspace.cluster, "--from", pinned.name, exitCode: 3)
+        let plan = try await self.quorate("restore", Workspace.cluster, "--from", pinned.name, "-o", "wide", exitCode: 3)
         try #require(plan.contains(pinned.uri))
         try await self.quorate("restore", Workspace.cluster, "--cancel")
         try await self.quorate("backups", Workspace.cluster, "--remove", pinned.name, "--yes", exitCode: 3)
