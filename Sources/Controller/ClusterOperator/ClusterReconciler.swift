@@ -172,10 +172,11 @@ public final class ClusterReconciler: Sendable {
         await self.hooks.supervisors?.end(key: key, uid: state.uid, ending)
     }
 
-    /// Starts members on their own data though the store takes no writes: that needs no intent, and is always safe.
+    /// Starts members on their own data though the store takes no writes: that needs no intent. A hibernation that is still
+    /// stored says that none has run since its last entry, so that must end first.
     private func startUnstored(_ decision: Decision, _ observed: ObservedCluster, on cluster: EtcdCluster) async {
         guard case .start(let members)? = decision.action, cluster.status.clusterID != nil,
-            decision.status.operation == cluster.status.operation, self.mayAct()
+            cluster.status.hibernation == nil, decision.status.operation == cluster.status.operation, self.mayAct()
         else { return }
         let own = members.filter { member in
             observed.processes.contains { $0.place.name == member.name && $0.data == .present }

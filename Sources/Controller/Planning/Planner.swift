@@ -59,7 +59,14 @@ public enum Planner {
                 break
             }
             do throws(ActionError) {
-                input.memory.record(try model.perform(action, now: input.now), of: action, at: input.now)
+                var outcome = try model.perform(action, now: input.now)
+                // The model has no WAL archive, which a hibernation has completed.
+                if let index = decision.status.hibernation?.raftIndex, case .resolved(.restorable(var resolved)) = outcome {
+                    resolved.lastEntry = index
+                    resolved.revision = max(resolved.revision, decision.status.revision)
+                    outcome = .resolved(.restorable(resolved))
+                }
+                input.memory.record(outcome, of: action, at: input.now)
             } catch {
                 incomplete = "\(action.description) is expected to fail: \(error.message)"
                 break

@@ -88,13 +88,13 @@ package struct HibernationStatus: Sendable, Hashable, Fielded {
 }
 
 extension EtcdCluster {
-    /// Whether drains must leave the local volumes of a hibernated cluster alone, because no bucket is known to have its last
+    /// Whether drains must leave the local volumes of a hibernated cluster alone, because its store may lack the last
     /// writes. A directory store does not count: it is on the operator's volume, which the same drains may take away. Pausing the
     /// cluster accepts the risk.
     package var holdsOnlyCopyWhileHibernated: Bool {
         guard let hibernation = self.status.hibernation, self.status.standby == nil, !self.spec.paused else { return false }
         guard hibernation.isArchived, let backup = self.spec.backup, backup.archive != nil else { return true }
-        return !backup.store.isInBucket && !backup.copies.contains { $0.store.isInBucket }
+        return !backup.store.isInBucket
     }
 }
 

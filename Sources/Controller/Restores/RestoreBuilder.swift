@@ -27,8 +27,7 @@ struct RestoreBuilder {
         var remedy = ""
         /// Whether the planner chooses the snapshot. The warm replica never stands in for one that was named.
         var isWholeStore = false
-        /// What the report says of survivors that are left out.
-        var omitted: [String] = []
+        var skipped: [SkippedSurvivor] = []
     }
 
     /// A complete database that has not been kept under its next name yet.
@@ -112,7 +111,12 @@ struct RestoreBuilder {
         sources.request.options = question.options
         sources.request.sourceReleases = question.releases
         sources.request.cancellation = self.cancellation
-        let (database, original) = try self.materialize(sources.request, skipping: question.skippableSurvivors)
+        let (database, original) = try self.materialize(
+            sources.request, skipping: question.skippableSurvivors, &sources.skipped)
+        // The error may pass, and the survivor may have the rest.
+        if let skipped = sources.skipped.first, original.revision < question.plannedRevision ?? 0 {
+            throw RecoveryError(.disk, skipped.path, skipped.cause)
+        }
         let usesReplica = original.usesBuiltDatabase && base == nil
         var report = original
         // The plan names the replica, and not its temporary copy.
@@ -128,14 +132,15 @@ struct RestoreBuilder {
         resolved.clusterID = report.clusterOfBackups ?? ""
         resolved.timing = report.time?.sentences ?? []
         resolved.sources = report.restored.sources
-        resolved.omitted = report.omitted.map { $0 + sources.remedy } + sources.omitted
+        resolved.omitted = report.omitted.map { $0 + sources.remedy } + sources.skipped.map(\.note)
         resolved.usesSurvivors =
             question.aside.isEmpty && report.parts.contains { part in question.survivors.contains(where: part.file.hasPrefix) }
         resolved.isAuthEnabled = report.isAuthEnabled
         resolved.sizeBytes = report.databaseBytes
         resolved.usesReplica = usesReplica
         resolved.isSnapshotRead = !report.usesBuiltDatabase
-        let survivors = SurvivorLogs(fingerprints: fingerprints, hasMajority: report.hasMajority)
+        let survivors = SurvivorLogs(
+            fingerprints: sources.skipped.isEmpty ? fingerprints : nil, hasMajority: report.hasMajority)
         return Built(database: report.isOutline ? nil : database.path, resolved: resolved, survivors: survivors)
     }
 
@@ -161,8 +166,8 @@ struct RestoreBuilder {
 
     /// A member whose database is damaged may still have a sound log, so the restore is tried again with that alone.
     /// - Parameter skippable: The survivors that are left out if reading them fails.
-    private func materialize(
-        _ request: RestoreRequest, skipping skippable: [String]
+    func materialize(
+        _ request: RestoreRequest, skipping skippable: [String], _ skipped: inout [SkippedSurvivor]
     ) throws(RecoveryError) -> (file: DatabaseFile, report: RestoreReport) {
         do throws(RecoveryError) {
             return try Restore.materialize(request, disk: self.disk, progress: self.progress)
@@ -171,16 +176,15 @@ struct RestoreBuilder {
                 var request = request
                 request.sources.removeAll { "\($0)/".hasPrefix("\(survivor)/") }
                 guard !request.sources.isEmpty || request.backups?.snapshots.isEmpty == false else { throw error }
-                var result = try self.materialize(request, skipping: skippable.filter { $0 != survivor })
-                result.report.omitted.append(Self.skipped(survivor, because: "\(error)"))
-                return result
+                skipped.append(SkippedSurvivor(path: survivor, cause: "\(error)"))
+                return try self.materialize(request, skipping: skippable.filter { $0 != survivor }, &skipped)
             }
             guard error.code == .damaged, request.backups != nil || request.sources.count > 1,
                 let place = request.sources.firstIndex(where: { error.file.hasPrefix("\($0)/member/snap/") })
             else { throw error }
             var request = request
             request.sources[place] += "/member/wal"
-            var result = try self.materialize(request, skipping: skippable)
+            var result = try self.materialize(request, skipping: skippable, &skipped)
             result.report.notes.append("\(error); only that member's WAL is used")
             return result
         }
@@ -193,20 +197,9 @@ struct RestoreBuilder {
             return Sources(request: request)
         }
         if let from = question.from { return try self.sources(named: try SnapshotLocation.parse(from).path, request) }
-        var omitted: [String] = []
-        for survivor in question.survivors {
-            do {
-                let found = try self.survivors([survivor], of: question.clusterID)
-                request.sources += found
-                if found.isEmpty, try self.disk.stat("\(survivor)/member/wal") != nil,
-                    LogIdentity.clusterID(ofData: survivor, self.disk) == nil
-                {
-                    omitted.append(Self.skipped(survivor, because: "its WAL has no readable header"))
-                }
-            } catch  where question.skippableSurvivors.contains(survivor) {
-                omitted.append(Self.skipped(survivor, because: "\(error)"))
-            }
-        }
+        var skipped: [SkippedSurvivor] = []
+        request.sources = try self.survivors(
+            question.survivors, of: question.clusterID, skipping: question.skippableSurvivors, &skipped)
         var backups = self.places.backupSource(question.snapshots, current: question.clusterID)
         if question.clusterID.isEmpty, let survivor = request.sources.first {
             backups = self.places.backupSource(question.snapshots, current: LogIdentity.clusterID(ofData: survivor, self.disk))
@@ -219,12 +212,7 @@ struct RestoreBuilder {
         return Sources(
             request: request,
             remedy: backups.replaysArchive ? "" : Self.remedy(request, "--to-end (target: {endOfArchive: true})"),
-            isWholeStore: true, omitted: omitted)
-    }
-
-    private static func skipped(_ survivor: String, because cause: String) -> String {
-        "the data in \(survivor) cannot be read (\(cause)), so any writes that reached neither the backups nor another member "
-            + "are left out"
+            isWholeStore: true, skipped: skipped)
     }
 
     private static func remedy(_ request: RestoreRequest, _ advice: String) -> String {
@@ -301,6 +289,27 @@ struct RestoreBuilder {
         }
     }
 
+    /// The same, without those of `skippable` that give an I/O error. One whose WAL names no cluster is always left out.
+    func survivors(
+        _ directories: [String], of clusterID: String, skipping skippable: [String], _ skipped: inout [SkippedSurvivor]
+    ) throws -> [String] {
+        var found: [String] = []
+        for path in directories {
+            do {
+                if try !self.survivors([path], of: clusterID).isEmpty {
+                    found.append(path)
+                } else if try self.disk.stat("\(path)/member/wal") != nil, LogIdentity.clusterID(ofData: path, self.disk) == nil
+                {
+                    skipped.append(SkippedSurvivor(path: path, cause: "its WAL has no readable header"))
+                }
+            } catch {
+                guard skippable.contains(path) else { throw error }
+                skipped.append(SkippedSurvivor(path: path, cause: "\(error)"))
+            }
+        }
+        return found
+    }
+
     /// Of data directories, those of the cluster that has the most.
     private func ofOneCluster(_ directories: [String]) throws -> [String] {
         let clusters = Dictionary(grouping: try self.survivors(directories, of: "")) {
@@ -310,6 +319,17 @@ struct RestoreBuilder {
             throw RecoveryError(.notFound, "", "there is no longer any member data in \(directories.joined(separator: ", "))")
         }
         return limit.value
+    }
+}
+
+/// A surviving member's data directory that a restore leaves out, because it cannot be read.
+struct SkippedSurvivor {
+    var path: String
+    var cause: String
+
+    var note: String {
+        "the data in \(self.path) cannot be read (\(self.cause)), so any writes that reached neither the backups nor another "
+            + "member are left out"
     }
 }
 

@@ -181,12 +181,13 @@ package struct Restorer: Sendable {
         if let lost {
             do {
                 let directories = lost.survivors.map { "\($0)/data" }
-                survivors = try builder.survivors(directories, of: lost.id)
+                var skipped: [SkippedSurvivor] = []
+                survivors = try builder.survivors(directories, of: lost.id, skipping: directories, &skipped)
                 if logs?.matches(builder.fingerprints(of: survivors)) != true { logs = nil }
                 if logs == nil, !survivors.isEmpty, let path = try staged.path(of: name) {
                     var request = RestoreRequest(from: survivors, to: staged.workDirectory)
                     request.base = BuiltDatabase(path: path)
-                    let (file, report) = try Restore.materialize(request, disk: builder.disk, progress: builder.progress)
+                    let (file, report) = try builder.materialize(request, skipping: survivors, &skipped)
                     if try database.isSuperseded(by: report) {
                         try staged.keep(file.path, as: name, survivors: nil)
                         logs = SurvivorLogs(fingerprints: nil, hasMajority: report.hasMajority)
@@ -195,6 +196,8 @@ package struct Restorer: Sendable {
                     }
                     options.lastSeen = max(options.lastSeen, report.highestRevision)
                 }
+                survivors.removeAll { path in skipped.contains { $0.path == path } }
+                notes = skipped.map(\.note)
             } catch {
                 logs = nil
                 notes = ["the members' data could not be read again after they were stopped: \(error)"]
@@ -230,6 +233,7 @@ package struct Restorer: Sendable {
                 question.mayUseReplicaAlone = true
                 question.sourceFailure = "as when the promotion was approved"
             }
+            question.plannedRevision = options.revision
             let built = try builder.build(question)
             let resolved = built.resolved
             if let expected = options.sha256, let found = resolved.snapshot, options.from == nil, found.sha256 != expected {
@@ -241,7 +245,7 @@ package struct Restorer: Sendable {
                     .unreachable, "",
                     "the sources now end at revision \(resolved.revision), not at \(options.revision) as planned")
             }
-            (options.revision, options.sources) = (resolved.revision, resolved.sources)
+            (options.revision, options.sources) = (resolved.revision, resolved.sources + resolved.omitted)
             options.lastSeen = max(options.lastSeen, resolved.highestRevision)
             return built
         } catch let error as RecoveryError where error.code != .disk {

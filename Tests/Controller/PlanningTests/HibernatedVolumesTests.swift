@@ -49,6 +49,23 @@ struct HibernatedVolumesTests {
         #expect(summary.hasSuffix("so no acknowledged write is lost."))
     }
 
+    @Test("Neither a preview nor hibernating again during the build forfeits that restore")
+    func interrupted() throws {
+        var play = try Self.hibernated(losing: ["a", "b"])
+        play.slowJobs = [.restore]
+        play.cluster.spec.hibernated = false
+        play.expect { $0.jobs[.restore] != nil }
+        play.cluster.spec.hibernated = true
+        play.expect { $0.holds("Hibernated") }
+        play.finishJob(.restore)
+        play.slowJobs = []
+        play.cluster.spec.hibernated = false
+        play.requests.restores.append(
+            EtcdRestore(metadata: ObjectMeta(name: "preview"), spec: EtcdRestoreSpec(clusterRef: "orders")))
+        play.expect { $0.status.operation?.type == .restore }
+        #expect(play.requests.restores.filter(\.isAutomatic).map(\.status.phase) == [.failed, .stopping])
+    }
+
     @Test("If the backups lack the last entry, the restore is left to a person")
     func incompleteBackups() throws {
         var play = try Self.hibernated(losing: ["a", "b"])

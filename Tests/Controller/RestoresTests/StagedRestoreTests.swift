@@ -79,8 +79,10 @@ struct StagedRestoreTests {
         await #expect(throws: (any Error).self) { try await site.resolve(approving: nil, stages: true) }
         let shown = try await site.resolve(approving: nil)
         #expect(shown.revision == 2 && shown.omitted.contains { $0.contains("failing/data cannot be read") })
-        try await site.restore(try await site.resolve(approving: shown))
-        #expect(try SnapshotInspector.inspect(site.database, RealDisk()).keys == 1)
+        let approved = try await site.resolve(approving: shown)
+        try site.putLater()
+        try await site.restore(approved)
+        #expect(try SnapshotInspector.inspect(site.database, RealDisk()).keys == 2)
     }
 
     @Test("A staged database that is gone is built again")
@@ -164,7 +166,7 @@ private final class LostSite {
             configuration: WALConfiguration(segmentBytes: 1 << 20, preallocates: true))
         try log.append([Self.firstEntry], HardState(term: 1, vote: 7, commit: 1))
         try log.close()
-        self.otherSurvivors.append(data)
+        self.otherSurvivors.append("\(self.directory.path)/failing")
         self.disk.unreadablePrefix.withLock { $0 = "\(data)/\(path)" }
     }
 
@@ -175,7 +177,7 @@ private final class LostSite {
     func resolve(approving preview: ResolvedTarget?, stages: Bool = false) async throws -> ResolvedTarget {
         var question = TargetQuery(asker: "r", target: .latest, snapshots: [], clusterID: "9")
         question.includesLaterWrites = true
-        question.survivors = ["\(self.survivor)/data"] + self.otherSurvivors
+        question.survivors = ([self.survivor] + self.otherSurvivors).map { "\($0)/data" }
         question.stagesData = stages || preview != nil
         question.preview = preview
         question.plannedRevision = preview?.revision
@@ -189,7 +191,7 @@ private final class LostSite {
         var options = RestoreOptions(token: "t", sha256: nil)
         options.staged = built.staged
         options.revision = built.revision
-        options.lostCluster = .init(id: "9", survivors: [self.survivor])
+        options.lostCluster = .init(id: "9", survivors: [self.survivor] + self.otherSurvivors)
         _ = try await self.executor.perform(.restore(member: "orders-1", uri: nil, options: options), on: self.cluster)
     }
 }

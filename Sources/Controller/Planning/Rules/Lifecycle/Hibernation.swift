@@ -92,7 +92,11 @@ extension MembershipRules {
         let running = self.view.members.filter {
             ($0.isRunning || isFirst && $0.process?.data == .present) && !$0.isUnreachable
         }.map(\.name)
-        if !running.isEmpty || hibernation.step == .waking {
+        if hibernation.step == .waking, self.wakesByRestore {
+            // No member has run, and the last entry could not be read again. The time names the next wake's restore.
+            hibernation.step = .archiving
+            hibernation.since = self.now
+        } else if !running.isEmpty || hibernation.step == .waking {
             hibernation.step = .stopping
             hibernation.raftIndex = nil
             hibernation.member = nil
@@ -136,7 +140,7 @@ extension MembershipRules {
         for member in self.stranded where self.isDrained(member) && !member.isUnreachable {
             self.block(
                 "Drain \(member.host ?? "")",
-                "the volume of \(member.name) is on that node, and no bucket is known to have the last writes",
+                "the volume of \(member.name) is on that node, and its backup store is not a bucket with the last writes",
                 until: "spec.hibernated is false, so that the member moves; or, if the node keeps its disk, spec.paused is true"
             )
         }

@@ -20,17 +20,21 @@ extension RestoreRules {
     }
 
     /// Restores a waking cluster that has lost its volumes. No member starts meanwhile, so the last write stays the last.
-    /// - Returns: Nil if the cluster wakes on what is left: also if this restore has failed, or a person has asked for another.
+    /// - Returns: Nil if the cluster wakes on what is left: also if this restore has failed, or a person has approved another.
     mutating func restoreHibernatedData() -> RuleResult? {
         guard self.wakesByRestore, let since = self.status.hibernation?.since else { return nil }
         let name = EtcdRestore.automaticName(for: self.name, since: since)
-        guard self.openRestores.allSatisfy({ $0.metadata.name == name }) else { return nil }
+        let own = self.openRestores.first { $0.metadata.name == name }
+        if let other = self.openRestores.first(where: { $0.spec.approved && !$0.isAutomatic && !self.hasBegun($0) }) {
+            if let own { self.refuse(own, .outdated, "It was replaced by the restore \(other.metadata.name).") }
+            return nil
+        }
         let observed = self.input.observed
         if !self.input.requests.restores.contains(where: { $0.metadata.name == name }) {
             self.writeAutomaticRestore(named: name)
         } else if observed.snapshots != nil || observed.storeTrouble != nil || observed.backupFailure != nil {
-            if let open = self.openRestores.first, let result = self.attend(to: open) { return result }
-            if self.openRestores.isEmpty { return nil }
+            if let own, let result = self.attend(to: own) { return result }
+            if !self.openRestores.contains(where: { $0.metadata.name == name }) { return nil }
         }
         return self.wait("The members' volumes are gone, so the restore \(name) brings the data back from the backups.")
     }

@@ -79,7 +79,8 @@ extension RuleContext {
         if source.from == nil, !source.isUndo { question.releases = self.status.members.map(\.version).filter { !$0.isEmpty } }
         question.stagesData = restore?.spec.approved ?? true
         question.includesLaterWrites = restore.map(self.bringsBackAll) ?? false
-        if question.includesLaterWrites { question.survivors = self.survivingData }
+        // The backups have every write of a hibernated cluster, so no member's disk needs to be readable.
+        if question.includesLaterWrites, restore.map(self.isWaking) != true { question.survivors = self.survivingData }
         question.replaysArchive = source.isEndOfArchive && !question.includesLaterWrites
         if question.replaysArchive, self.spec.backup?.archive == nil {
             let plain = self.cluster.isOperatedWithKubectl ? "a request without a target" : "quorate restore \(self.name)"
