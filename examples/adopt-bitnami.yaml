@@ -1,4 +1,5 @@
-# Adopts the release `etcd` of Bitnami's etcd chart, with its default root password and JWTs. See docs/guides/adoption.md for the steps.
+# Adopts the release `etcd` of Bitnami's etcd chart, with its default root password and JWTs.
+# See docs/guides/migrating-from-bitnami.md for the steps.
 apiVersion: quorate.dev/v1alpha1
 kind: EtcdCluster
 metadata:

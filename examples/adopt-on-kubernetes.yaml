@@ -1,6 +1,6 @@
 # Replaces an etcd StatefulSet with the operator's pods, one member at a time and without downtime.
 #
-# See docs/guides/adoption.md for creating the Secrets. Each needs an annotation that lets this cluster use it:
+# See docs/guides/adoption-on-kubernetes.md for creating the Secrets. Each needs an annotation that lets this cluster use it:
 #   kubectl -n shop annotate secret etcd-client etcd-ca etcd-root quorate.dev/adopted-by=carts
 apiVersion: quorate.dev/v1alpha1
 kind: EtcdCluster

@@ -43,7 +43,7 @@ extension Story {
         await self.clients.refreshEndpoints()
     }
 
-    /// Runs the commands of docs/guides/tls.md. The user must survive every later step.
+    /// Runs the commands of docs/guides/authentication.md. The user must survive every later step.
     private func grantClientAccess() async throws {
         let commands = [
             "user add client --no-password", "role add app",
