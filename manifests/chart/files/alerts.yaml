@@ -12,8 +12,17 @@ groups:
       summary: No controller is the leader, so no members are replaced and no snapshots are taken.
       description: Start one, or check its log for why it is not the leader. Members keep running without it.
       runbook_url: "docs/guides/troubleshooting.md#notacting"
+  - alert: QuorateClusterAbsent
+    expr: "max by (namespace, cluster, uid) (last_over_time(quorate_cluster_monitored[1d]) == 1 unless on (namespace, cluster, instance) quorate_cluster_monitored) unless on (namespace, cluster, uid) (quorate_cluster_monitored or last_over_time(quorate_cluster_monitored[1d]) == 0)"
+    for: 5m
+    labels:
+      severity: critical
+    annotations:
+      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: No controller reports on the cluster any more, so its backups and repairs may have stopped."
+      description: "Start or recover its controller, and check that Prometheus reaches it. It was at{{ range printf \"last_over_time(quorate_cluster_monitored{uid='%s'}[1d])\" $labels.uid | query }} {{ .Labels.instance }}{{ end }}. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      runbook_url: "docs/guides/troubleshooting.md#clusterabsent"
   - alert: EtcdQuorumLost
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='Quorate',status='false'}) == 1 and on (namespace, cluster) (quorate_member_database_size_bytes > 0 or quorate_cluster_quorate offset 15m == 0) unless on (namespace, cluster) (quorate_cluster_condition{type=~'ClusterIDMismatch',status='true'} == 1) unless on (namespace, cluster) (quorate_cluster_planned_disruption == 1)"
+    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='Quorate',status='false'}) == 1 and on (namespace, cluster) (quorate_member_database_size_bytes > 0 or quorate_cluster_quorate offset 14m == 0) unless on (namespace, cluster) (quorate_cluster_condition{type=~'ClusterIDMismatch',status='true'} == 1) unless on (namespace, cluster) (quorate_cluster_planned_disruption == 1)"
     for: 1m
     labels:
       severity: critical
@@ -22,7 +31,7 @@ groups:
       description: "Bring the missing members' hosts back, or restore the cluster. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#quorate"
   - alert: EtcdDataLost
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='DataLost',status='true'}) == 1 unless on (namespace, cluster) (quorate_cluster_quorate == 0)"
+    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='DataLost',status='true'}) == 1 unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_quorate) == 0)"
     for: 1m
     labels:
       severity: critical
@@ -49,7 +58,7 @@ groups:
       description: "Raise the quota if the controller cannot free space. Replace a corrupt member. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#alarmsactive"
   - alert: EtcdMemberDown
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='Degraded',status='true'}) == 1 unless on (namespace, cluster) (quorate_cluster_quorate == 0) unless on (namespace, cluster) (quorate_cluster_planned_disruption == 1) unless on (namespace, cluster) (quorate_cluster_condition{type=~'DataLost|ClusterIDMismatch|AuthenticationRequired',status='true'} == 1) unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_condition{type='Available',status='unknown'}) == 1)"
+    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='Degraded',status='true'}) == 1 unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_quorate) == 0) unless on (namespace, cluster) (quorate_cluster_planned_disruption == 1) unless on (namespace, cluster) (quorate_cluster_condition{type=~'DataLost|ClusterIDMismatch|AuthenticationRequired',status='true'} == 1) unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_condition{type='Available',status='unknown'}) == 1)"
     for: 10m
     labels:
       severity: warning
@@ -58,7 +67,7 @@ groups:
       description: "Check what blocks the controller from replacing the member. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#degraded"
   - alert: EtcdQuorumAtRisk
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='QuorumAtRisk',status='true'}) == 1 unless on (namespace, cluster) (quorate_cluster_quorate == 0) unless on (namespace, cluster) (quorate_cluster_planned_disruption == 1)"
+    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='QuorumAtRisk',status='true'}) == 1 unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_quorate) == 0) unless on (namespace, cluster) (quorate_cluster_planned_disruption == 1)"
     for: 15m
     labels:
       severity: warning
@@ -111,7 +120,7 @@ groups:
       description: "Check what else uses that member's disk. Smaller transactions and values also help. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#slowcommits"
   - alert: EtcdSlowNetwork
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='SlowNetwork',status='true'}) == 1 unless on (namespace, cluster) (quorate_cluster_quorate == 0)"
+    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='SlowNetwork',status='true'}) == 1 unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_quorate) == 0)"
     for: 5m
     labels:
       severity: warning
@@ -129,7 +138,7 @@ groups:
       description: "If SlowLog, SlowNetwork or Overloaded is True, fix that first. Otherwise check the members' logs for why they lose their leader. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#leaderunstable"
   - alert: EtcdOverloaded
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='Overloaded',status='true'}) == 1 unless on (namespace, cluster) (min_over_time(quorate_cluster_quorate[15m]) == 0)"
+    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='Overloaded',status='true'}) == 1 unless on (namespace, cluster) (max by (namespace, cluster) (min_over_time(quorate_cluster_quorate[15m])) == 0)"
     for: 5m
     labels:
       severity: warning
@@ -180,7 +189,7 @@ groups:
       description: "Quorate replaces a member that differs from the majority. Without a majority, you decide which member is correct: quorate restore shows what can be restored. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#memberdiffers"
   - alert: EtcdArchiveBehind
-    expr: "(max by (namespace, cluster) (quorate_backup_archive_max_lag_seconds) unless on (namespace, cluster) (min by (namespace, cluster) (quorate_backup_archive_lag_seconds) <= max by (namespace, cluster) (quorate_backup_archive_max_lag_seconds))) unless on (namespace, cluster) (quorate_cluster_quorate == 0) unless on (namespace, cluster) (quorate_cluster_condition{type=~'AuthenticationRequired',status='true'} == 1)"
+    expr: "max by (namespace, cluster) (quorate_backup_findings{severity=~'critical|unknown',condition=~'BackupReady|',reason!='VerificationOverdue'} unless on (namespace, cluster, instance) quorate_cluster_condition{type='Quorate',status='false'} == 1) and (max by (namespace, cluster) (quorate_backup_archive_max_lag_seconds) unless min by (namespace, cluster) (quorate_backup_archive_lag_seconds) <= max by (namespace, cluster) (quorate_backup_archive_max_lag_seconds))"
     for: 5m
     labels:
       severity: critical
@@ -189,25 +198,25 @@ groups:
       description: "Check whether the backup store is reachable, full or slow. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#backupready"
   - alert: EtcdBackupFailed
-    expr: "(max by (namespace, cluster) (quorate_cluster_condition{type='BackupReady',status='unknown'}) == 1 or max by (namespace, cluster) (quorate_cluster_condition{type='BackupReady',status='false'}) == 1 and on (namespace, cluster) (quorate_backup_last_success_timestamp_seconds or quorate_backup_failures_total > 0)) unless on (namespace, cluster) (quorate_cluster_quorate == 0) unless on (namespace, cluster) (quorate_cluster_condition{type=~'AuthenticationRequired',status='true'} == 1) unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_condition{type='BackupVerified',status='false'}) == 1) unless on (namespace, cluster) (max by (namespace, cluster) (quorate_backup_archive_max_lag_seconds) unless on (namespace, cluster) (min by (namespace, cluster) (min_over_time(quorate_backup_archive_lag_seconds[6m])) <= max by (namespace, cluster) (quorate_backup_archive_max_lag_seconds)))"
-    for: 15m
+    expr: "max by (namespace, cluster) (quorate_backup_findings{severity=~'critical|unknown',condition=~'BackupReady|',reason!='VerificationOverdue'} unless on (namespace, cluster, instance) quorate_cluster_condition{type='Quorate',status='false'} == 1 unless on (namespace, cluster, instance) quorate_backup_findings{severity=~'critical|unknown',condition='BackupVerified',severity='critical'}) unless on (namespace, cluster) ALERTS{alertname='EtcdArchiveBehind',alertstate='firing'}"
+    for: 10m
     labels:
-      severity: warning
+      severity: critical
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: No snapshot is taken, or the backup store cannot be read."
-      description: "Fix the cause that the BackupReady condition names, then take a snapshot. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The latest data is not backed up, or the backup store cannot be read."
+      description: "Fix the cause that status.backup.findings names, then take a snapshot. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#backupready"
   - alert: EtcdBackupCopyBehind
-    expr: "max by (namespace, cluster, copy) (quorate_backup_copy_ready) == 0 and on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_condition{type='BackupReady',status='true'}) == 1)"
-    for: 15m
+    expr: "max by (namespace, cluster, copy) (quorate_backup_copy_ready == 0 and on (namespace, cluster, instance) quorate_backup_findings{severity=~'critical|unknown',condition='BackupCopiesReady'} unless on (namespace, cluster, instance) quorate_backup_findings{severity=~'critical|unknown',condition='BackupReady'})"
+    for: 10m
     labels:
-      severity: warning
+      severity: critical
     annotations:
       summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A copy of the backups is not up to date, so the loss of the first store would lose data."
       description: "Fix the cause that status.backup.copies names for {{ $labels.copy }}. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#backupcopiesready"
   - alert: EtcdBackupDamaged
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='BackupVerified',status='false'}) == 1"
+    expr: "max by (namespace, cluster) (quorate_backup_findings{severity=~'critical|unknown',condition='BackupVerified',severity='critical'})"
     labels:
       severity: critical
     annotations:
@@ -215,7 +224,7 @@ groups:
       description: "Take another snapshot, and check the backup store's disk. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#backupverified"
   - alert: EtcdRolledBack
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='RollbackDetected',status='true'}) == 1"
+    expr: "max by (namespace, cluster) (quorate_backup_findings{severity=~'critical|unknown',condition='RollbackDetected'})"
     labels:
       severity: critical
     annotations:
@@ -223,8 +232,8 @@ groups:
       description: "Restore the earlier timeline, or accept the rollback as the condition says. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#rollbackdetected"
   - alert: EtcdBackupRemovalPending
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='BackupRemovalPending',status='true'}) == 1"
-    for: 15m
+    expr: "max by (namespace, cluster) (quorate_backup_findings{severity=~'warning',condition='BackupRemovalPending'})"
+    for: 10m
     labels:
       severity: warning
     annotations:
@@ -232,14 +241,49 @@ groups:
       description: "Revert the change, or approve it as the condition says. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#backupremovalpending"
   - alert: EtcdBackupUnverified
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='BackupVerified',status='unknown'}) == 1"
-    for: 1500m
+    expr: "max by (namespace, cluster) (quorate_backup_findings{severity=~'critical|unknown',condition='BackupVerified',severity='unknown'} or quorate_backup_findings{severity=~'critical|unknown',reason='VerificationOverdue'})"
+    for: 10m
+    labels:
+      severity: critical
+    annotations:
+      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: Backups could not be verified, so it is unknown whether they can be restored."
+      description: "Fix the cause that status.backup.findings names, such as the identity, the backup store or free space. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      runbook_url: "docs/guides/troubleshooting.md#backupverified"
+  - alert: EtcdOldBackupDamaged
+    expr: "max by (namespace, cluster) (quorate_backup_findings{severity=~'warning',reason='OlderSnapshotDamaged'})"
     labels:
       severity: warning
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: Backups could not be verified for over a day, so it is unknown whether they can be restored."
-      description: "Fix the cause that the condition names: the identity, the backup store or free space. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: An older snapshot is damaged. The newest one is intact."
+      description: "Check the backup store's disk. The alert resolves when that snapshot is removed. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#backupverified"
+  - alert: EtcdSpecRefused
+    expr: "max by (namespace, cluster) (quorate_backup_findings{severity=~'warning',condition='Synced'})"
+    for: 10m
+    labels:
+      severity: warning
+    annotations:
+      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The controller refuses the cluster's spec, and keeps the previous one."
+      description: "Correct the spec as the Synced condition says. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      runbook_url: "docs/guides/troubleshooting.md#synced"
+  - alert: EtcdBackupFinding
+    expr: "max by (namespace, cluster, reason) (quorate_backup_findings{severity=~'critical|unknown'} unless quorate_backup_findings{severity=~'critical|unknown',condition=~'BackupReady|',reason!='VerificationOverdue'} unless quorate_backup_findings{severity=~'critical|unknown',condition='BackupVerified',severity='critical'} unless quorate_backup_findings{severity=~'critical|unknown',condition='BackupVerified',severity='unknown'} unless quorate_backup_findings{severity=~'critical|unknown',reason='VerificationOverdue'} unless quorate_backup_findings{severity=~'critical|unknown',condition='BackupCopiesReady'} unless quorate_backup_findings{severity=~'critical|unknown',condition='RollbackDetected'})"
+    for: 10m
+    labels:
+      severity: critical
+    annotations:
+      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The backups have a problem: {{ $labels.reason }}."
+      description: "Fix the cause that status.backup.findings names. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      runbook_url: "docs/guides/troubleshooting.md#findings"
+  - alert: EtcdBackupFinding
+    expr: "max by (namespace, cluster, reason) (quorate_backup_findings{severity=~'warning'} unless quorate_backup_findings{severity=~'warning',condition='BackupRemovalPending'} unless quorate_backup_findings{severity=~'warning',condition='Synced'} unless quorate_backup_findings{severity=~'warning',reason='OlderSnapshotDamaged'})"
+    for: 10m
+    labels:
+      severity: warning
+    annotations:
+      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The backups have a problem: {{ $labels.reason }}."
+      description: "Fix the cause that status.backup.findings names. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      runbook_url: "docs/guides/troubleshooting.md#findings"
   - alert: EtcdDrillFailed
     expr: max by (namespace, cluster, drill) (quorate_drill_failed) == 1
     labels:
@@ -248,27 +292,10 @@ groups:
       summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A scheduled drill missed its objectives, or could not start."
       description: "Read the cause with quorate describe ed {{ $labels.drill }} -n {{ $labels.namespace }}. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#drillfailed"
-  - alert: EtcdOldBackupDamaged
-    expr: "max by (namespace, cluster) (quorate_backup_damaged) > 0 unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_condition{type='BackupVerified',status='false'}) == 1)"
-    labels:
-      severity: warning
-    annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: An older snapshot is damaged. The newest one is intact."
-      description: "Check the backup store's disk. The alert resolves when that snapshot is removed. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
-      runbook_url: "docs/guides/troubleshooting.md#backupverified"
-  - alert: EtcdBackupFinding
-    expr: "max by (namespace, cluster, reason) (quorate_backup_findings{severity!='info',condition!~'BackupCopiesReady|BackupReady|BackupRemovalPending|BackupVerified|DrillFailed|RollbackDetected'}) > 0"
-    for: 15m
-    labels:
-      severity: warning
-    annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The backups have a problem: {{ $labels.reason }}."
-      description: "Fix the cause that status.backup.findings names. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
-      runbook_url: "docs/guides/troubleshooting.md#findings"
 - name: quorate-members
   rules:
   - alert: EtcdQuorumLost
-    expr: "max by (namespace, cluster) (etcd_server_has_leader{cluster!=''} or 0 * last_over_time(etcd_server_has_leader{cluster!=''}[1d])) == 0 unless on () (quorate_leader == 1)"
+    expr: "max by (namespace, cluster) (etcd_server_has_leader{cluster!=''} or 0 * last_over_time(etcd_server_has_leader{cluster!=''}[1d])) == 0 unless on (namespace, cluster) (quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0)"
     for: 1m
     labels:
       severity: critical
@@ -278,7 +305,7 @@ groups:
       description: "Start a controller: it reports which member is the cause, and the fix."
       runbook_url: "docs/guides/troubleshooting.md#quorate"
   - alert: EtcdMemberDown
-    expr: "(up{cluster!=''} == 0 and last_over_time(etcd_server_has_leader{cluster!=''}[1d]) or etcd_server_has_leader{cluster!=''} == 0) unless on (namespace, cluster) ALERTS{alertname=~'Etcd(QuorumLost)'} unless on () (quorate_leader == 1)"
+    expr: "(up{cluster!=''} == 0 and last_over_time(etcd_server_has_leader{cluster!=''}[1d]) or etcd_server_has_leader{cluster!=''} == 0) unless on (namespace, cluster) ALERTS{alertname=~'Etcd(QuorumLost)'} unless on (namespace, cluster) (quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0)"
     for: 10m
     labels:
       severity: warning
@@ -288,7 +315,7 @@ groups:
       description: "Start a controller: it reports which member is the cause, and the fix."
       runbook_url: "docs/guides/troubleshooting.md#degraded"
   - alert: EtcdSlowLog
-    expr: "histogram_quantile(0.99, sum by (namespace, cluster, instance, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{cluster!=''}[5m]))) > 0.1 unless on () (quorate_leader == 1)"
+    expr: "histogram_quantile(0.99, sum by (namespace, cluster, instance, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{cluster!=''}[5m]))) > 0.1 unless on (namespace, cluster) (quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0)"
     for: 10m
     labels:
       severity: warning
@@ -298,7 +325,7 @@ groups:
       description: "Start a controller: it reports which member is the cause, and the fix."
       runbook_url: "docs/guides/troubleshooting.md#slowlog"
   - alert: EtcdSlowCommits
-    expr: "histogram_quantile(0.99, sum by (namespace, cluster, instance, le) (rate(etcd_disk_backend_commit_duration_seconds_bucket{cluster!=''}[5m]))) > 0.25 unless on (namespace, cluster) ALERTS{alertname=~'Etcd(SlowLog)'} unless on () (quorate_leader == 1)"
+    expr: "histogram_quantile(0.99, sum by (namespace, cluster, instance, le) (rate(etcd_disk_backend_commit_duration_seconds_bucket{cluster!=''}[5m]))) > 0.25 unless on (namespace, cluster) ALERTS{alertname=~'Etcd(SlowLog)'} unless on (namespace, cluster) (quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0)"
     for: 10m
     labels:
       severity: warning
@@ -308,7 +335,7 @@ groups:
       description: "Start a controller: it reports which member is the cause, and the fix."
       runbook_url: "docs/guides/troubleshooting.md#slowcommits"
   - alert: EtcdSlowNetwork
-    expr: "histogram_quantile(0.99, sum by (namespace, cluster, instance, To, le) (rate(etcd_network_peer_round_trip_time_seconds_bucket{cluster!=''}[5m]))) > 0.15 unless on () (quorate_leader == 1)"
+    expr: "histogram_quantile(0.99, sum by (namespace, cluster, instance, To, le) (rate(etcd_network_peer_round_trip_time_seconds_bucket{cluster!=''}[5m]))) > 0.15 unless on (namespace, cluster) (quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0)"
     for: 10m
     labels:
       severity: warning
@@ -318,7 +345,7 @@ groups:
       description: "Start a controller: it reports which member is the cause, and the fix."
       runbook_url: "docs/guides/troubleshooting.md#slownetwork"
   - alert: EtcdLeaderUnstable
-    expr: "max by (namespace, cluster) (increase(etcd_server_leader_changes_seen_total{cluster!=''}[15m])) >= 4 unless on (namespace, cluster) ALERTS{alertname=~'Etcd(Slow.+)'} unless on () (quorate_leader == 1)"
+    expr: "max by (namespace, cluster) (increase(etcd_server_leader_changes_seen_total{cluster!=''}[15m])) >= 4 unless on (namespace, cluster) ALERTS{alertname=~'Etcd(Slow.+)'} unless on (namespace, cluster) (quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0)"
     for: 5m
     labels:
       severity: warning
@@ -328,7 +355,7 @@ groups:
       description: "Start a controller: it reports which member is the cause, and the fix."
       runbook_url: "docs/guides/troubleshooting.md#leaderunstable"
   - alert: EtcdOverloaded
-    expr: "rate(etcd_server_proposals_failed_total{cluster!=''}[15m]) > 5 unless on (namespace, cluster) ALERTS{alertname=~'Etcd(QuorumLost|LeaderUnstable|Slow.+)'} unless on () (quorate_leader == 1)"
+    expr: "rate(etcd_server_proposals_failed_total{cluster!=''}[15m]) > 5 unless on (namespace, cluster) ALERTS{alertname=~'Etcd(QuorumLost|LeaderUnstable|Slow.+)'} unless on (namespace, cluster) (quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0)"
     for: 15m
     labels:
       severity: warning
@@ -338,7 +365,7 @@ groups:
       description: "Start a controller: it reports which member is the cause, and the fix."
       runbook_url: "docs/guides/troubleshooting.md#overloaded"
   - alert: EtcdLargeDatabase
-    expr: "(etcd_mvcc_db_total_size_in_bytes{cluster!=''} / etcd_server_quota_backend_bytes{cluster!=''} > 0.95 or etcd_mvcc_db_total_size_in_bytes{cluster!=''} / etcd_server_quota_backend_bytes{cluster!=''} and delta(etcd_mvcc_db_total_size_in_bytes{cluster!=''}[4h]) > 0.5 * etcd_server_quota_backend_bytes) unless on () (quorate_leader == 1)"
+    expr: "(etcd_mvcc_db_total_size_in_bytes{cluster!=''} / etcd_server_quota_backend_bytes{cluster!=''} > 0.95 or etcd_mvcc_db_total_size_in_bytes{cluster!=''} / etcd_server_quota_backend_bytes{cluster!=''} and delta(etcd_mvcc_db_total_size_in_bytes{cluster!=''}[4h]) > 0.5 * etcd_server_quota_backend_bytes) unless on (namespace, cluster) (quorate_cluster_quorate or last_over_time(quorate_cluster_monitored[1d]) == 0)"
     for: 10m
     labels:
       severity: warning
