@@ -34,7 +34,7 @@ extension RuleContext {
 
     /// Whether a member has lost its pod, cannot get another one, and a free node could take its replacement.
     func isDownAndReplaceable(_ member: MemberView) -> Bool {
-        !member.isRunning && self.stranded.contains(member)
+        (!member.isRunning && self.stranded.contains(member) || self.hasLostNode(member))
             && self.moves(of: member).contains { !self.availableHosts(for: $0).isEmpty }
     }
 }
