@@ -19,6 +19,7 @@ struct HibernatedVolumesTests {
             spec.backup?.archive = ArchiveSpec()
             spec.backup?.schedule = "* * * * *"
             spec.recovery.quorumLossMode = mode
+            spec.recovery.quorumLossWaitFor = .seconds(5)
         }
         play.sites = ModelSites()
         play.step(for: .seconds(90))
@@ -63,7 +64,7 @@ struct HibernatedVolumesTests {
         play.requests.restores.append(
             EtcdRestore(metadata: ObjectMeta(name: "preview"), spec: EtcdRestoreSpec(clusterRef: "orders")))
         play.expect { $0.status.operation?.type == .restore }
-        #expect(play.requests.restores.filter(\.isAutomatic).map(\.status.phase) == [.failed, .stopping])
+        #expect(play.requests.restores.filter(\.isAutomatic).map(\.status.phase) == [.stopping])
     }
 
     @Test("If the backups lack the last entry, the restore is left to a person")
@@ -73,7 +74,7 @@ struct HibernatedVolumesTests {
         play.restoredEntry = 41
         play.cluster.spec.hibernated = false
         play.expect { $0.status.phase == .quorumLost }
-        #expect(play.requests.restores.map(\.status.phase) == [.failed] && play.status.clusterID == id)
+        #expect(play.events.count { $0.reason == "RecoveryRefused" } == 1 && play.status.clusterID == id)
         #expect(!play.actionNames.contains("Retire"))
     }
 

@@ -93,9 +93,8 @@ extension MembershipRules {
             ($0.isRunning || isFirst && $0.process?.data == .present) && !$0.isUnreachable
         }.map(\.name)
         if hibernation.step == .waking, self.wakesByRestore {
-            // No member has run, and the last entry could not be read again. The time names the next wake's restore.
+            // No member has run, and the last entry could not be read again.
             hibernation.step = .archiving
-            hibernation.since = self.now
         } else if !running.isEmpty || hibernation.step == .waking {
             hibernation.step = .stopping
             hibernation.raftIndex = nil

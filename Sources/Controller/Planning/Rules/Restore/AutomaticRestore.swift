@@ -22,21 +22,23 @@ extension RestoreRules {
     /// Restores a waking cluster that has lost its volumes. No member starts meanwhile, so the last write stays the last.
     /// - Returns: Nil if the cluster wakes on what is left: also if this restore has failed, or a person has approved another.
     mutating func restoreHibernatedData() -> RuleResult? {
-        guard self.wakesByRestore, let since = self.status.hibernation?.since else { return nil }
-        let name = EtcdRestore.automaticName(for: self.name, since: since)
-        let own = self.openRestores.first { $0.metadata.name == name }
-        if let other = self.openRestores.first(where: { $0.spec.approved && !$0.isAutomatic && !self.hasBegun($0) }) {
+        guard self.wakesByRestore else { return nil }
+        let requests = self.openRestores.filter { $0.spec.approved && !self.hasBegun($0) }
+        let own = requests.first(where: \.isAutomatic)
+        if let other = requests.first(where: { !$0.isAutomatic }) {
             if let own { self.refuse(own, .outdated, "It was replaced by the restore \(other.metadata.name).") }
             return nil
         }
         let observed = self.input.observed
-        if !self.input.requests.restores.contains(where: { $0.metadata.name == name }) {
-            self.writeAutomaticRestore(named: name)
-        } else if observed.snapshots != nil || observed.storeTrouble != nil || observed.backupFailure != nil {
-            if let own, let result = self.attend(to: own) { return result }
-            if !self.openRestores.contains(where: { $0.metadata.name == name }) { return nil }
+        if own == nil {
+            // The name is the same until the request has been read back, and soon differs from that of one which has ended.
+            let time = Timestamp(seconds: self.now.seconds / 10 * 10)
+            self.writeAutomaticRestore(named: EtcdRestore.automaticName(for: self.name, since: time))
+        } else if let own, observed.snapshots != nil || observed.storeTrouble != nil || observed.backupFailure != nil {
+            if let result = self.attend(to: own) { return result }
+            if !self.openRestores.contains(where: { $0.metadata.name == own.metadata.name }) { return nil }
         }
-        return self.wait("The members' volumes are gone, so the restore \(name) brings the data back from the backups.")
+        return self.wait("The members' volumes are gone, so the data is restored from the backups.")
     }
 
     private mutating func writeAutomaticRestore(named name: String) {
