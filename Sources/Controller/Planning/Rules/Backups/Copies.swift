@@ -139,7 +139,7 @@ extension RuleContext {
         let usable = self.status.backup.copies.filter { $0.reason != EmptyStoreAcceptance.reason }
         let listed = usable.compactMap { copy in copy.latest.map { (copy: copy, latest: $0) } }
         guard let best = listed.max(by: { $0.latest < $1.latest })?.copy else { return "" }
-        return ". The copy \(best.name) has backups: restore with \(self.fromOption) \(best.store)"
+        return ". The copy \(best.name) has backups: restore with \(self.fromOption(best.store))"
     }
 
     /// Why a new cluster must not start empty although its backup store has no snapshot of its name: a copy has some, or the
@@ -185,5 +185,7 @@ extension RuleContext {
     }
 
     /// How the user names the source of a restore.
-    package var fromOption: String { self.cluster.isOperatedWithKubectl ? "spec.from:" : "--from" }
+    package func fromOption(_ store: String) -> String {
+        self.cluster.isOperatedWithKubectl ? "spec.from: \(store)" : shellCommand(["--from", store])
+    }
 }

@@ -225,7 +225,7 @@ extension RuleContext {
         guard observed.archives.isCurrent, let ahead = self.copyAhead(of: question.snapshots) else { return note }
         let survivors = choice.resolved.usesSurvivors ? ", though the surviving members may have those writes too" : ""
         return "\(note) The copy \(ahead.location.name) goes further than the backup store, to \(ahead.time)\(survivors). "
-            + "To restore it, use \(self.fromOption) \(ahead.location.store.path)."
+            + "To restore it, use \(self.fromOption(ahead.location.store.path))."
     }
 }
 
