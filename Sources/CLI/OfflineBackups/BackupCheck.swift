@@ -30,7 +30,16 @@ package struct BackupCheck {
     }
 
     package var hasFailed: Bool { self.findings.contains { $0.severity?.isFailure == true } }
-    package var lines: [String] { self.findings.map { "\($0.severity?.label ?? "OK  ") \($0.subject): \($0.message)" } }
+
+    /// A cause that several findings about one subject share is printed with the last of them.
+    package var lines: [String] {
+        self.findings.enumerated().compactMap { index, finding in
+            let later = self.findings.dropFirst(index + 1).filter { $0.subject == finding.subject }
+            if later.contains(where: { $0 == finding }) { return nil }
+            let message = Prose.omittingCause(of: finding.message, ifIn: later.map(\.message))
+            return "\(finding.severity?.label ?? "OK  ") \(finding.subject): \(message)"
+        }
+    }
 
     package var document: Node {
         let findings = self.findings.map { finding in

@@ -59,7 +59,7 @@ package enum BackupsView {
         }
         func isNew(_ message: String) -> Bool { !findings.contains { $0.contains(message) } }
         let damaged = report.damaged.map { "  \(style.paint($0.name, .red))\(isNew($0.reason) ? ": \($0.reason)" : "")" }
-        let notes = report.notes.filter(isNew).flatMap { Prose.wrap($0, after: "  ") }
+        let notes = report.notes.filter(isNew).flatMap { Prose.wrap(Prose.omittingCause(of: $0, ifIn: findings), after: "  ") }
         return [("Findings", findings), ("Damaged, and not used for restores", damaged), ("Note", notes)]
             .flatMap { title, lines in lines.isEmpty ? [] : style.section(title, lines) }
     }

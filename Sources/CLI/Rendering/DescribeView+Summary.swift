@@ -16,7 +16,7 @@ extension DescribeView {
         lines += self.blocked(status.blocked.filter { action in !troubles.contains { $0.what == "Blocked: \(action.action)" } })
         lines += self.abnormalConditions(&printed)
         lines += self.backupSummary(&printed)
-        lines += self.members(isWide: false) + self.oldMembers() + self.latestEvents()
+        lines += self.members(isWide: false) + self.oldMembers() + self.latestEvents(printed)
         return lines + ["", "For every detail, add -o wide."]
     }
 
@@ -41,8 +41,7 @@ extension DescribeView {
     private func abnormalConditions(_ printed: inout Set<String>) -> [String] {
         var lines: [String] = []
         for condition in self.notableConditions {
-            let isAlwaysListed = [.ready, .available, .quorate, .backupReady].contains(condition.kind)
-            if isAlwaysListed, condition.status == .true { continue }
+            if Self.mainConditions.contains(condition.kind), condition.status == .true { continue }
             let age = Human.age(of: condition.lastTransitionTime, at: self.now)
             lines.append("  \(condition.type) is \(condition.status.rawValue) (\(condition.reason)) for \(age)")
             guard !condition.message.isEmpty, printed.insert(condition.message).inserted else { continue }
@@ -81,7 +80,7 @@ extension DescribeView {
         return self.style.section("Backup", lines)
     }
 
-    private func latestEvents() -> [String] {
+    private func latestEvents(_ printed: Set<String>) -> [String] {
         let all = self.events.sorted { ($0.lastSeen, $0.reason) > ($1.lastSeen, $1.reason) }.prefix(20)
         var normalCount = Self.eventCount - all.count { $0.type == .warning }
         var lines: [String] = []
@@ -90,7 +89,10 @@ extension DescribeView {
             guard isWarning || normalCount > 0 else { continue }
             if !isWarning { normalCount -= 1 }
             let age = Human.age(of: event.lastSeen, at: self.now)
-            let message = event.message.split(whereSeparator: \.isNewline).joined(separator: " ")
+            var message = event.message.split(whereSeparator: \.isNewline).joined(separator: " ")
+            if let known = printed.filter({ !$0.isEmpty && message.hasPrefix($0) }).max() {
+                message = "See above." + message.dropFirst(known.count)
+            }
             let text = "\(isWarning ? "Warning " : "")\(event.reason): \(message)\(event.count > 1 ? " (x\(event.count))" : "")"
             lines += Prose.field("\(age) ago", text, indent: 2).map { self.style.paint($0, isWarning ? .yellow : nil) }
         }

@@ -149,12 +149,18 @@ package struct DescribeView {
         return lines.isEmpty ? [] : self.style.section("Connected to old members", lines)
     }
 
-    /// The conditions that are not normal, and those that say whether the cluster serves and is backed up.
+    /// The conditions that say whether the cluster serves and is backed up. They are True when all is well.
+    static let mainConditions: Set<ConditionKind?> = [
+        .ready, .available, .quorate, .backupReady, .backupCopiesReady, .heartbeatSent,
+    ]
+
+    /// The main conditions, and the others that are not normal.
     var notableConditions: [Condition] {
         // `Reconciling` and `Stalled` repeat `Ready`. `Progressing` is False when a person must act, too.
         self.cluster.status.conditions.filter { condition in
             switch condition.kind {
-            case .ready, .available, .quorate, .backupReady, .adopting, .standbyReady: true
+            case _ where Self.mainConditions.contains(condition.kind): true
+            case .adopting, .standbyReady: true
             case .hibernated: condition.reason != "NotHibernated"
             case .reconciling, .stalled: false
             case .progressing: condition.reason != "AsSpecified"

@@ -45,12 +45,16 @@ package enum RestoreView {
         if !report.usesReplica, let artifact = report.artifact {
             fields = [("Snapshot", Prose.shortened(artifact.uri, to: width)), ("Taken", Human.time(artifact.takenAt, at: now))]
         }
+        let snapshot = report.artifact?.uri ?? ""
         // The summary has them as sentences, with a capital.
         let sources = report.sources.filter { !report.summary.contains($0.dropFirst()) }.map { source -> String in
             guard source.hasPrefix("/") || source.hasPrefix("s3://"), let end = source.firstRange(of: ": ")?.lowerBound else {
                 return source
             }
-            return Prose.shortened(String(source[..<end]), to: max(width - source[end...].count, 60)) + source[end...]
+            let path = String(source[..<end])
+            let name = BackupsView.name(of: path)
+            let isNamedAbove = !fields.isEmpty && path.hasSuffix(".snapshot") && name == BackupsView.name(of: snapshot)
+            return (isNamedAbove ? name : Prose.shortened(path, to: width - 1)) + source[end...]
         }
         return fields + sources.enumerated().map { ($0 == 0 ? "From" : "", $1) }
     }

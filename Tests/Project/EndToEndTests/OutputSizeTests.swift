@@ -33,6 +33,7 @@ extension EndToEnd {
                     let lines = text.split(separator: "\n", omittingEmptySubsequences: false).dropLast()
                     #expect(lines.count <= 32 && lines.allSatisfy { $0.count <= 100 }, "\(text)")
                 }
+                #expect(!described.contains("BackupCopiesReady"), "\(described)")
                 #expect(described.contains("Restorable") && described.contains("offsite"), "\(described)")
                 let offer = backups.split(separator: "\n").first { $0.contains("quorate restore") }
                 #expect(offer?.hasSuffix("quorate restore orders --to-end") == true, "\(backups)")
@@ -41,6 +42,15 @@ extension EndToEnd {
                     let wide = try await stage.quorate(command, "orders", "-o", "wide").text
                     #expect(wide.contains(String(repeating: "a-long-directory/", count: 6)), "\(wide)")
                 }
+
+                // The remedy for a lost store names the copy, whose path needs quotes.
+                let first = "\(stage.path)/\(volume)first"
+                try #require(try await Command.run("/bin/mv", [first, "\(first).lost"]).status == 0)
+                let advice = try await poll(every: .seconds(1), "the copy is offered") {
+                    let text = try await stage.quorate("describe", "orders", "-o", "wide").text
+                    return text.firstRange(of: "restore with --from ").map { String(text[$0.upperBound...]) }
+                }
+                #expect(advice.hasPrefix("'/") && advice.contains(#"/Bob'\''s volumes/"#), "\(advice)")
             }
         }
     }
