@@ -54,7 +54,7 @@ struct ExampleTests {
         let parts = TemporaryDirectory.readText(Repository.path(page)).split(separator: "```", omittingEmptySubsequences: false)
         for (index, block) in parts.enumerated() where index % 2 == 1 {
             // In a transcript, the other lines are output.
-            let lines = block.replacing("\\\n", with: " ").split(separator: "\n")
+            let lines = block.replacing("\\\n", with: " ").split(separator: "\n").map { $0.drop { $0 == " " } }
             let commands = lines.filter { block.hasPrefix("sh") || $0.hasPrefix("$ ") }
             Self.invocations(in: commands.joined(separator: "\n")).forEach(Self.expectAccepted)
         }
@@ -82,7 +82,7 @@ struct ExampleTests {
 private enum Manual {
     static let pages =
         ["README.md", "CONTRIBUTING.md", "SECURITY.md"]
-        + ["docs", "docs/guides", "docs/reference", "docs/internals"].flatMap { folder in
+        + ["docs", "docs/emergency", "docs/guides", "docs/reference", "docs/internals"].flatMap { folder in
             ((try? RealDisk().list(Repository.path(folder))) ?? []).filter { $0.hasSuffix(".md") }.map { "\(folder)/\($0)" }
         }
 

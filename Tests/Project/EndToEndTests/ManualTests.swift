@@ -35,9 +35,17 @@ extension EndToEnd {
         @Test("Other output does not match")
         func mismatch() {
             #expect(Transcript.matches("a 3s\nb\nc", ["a  12s", "…", "c"], in: "/x"))
-            for expected in [["a 3s", "c"], ["…", "b"], ["a 3", "…"], []] {
+            #expect(Transcript.matches("a 3s\nb\nc", ["a …", "b…", "c"], in: "/x"))
+            for expected in [["a 3s", "c"], ["…", "b"], ["a 3", "…"], ["a…", "c"], ["b…", "…"], []] {
                 #expect(!Transcript.matches("a 3s\nb\nc", expected, in: "/x"))
             }
+        }
+
+        @Test("A printed command is found with its own ID, also across lines")
+        func printedCommand() {
+            let output = "Run: restore orders\n  --plan 0123456789abcdef"
+            #expect(Transcript.printed("orders --plan ffffffffffff", in: output) == "orders --plan 0123456789abcdef")
+            #expect(Transcript.printed("carts --plan ffffffffffff", in: output) == nil)
         }
     }
 }

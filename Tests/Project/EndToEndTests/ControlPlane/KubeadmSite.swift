@@ -1,7 +1,7 @@
 internal import TestSupport
 
-/// Hosts with their own processes, network, `/etc`, `/run` and `/var`, as `host.sh` sets them up. They share a bridge that has
-/// no link to this machine, and one directory, in which their commands run.
+/// Hosts with their own processes, network, `/etc`, `/run`, `/tmp` and `/var`, as `host.sh` sets them up. They share a bridge
+/// that has no link to this machine, and one directory, in which their commands run and which is also their `/mnt`.
 final class KubeadmSite {
     /// The path of that directory on the hosts.
     static let shared = "/run/test/shared"

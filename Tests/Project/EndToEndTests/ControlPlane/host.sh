@@ -20,12 +20,14 @@ boot() {
     for name in sudo systemctl kubeadm ctl set-keys put-secret get-secret; do install -m755 "$0" "/run/test/bin/$name"; done
     mount -n -t overlay -o lowerdir=/etc,upperdir=/run/test/upper,workdir=/run/test/work overlay /etc
     mount -n -t tmpfs -o mode=755 tmpfs /var
+    mount -n -t tmpfs tmpfs /tmp
+    mount -n --bind /run/test/shared /mnt
     rm -rf /etc/quorate /etc/kubernetes /etc/systemd/system/quorate.service.d
     mkdir /etc/quorate /var/lib
     grep -q ^quorate: /etc/passwd || echo quorate:x:64000:64000::/var/lib/quorate:/bin/false >>/etc/passwd
     grep -q ^quorate: /etc/group || echo quorate:x:64000: >>/etc/group
     mkdir -m1777 /var/tmp
-    mkdir -m700 /var/lib/quorate /run/quorate
+    mkdir -m700 /var/lib/quorate
     echo "$1" >/proc/sys/kernel/hostname
     echo "$2" >/run/test/address
     ip link set lo up
@@ -37,10 +39,29 @@ boot() {
 
 is_running() { [ -s "/run/test/$1.pid" ] && grep -qs '^State:.[^Z]' "/proc/$(<"/run/test/$1.pid")/status"; }
 
+# start USER PROGRAM ARGUMENT...
 start() {
-    if is_running "$1"; then return; fi
-    setsid "$@" </dev/null >>"/run/test/shared/$HOSTNAME-$1.log" 2>&1 &
-    echo $! >"/run/test/$1.pid"
+    if is_running "$2"; then return; fi
+    setsid setpriv --reuid "$1" --regid "$1" --clear-groups "${@:2}" </dev/null >>"/run/test/shared/$HOSTNAME-$2.log" 2>&1 &
+    echo $! >"/run/test/$2.pid"
+}
+
+# After `protect`, the real service can read every file by a capability. Root stands in for that.
+start_controller() {
+    local user=quorate socket=unix:/run/quorate/quorate.sock
+    if [ -d /etc/systemd/system/quorate.service.d ]; then user=root; fi
+    install -d -m700 -o $user -g $user /var/lib/quorate /run/quorate
+    cd /var/lib/quorate
+    start $user quorate run /etc/quorate --data-dir "$PWD/controller" --listen $socket --log-format text
+    # Type=notify
+    while is_running quorate && ! quorate get ec --server $socket >/dev/null 2>&1; do sleep 0.05; done
+}
+
+# sudo [-u USER] COMMAND...
+run_as() {
+    cd /run/test/shared
+    if [ "$1" = -u ]; then exec setpriv --reuid "$2" --regid "$2" --clear-groups "${@:3}"; fi
+    SUDO_COMMAND="$*" exec "$@"
 }
 
 service_manager() {
@@ -51,18 +72,17 @@ service_manager() {
         show*UnitFileState*) if [ -e /run/test/enabled ]; then echo enabled; else echo disabled; fi ;;
         "enable quorate"*) touch /run/test/enabled ;;
         "disable quorate"*) rm -f /run/test/enabled ;;
-        "start quorate"*)
-            cd /var/lib/quorate
-            start quorate run /etc/quorate --data-dir "$PWD/controller" --listen unix:/run/quorate/quorate.sock --log-format text
-            ;;
+        "enable --now quorate") service_manager enable quorate && start_controller ;;
+        "start quorate"*) start_controller ;;
         "stop quorate"*)
             if is_running quorate; then kill "$(</run/test/quorate.pid)"; fi
             while is_running quorate; do sleep 0.05; done
+            rm -rf /run/quorate
             ;;
         "restart quorate"*) service_manager stop quorate && service_manager start quorate ;;
         "start kubelet")
             mapfile -t flags < <(sed -n 's/^    - --/--/p' $manifests/etcd.yaml)
-            start etcd "${flags[@]}"
+            start root etcd "${flags[@]}"
             ;;
         # Pods keep running when the kubelet stops.
         "stop kubelet" | daemon-reload | show*) ;;
@@ -157,7 +177,7 @@ fi
 [ -f /run/test/address ] || { echo "this is not a test host" >&2 && exit 1; }
 address=$(</run/test/address)
 case ${0##*/} in
-    sudo) cd /run/test/shared && exec "$@" ;;
+    sudo) run_as "$@" ;;
     systemctl) service_manager "$@" ;;
     kubeadm) bootstrap "$@" ;;
     set-keys) set_keys "$@" ;;
