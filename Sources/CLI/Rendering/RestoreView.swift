@@ -90,7 +90,8 @@ package enum RestoreView {
     private static func moment(_ report: RestoreResult) -> [(String, String)] {
         guard !self.isWhole(report) else { return [] }
         let timing = report.timing.enumerated().map { ($0 == 0 ? "When" : "", $1) }
-        return [("Target", "\(report.target)"), ("Resolved", report.resolved)] + timing
+        let target = "\(report.target)"
+        return [("Target", target)] + (report.resolved == target ? [] : [("Resolved", report.resolved)]) + timing
     }
 
     /// A name, and below each other what belongs to it.

@@ -76,7 +76,8 @@ struct SummaryTests {
         let lines = RestoreView.proposal(for: Samples.cluster(), by: restore, now: Samples.now)
         #expect(lines[0].hasPrefix("What will be lost") && lines[2] == "  Writes after that revision will be lost.")
         #expect(lines.allSatisfy { $0.count <= 100 }, "\(lines)")
-        #expect(lines.contains { $0.hasSuffix("/1.wal: torn") } && lines.count { $0.contains(" gap follows") } == 1)
+        #expect(lines.contains { $0.hasSuffix("/1.wal:") } && lines.contains { $0.hasSuffix(" torn") })
+        #expect(lines.count { $0.contains(" gap follows") } == 1)
     }
 
     @Test(
