@@ -58,7 +58,7 @@ struct StoreOwnershipTests {
         ])
         let decision = decide(input)
         #expect(decision.action == nil && decision.status.token == nil)
-        #expect(decision.status.backup.findings.contains { $0.severity == .critical })
+        #expect(decision.status.backup.findings.contains { $0.severity == .critical && $0.reason == "ExistingBackups" })
         let available = try #require(Self.condition("Available", decision))
         #expect(available.reason == "ExistingBackups")
         let parts = [

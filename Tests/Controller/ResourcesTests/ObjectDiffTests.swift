@@ -19,7 +19,6 @@ struct ObjectDiffTests {
             ("backup: {copies: [{name: far, store: {directory: {path: /far}}}]}", "backup: {}", "spec.backup.copies"),
             ("backup: {retention: {keepLast: 9}}", "backup: {retention: {keepLast: 2}}", "keepLast is lowered"),
             ("backup: {}", "backup: {suspend: true}", "suspend"),
-            ("backup: {}", "backup: {supersedes: u1}", "without the data"),
             (
                 "backup: {archive: {}, retention: {window: 7d}}", "backup: {archive: {}, retention: {window: 1d}}",
                 "window is lowered"
@@ -43,6 +42,7 @@ struct ObjectDiffTests {
         #expect(ObjectDiff(from: cluster, to: requesting).risks == ["the request remove-backups removes backups"])
         #expect(ObjectDiff(from: requesting, to: requesting).risks == [])
         #expect(ObjectDiff(from: requesting, to: cluster).risks == [])
+        #expect(ObjectDiff(from: nil, to: try Self.cluster("backup: {supersedes: u1}")).risks.count == 1)
         #expect(
             ObjectDiff(from: nil, to: requesting).fields.map(\.path) == [
                 "metadata.annotations.\(BackupRemovalRequest.annotation)"

@@ -76,7 +76,7 @@ extension EndToEnd {
 
         @Test("It names every kind of request that applying then carries out", .timeLimit(.minutes(5)))
         func everyRequest() async throws {
-            try await Stage.play(.etcd35, specs: []) { stage in
+            try await Stage.play(.native, specs: []) { stage in
                 var repository = Repository(stage: stage)
                 try repository.writeCluster()
                 try #require(try await stage.quorate("apply", "-f", "specs").exitCode == 0)

@@ -33,6 +33,14 @@ extension RuleContext {
         }
     }
 
+    /// That wait as a condition and a finding; nil while the search is pending, or another obstacle comes first.
+    var orphanNotice: StoreNotice? {
+        let search = self.input.observed.orphanSearch
+        guard search != .pending, let wait = self.orphanWait, self.emptyStartObstacle?.why == wait.why else { return nil }
+        let reason = if case .failed? = search { "BackupStoreUnreadable" } else { "ExistingBackups" }
+        return (reason, "\(self.name) will not start empty: \(wait.why). It waits until \(wait.until)")
+    }
+
     private func remedies(restoring orphan: OrphanedBackups) -> String {
         let timeline = orphan.timeline.map { ", and spec.bootstrap.restore.timeline: \"\($0)\"" } ?? ""
         let restore =

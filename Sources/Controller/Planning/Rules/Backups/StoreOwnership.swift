@@ -68,12 +68,6 @@ extension RuleContext {
             return isPending
                 ? nil : ("ExistingBackups", "\(self.name) will not start empty: \(wait.why). It waits until \(wait.until).")
         }
-        if self.orphanWait?.why == wait.why {
-            guard self.input.observed.orphanSearch != .pending else { return nil }
-            let reason =
-                if case .failed? = self.input.observed.orphanSearch { "BackupStoreUnreadable" } else { "ExistingBackups" }
-            return (reason, "\(self.name) will not start empty: \(wait.why). It waits until \(wait.until)")
-        }
         guard self.storeProblem != nil else { return nil }
         return ("BackupStoreUnreadable", "\(self.name) will not start empty: \(wait.why). It starts when \(wait.until).")
     }
@@ -135,9 +129,9 @@ extension RuleContext {
 
     private var namespacedName: String { "\(self.cluster.metadata.namespace)/\(self.name)" }
 
-    /// Why nothing is written to the backup store; nil if the cluster may write there.
+    /// Why nothing is written to the backup store; nil if the cluster may write there, and does not wait beside others' backups.
     package var ownershipProblem: StoreNotice? {
-        guard let conflict = self.input.observed.snapshots?.conflict, !self.status.isPassive else { return nil }
+        guard let conflict = self.input.observed.snapshots?.conflict, !self.status.isPassive else { return self.orphanNotice }
         if case .otherCluster = conflict {
             if let wait = self.emptyStartObstacle {
                 return ("ExistingBackups", "\(self.name) will not start empty: \(wait.why). It waits until \(wait.until)")
