@@ -14,6 +14,27 @@ struct RuleTests {
     }
 
     @Test(
+        "Links",
+        arguments: [
+            ("[a](../b.md) and [b](../b.md#run-etcdctl-or-the-api)", true),
+            ("[a](#own-heading), ![b](../image.png) and [c](https://etcd.io/missing.md#x)", true),
+            ("```\n[a](missing.md)\n```", true),
+            ("[a](b.md)", false),
+            ("[a](../b.md) and [b](../b.md#missing)", false),
+            ("[a](../b.md#comment)", false),
+            ("[a](#run-etcdctl-or-the-api)", false),
+            ("[a](../../../docs/b.md)", false),
+        ])
+    func links(text: String, isGood: Bool) {
+        let files = [
+            SourceFile(path: "docs/guides/a.md", text: "# Own heading\n\(text)"),
+            SourceFile(path: "docs/b.md", text: "## Run `etcdctl`, or [the API](b.md)\n  ```sh\n# comment\n  ```"),
+        ]
+        let complaints = Rules.links(files) { path in path == "docs/image.png" || files.contains { $0.path == path } }
+        #expect(self.lines(complaints) == (isGood ? [] : [2]))
+    }
+
+    @Test(
         "Layering",
         arguments: [
             ("Sources/Etcd/Store/A.swift", "internal import Platform", true),

@@ -66,11 +66,11 @@ enum SourceTree {
 
     /// What stands at the top and is written by hand.
     private static let written = [
-        ".ci", "Benchmarks", "CONTRIBUTING.md", "Fuzz", "Package.swift", "README.md", "Sources", "Tests", "docs", "examples",
-        "manifests", "scripts",
+        ".ci", "Benchmarks", "CONTRIBUTING.md", "Fuzz", "Package.swift", "README.md", "SECURITY.md", "Sources", "Tests", "docs",
+        "examples", "manifests", "scripts",
     ]
 
-    private static func exists(_ path: String) -> Bool {
+    static func exists(_ path: String) -> Bool {
         unsafe access(path, F_OK) == 0
     }
 

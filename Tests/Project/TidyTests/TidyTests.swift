@@ -74,6 +74,13 @@ struct TidyTests {
         #expect(names.count > 20 && missing.isEmpty, "\(missing)")
     }
 
+    @Test("Every relative link and anchor in the Markdown pages resolves")
+    func links() {
+        let root = SourceTree.root()
+        #expect(self.files.count { $0.isPage } > 20)
+        self.expect(Rules.links(self.files) { SourceTree.exists("\(root)/\($0)") })
+    }
+
     @Test("What is declared is used")
     func dead() {
         self.expect(Rules.dead(self.files))
