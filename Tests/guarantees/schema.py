@@ -64,6 +64,6 @@ def requests() -> list[str]:
 
 def status_names() -> set[str]:
     """The phases, conditions, reasons and findings that the manual names."""
-    text = _page("reference/status.md") + _page("guides/troubleshooting.md") + _page("reference/backups.md")
-    names = set(re.findall(r"`((?:[A-Z][a-z]+)+)`", text)) | set(re.findall(r"^## ((?:[A-Z][a-z]+){2,})$", text, re.MULTILINE))
+    text = _page("reference/status.md") + _page("reference/conditions.md") + _page("reference/backups.md")
+    names = set(re.findall(r"`((?:[A-Z][a-z]+)+)`", text))
     return {name for name in names if not name.startswith(("Etcd", "Quorate")) or name == "Quorate"}

@@ -11,7 +11,8 @@ import Testing
 @testable import PlanningTestSupport
 @testable import Resources
 
-/// A cluster whose status has a certain finding about its backups, or is healthy.
+/// A cluster whose status has a certain finding about its backups, or is healthy. `docs/reference/conditions.md` lists the findings
+/// of all scenarios.
 struct Scenario {
     let name: String
     /// Of the finding; nil for a healthy cluster.
@@ -27,7 +28,7 @@ struct Scenario {
     static func all() -> [Scenario] {
         let base = self.play().input
         return self.played() + self.ofFirstStore(base) + self.ofVerification(base) + self.ofCopiesAndRetention(base)
-            + self.ofExternalClusters(base) + self.ofStandbys()
+            + self.ofExternalClusters(base) + self.ofStandbys() + self.namedByRules(base)
     }
 
     private static func play(_ change: (inout EtcdClusterSpec) -> Void = { _ in }) -> Play {
@@ -67,6 +68,37 @@ struct Scenario {
         var scenario = Scenario(reason, alert, base) { _ in }
         scenario.input.cluster.status.backup.findings = BackupVerdict.findings(in: [], writer: writer)
         return scenario
+    }
+
+    /// The findings whose reasons are spelled in the controller's rules, not in `BackupHealth`.
+    private static func namedByRules(_ base: DecisionInput) -> [Scenario] {
+        let ownership = ["StoreMissing", "StoreOwnershipLost", "StoreOwnerUnknown"].map { reason in
+            self.found(reason, Self.failed, base) { $0.ownershipProblem = (reason, "") }
+        }
+        let store = ["StoreDenied", "StoreFull", "StoreChanged"].map { reason in
+            self.found(reason, Self.failed, base) { $0.storeProblem = (reason, "") }
+        }
+        let snapshot = [ActionError.storeAway, ActionError.stalled].map { reason in
+            self.found(reason, Self.failed, base) { $0.snapshotProblem = (reason, "") }
+        }
+        let archive = [
+            "ArchiveDamaged", "ArchiveDisagrees", "ArchiveFailed", "ArchiveIncomplete", "ArchiveInterrupted",
+            "ArchiveSourceUnreachable", "InColdStorage", "SourceDiffers", "SpoolFull",
+        ].map { reason in
+            self.found(reason, Self.failed, base) { $0.archiveProblem = (reason, "") }
+        }
+        let copies = [
+            "ArchiveDamaged", "CopyFailed", "DamagedSnapshot", "InColdStorage", "NoSnapshot", "StoreMissing", "StoreNotOwned",
+        ].map { reason in
+            Scenario(reason, "EtcdBackupCopyBehind", base) { self.addCopy(&$0, .false, reason) }
+        }
+        return ownership + store + snapshot + archive + copies
+    }
+
+    private static func addCopy(_ input: inout DecisionInput, _ ready: Condition.Status, _ reason: String) {
+        var copy = BackupCopyStatus(name: "offsite", store: "/offsite")
+        (copy.ready, copy.reason) = (ready, reason)
+        input.cluster.status.backup.copies = [copy]
     }
 
     private static func played() -> [Scenario] {
@@ -184,6 +216,10 @@ struct Scenario {
             verified("OlderSnapshotDamaged", "EtcdOldBackupDamaged", .damaged, .compared),
             self.found("ArchiveDamaged", "EtcdBackupDamaged", started) { $0.archiveDamage = gap },
             Scenario("ReplicaFailed", Self.other, base) { $0.cluster.status.backup.replica = ReplicaStatus(.failed) },
+            Scenario("ReplayMismatch", Self.other, base) {
+                $0.cluster.status.backup.replica = ReplicaStatus(.following)
+                $0.cluster.status.backup.replica?.lastMismatch = .init(revision: 0, time: $0.now - .seconds(3600))
+            },
             Scenario("ReplayMismatch", Self.failed, base) {
                 $0.cluster.status.backup.replica = ReplicaStatus(.following)
                 $0.cluster.status.backup.replica?.lastMismatch = .init(revision: 1000, time: $0.now)
@@ -192,16 +228,11 @@ struct Scenario {
     }
 
     private static func ofCopiesAndRetention(_ base: DecisionInput) -> [Scenario] {
-        func addCopy(_ input: inout DecisionInput, _ ready: Condition.Status, _ reason: String) {
-            var copy = BackupCopyStatus(name: "offsite", store: "/offsite")
-            (copy.ready, copy.reason) = (ready, reason)
-            input.cluster.status.backup.copies = [copy]
-        }
-        return [
-            Scenario("Behind", "EtcdBackupCopyBehind", base) { addCopy(&$0, .false, "Behind") },
-            Scenario("CatchingUp", "EtcdBackupCopyBehind", base) { addCopy(&$0, .unknown, "CatchingUp") },
+        [
+            Scenario("Behind", "EtcdBackupCopyBehind", base) { self.addCopy(&$0, .false, "Behind") },
+            Scenario("CatchingUp", "EtcdBackupCopyBehind", base) { self.addCopy(&$0, .unknown, "CatchingUp") },
             Scenario("CopyFailed", Self.failed, base) {
-                addCopy(&$0, .true, "UpToDate")
+                self.addCopy(&$0, .true, "UpToDate")
                 $0.observed.copies = [CopyObservation(name: "offsite")]
                 $0.observed.copies[0].failure = BackupStoreProblem(BackupError(.unavailable, "timeout"))
             },
@@ -233,7 +264,13 @@ struct Scenario {
             input.cluster.spec.external = ExternalSpec()
             input.cluster.status.backup.policy = BackupPolicyStatus()
         }
-        return [
+        let policyProblems = BackupPolicyStatus.Problem.allCases.map { problem in
+            Scenario(problem.rawValue, Self.other, base) {
+                sharePolicy(&$0)
+                $0.cluster.status.backup.policy?.problem = problem
+            }
+        }
+        return policyProblems + [
             self.found("NotAccepted", "EtcdRolledBack", base) { $0.rollbackNotice = "It was restored." },
             Scenario("HostFilesFailed", Self.failed, base) { $0.observed.external?.hostFiles = .failed("unreadable") },
             Scenario("HostFilesPending", Self.failed, base) { $0.observed.external?.hostFiles = .pending },
@@ -242,6 +279,10 @@ struct Scenario {
             Scenario("RestoreNotJoined", Self.other, base) {
                 elect(&$0) { $0.missedRestores = [.init(advice: "Join it", isOwn: false, awaitsHost: true)] }
             },
+            Scenario("RestoreNotJoined", Self.failed, base) {
+                elect(&$0) { $0.missedRestores = [.init(advice: "Join it", isOwn: true, awaitsHost: true)] }
+            },
+            Scenario("LeaseUnavailable", Self.failed, passive) { $0.observed.external?.electionFailure = "access denied" },
             Scenario("LeaseRenewalFailed", Self.other, base) {
                 $0.cluster.status.backup.writer = writer
                 $0.observed.external?.electionFailure = "access denied"
@@ -300,6 +341,15 @@ struct Scenario {
                 $0.observed.replica = ReplicaStatus(.following)
                 $0.observed.replica?.sourceTime = now - Self.day
             },
+            changed("ReplicaBuilding") {
+                $0.observed.site?.source?.time = now
+                $0.observed.replica = ReplicaStatus(.building)
+            },
+            changed("ReplicaFailed") {
+                $0.observed.site?.source?.time = now
+                $0.observed.replica = ReplicaStatus(.failed)
+            },
+            changed("IdentityMissing") { $0.observed.site?.source?.missingIdentities = ["lost"] },
             self.found("SplitBrain", Self.other, self.play().input) {
                 $0.splitBrain = [BlockedAction(action: "Standby", reason: "both are active", since: now, unblockedWhen: "")]
             },
