@@ -19,7 +19,8 @@ public struct Alert: Sendable, Hashable {
     public var summary: String
     /// What to do.
     public var advice: String
-    /// The part of `docs/guides/troubleshooting.md` about it: the condition's type.
+    /// The heading of its section in `docs/guides/troubleshooting.md`, usually a condition's type. Rules that users have loaded
+    /// link to these sections, so a heading stays even if the alert has a runbook now.
     public var part: String
     /// Whether members themselves tell of it, not the controller.
     public var isOfMembers = false
@@ -37,8 +38,16 @@ public struct Alert: Sendable, Hashable {
         self.part = part.description
     }
 
-    /// Where people read more: a heading's anchor is its text in lower case.
-    public var link: String { "docs/guides/troubleshooting.md#\(self.part.lowercased())" }
+    /// The `runbook_url`, relative to the top of the repository: the alert's emergency runbook if it has one, or else its
+    /// section of the troubleshooting guide.
+    public var link: String { Self.runbooks[self.name] ?? "docs/guides/troubleshooting.md#\(self.part.lowercased())" }
+
+    /// The emergency runbooks, by the name of the alert.
+    private static let runbooks = [
+        "EtcdQuorumLost": "docs/emergency/lost-quorum.md",
+        "QuorateClusterAbsent": "docs/emergency/lost-controller.md",
+        "QuorateNotActing": "docs/emergency/lost-controller.md",
+    ]
 
     /// As a file of rules has it.
     var node: Node {

@@ -16,12 +16,33 @@ import YAML
         #expect(TemporaryDirectory.readText(path) == file.text, "run again with UPDATE=1")
     }
 
-    /// Whoever gets an alert finds out what to do: the page has a part for it, and names it.
+    /// The troubleshooting guide has a section for each alert, and names it. Rules of earlier versions link to all of them.
     @Test(arguments: Alert.ofClusters + Alert.ofMembers + Alert.ofRequests) func alertsAreExplained(alert: Alert) {
         let page = TemporaryDirectory.readText(Repository.path("docs/guides/troubleshooting.md"))
         #expect(page.split(separator: "\n").contains("## \(alert.part)"))
         #expect(page.contains("`\(alert.name)`"))
         #expect(alert.summary.hasSuffix(".") && alert.advice.hasSuffix("."))
+    }
+
+    @Test(arguments: Alert.ofClusters + Alert.ofMembers + Alert.ofRequests) func linksResolve(alert: Alert) {
+        let parts = alert.link.split(separator: "#").map { String($0) }
+        let headings = TemporaryDirectory.readText(Repository.path(parts[0])).split(separator: "\n").filter {
+            $0.hasPrefix("#")
+        }
+        let anchors = headings.map { $0.drop { $0 == "#" || $0 == " " }.lowercased().replacing(" ", with: "-") }
+        #expect(!anchors.isEmpty, "\(parts[0]) does not exist")
+        #expect(parts.dropFirst().allSatisfy { anchors.contains($0) }, "\(alert.link)")
+    }
+
+    @Test func emergenciesLinkToTheirRunbooks() {
+        let alerts = (Alert.ofClusters + Alert.ofMembers).filter { $0.link.hasPrefix("docs/emergency/") }
+        #expect(alerts.map(\.name) == ["QuorateNotActing", "QuorateClusterAbsent", "EtcdQuorumLost", "EtcdQuorumLost"])
+    }
+
+    @Test func theGuideCountsTheRules() {
+        let guide = TemporaryDirectory.readText(Repository.path("docs/guides/monitoring.md"))
+        let count = (Alert.ofClusters + Alert.ofMembers + Alert.ofRequests).count
+        #expect(guide.contains("SUCCESS: \(count) rules found"))
     }
 
     @Test func everyTroubleHasAnAlert() {
@@ -58,7 +79,7 @@ import YAML
         let asked = Set(words.map { String($0) }.filter { $0.hasPrefix("quorate_") })
         #expect(asked.count > 20)
         #expect(asked.subtracting(known).sorted() == [])
-        let manual = TemporaryDirectory.readText(Repository.path("docs/guides/monitoring.md"))
+        let manual = TemporaryDirectory.readText(Repository.path("docs/reference/monitoring.md"))
         #expect(Metric.all.map(\.name).filter { !manual.contains("`\($0)`") } == [])
     }
 }

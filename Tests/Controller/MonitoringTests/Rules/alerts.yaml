@@ -248,7 +248,7 @@ tests:
       exp_annotations:
         summary: "shop/dead: No controller reports on the cluster any more, so its backups and repairs may have stopped."
         description: "Start or recover its controller, and check that Prometheus reaches it. It was at 10.0.0.1:7303. More: quorate describe dead -n shop"
-        runbook_url: "docs/guides/troubleshooting.md#clusterabsent"
+        runbook_url: "docs/emergency/lost-controller.md"
 # A scheduled drill fails.
 - interval: 1m
   input_series:
