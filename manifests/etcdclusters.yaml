@@ -1381,7 +1381,7 @@ spec:
                     description: Where backups are stored.
                   supersedes:
                     type: string
-                    description: "The uid of an earlier cluster of this name with backups in the store. This cluster may then start empty and take over the store; the earlier backups are kept. For an external cluster, the value that BackupReady names."
+                    description: "The uid of an earlier cluster whose backups are in the way. This cluster may then start empty and take over the store; the earlier backups are kept. For an external cluster, the value that BackupReady names."
                   sharedWith:
                     type: array
                     items:
