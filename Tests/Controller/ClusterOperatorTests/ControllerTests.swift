@@ -59,7 +59,12 @@ struct ControllerTests {
             deleted.metadata.deletionTimestamp = clock.now()
             _ = try? await objects.update(deleted)
         }
-        try await waits { !$0.contains(#"cluster="orders""#) }
+        // One series outlasts a deletion, so that alerts can tell it from the loss of a controller.
+        try await waits { text in
+            text.split(separator: "\n").allSatisfy {
+                !$0.contains(#"cluster="orders""#) || $0.hasPrefix("quorate_cluster_monitored")
+            }
+        }
         #expect(try await objects.get(EtcdCluster.self, key: made.storeKey) == nil)
         leading.cancel()
         await leading.value
