@@ -43,7 +43,7 @@ internal import Testing
         arguments: [("user/\(getuid())", "quorate"), ("quorate", "user/\(getuid())")])
     func cron(live: String, stale: String) throws {
         let root = try TemporaryDirectory()
-        let descriptor = try Self.listen(in: "\(root.path)/\(live)")
+        let descriptor = try Self.listen(in: "\(root.path)/\(live)", mode: 0o755)
         defer { close(descriptor) }
         #expect(try Self.underCron(in: root).toAsk() == "unix:\(root.path)/\(live)/quorate.sock")
         let left = try Self.listen(in: "\(root.path)/\(stale)")

@@ -79,7 +79,7 @@ struct StandardSocket {
         let isNamed = directory == self.runtimeDirectory || directory == self.serviceDirectory
         guard isNamed || directory == "\(self.run)/quorate" else {
             guard let info = Self.status(of: directory) else { return false }
-            return info.st_mode & S_IFMT == S_IFDIR && info.st_uid == self.user && info.st_mode & 0o077 == 0
+            return info.st_mode & S_IFMT == S_IFDIR && info.st_uid == self.user && info.st_mode & 0o022 == 0
         }
         // These may belong to the service's user. Where everybody can write, as in /tmp, the socket's owner decides.
         guard let info = Self.status(of: "\(directory)/."), info.st_mode & S_IWOTH != 0 else { return true }
