@@ -74,7 +74,7 @@ public struct Condition: Sendable, Hashable {
     /// The conditions of a cluster that are True when all is well. The others are False then.
     private static let positive: Set<ConditionKind?> = [
         .ready, .available, .quorate, .allMembersReady, .allMembersUpdated, .backupReady, .backupVerified,
-        .schedulesReady, .synced,
+        .schedulesReady, .synced, .backupCopiesReady, .heartbeatSent, .standbyReady,
     ]
 
     /// Nil for a type that this version does not know.
