@@ -2394,6 +2394,10 @@ spec:
                         type: string
                         format: date-time
                         description: When verification was removed from the spec.
+                      pendingSince:
+                        type: string
+                        format: date-time
+                        description: When the first scheduled verification after the last success started.
                       underWay:
                         type: object
                         required:
@@ -2805,6 +2809,10 @@ spec:
                               type: string
                               format: date-time
                               description: When verification was removed from the spec.
+                            pendingSince:
+                              type: string
+                              format: date-time
+                              description: When the first scheduled verification after the last success started.
                             underWay:
                               type: object
                               required:

@@ -2408,6 +2408,10 @@ spec:
                         type: string
                         format: date-time
                         description: When verification was removed from the spec.
+                      pendingSince:
+                        type: string
+                        format: date-time
+                        description: When the first scheduled verification after the last success started.
                       underWay:
                         type: object
                         required:
@@ -2819,6 +2823,10 @@ spec:
                               type: string
                               format: date-time
                               description: When verification was removed from the spec.
+                            pendingSince:
+                              type: string
+                              format: date-time
+                              description: When the first scheduled verification after the last success started.
                             underWay:
                               type: object
                               required:

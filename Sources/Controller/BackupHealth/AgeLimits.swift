@@ -112,9 +112,10 @@ package struct AgeLimits {
         guard self.maxVerificationAge != .zero, !status.isPassive, status.hibernation == nil,
             known?.lastGood != nil || cluster.spec.backup?.verification != nil,
             // A result is forgotten when retention removes its snapshot, so its absence does not show that the run failed.
-            let time = known?.lastGood?.time ?? known?.lastScheduledTime ?? cluster.metadata.creationTimestamp
+            let time = known?.lastGood?.time ?? known?.pendingSince ?? known?.lastScheduledTime
+                ?? cluster.metadata.creationTimestamp
         else { return nil }
-        let due = Self.firstRun(after: time, last: known?.lastScheduledTime, next: known?.nextScheduledTime) ?? time
+        let due = known?.pendingSince ?? known?.nextScheduledTime ?? time
         return BackupAge(
             subject: known?.lastGood == nil ? .firstVerification : .verification, time: time,
             limit: self.maxVerificationAge ?? max(Self.verification, (due - time) + Self.verificationAllowance))

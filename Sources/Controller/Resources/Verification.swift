@@ -55,6 +55,9 @@ public struct VerificationStatus: Sendable, Hashable, DefaultFielded {
     public var underWay: Order?
     /// When `spec.backup.verification` was removed, while the damage that it found is still remembered.
     package var disabledAt: Timestamp?
+    /// When the first scheduled verification since the last success began. It outlasts the results, which are forgotten with
+    /// their snapshots.
+    package var pendingSince: Timestamp?
     /// The last of each snapshot, in the order in which they were made.
     public var proofs: [SnapshotVerification] = []
 
@@ -103,6 +106,9 @@ public struct VerificationStatus: Sendable, Hashable, DefaultFielded {
         list.field("nextScheduledTime", &self.nextScheduledTime, .timestamp, "When the next verification is due.")
         list.field("runs", &self.runs, .integer, "The number of scheduled verifications that have started.")
         list.field("disabledAt", &self.disabledAt, .timestamp, "When verification was removed from the spec.")
+        list.field(
+            "pendingSince", &self.pendingSince, .timestamp,
+            "When the first scheduled verification after the last success started.")
         list.field("underWay", &self.underWay, .object, "The verification in progress.")
         list.field("proofs", &self.proofs, .list(of: .object), "The last verification of each snapshot, the most recent last.")
     }

@@ -66,6 +66,28 @@ struct VerificationTests {
         #expect(Self.condition(play) == nil && play.status.backup.verification == nil)
     }
 
+    @Test(
+        "Verification is overdue only if no run has succeeded, whichever results retention has left", arguments: [false, true])
+    func overdue(isFailing: Bool) {
+        var play = Self.play()
+        play.now = play.now + .seconds(60)
+        #expect(play.run { $0.status.backup.verification?.lastGood != nil })
+        let oldest = play.status.backup.verification?.proofs ?? []
+        for _ in 0..<10 {
+            play.now = play.now + .seconds(86_400)
+            play.step()
+            if isFailing {
+                play.memory.verificationResult = nil
+                play.cluster.status.backup.verification?.underWay = nil
+            } else {
+                play.step()
+            }
+            play.cluster.status.backup.verification?.proofs = oldest
+        }
+        play.step()
+        #expect(play.status.backup.findings.contains { $0.reason == "VerificationOverdue" } == isFailing)
+    }
+
     @Test("The results are kept while the store is not mounted")
     func missingStore() {
         var play = Self.play()

@@ -68,6 +68,7 @@ struct Maker {
         copy.lagSeconds = self.maybe { $0.int() }
         copy.verification = self.maybe { $0.verification() }
         copy.verification?.disabledAt = self.maybe { $0.time() }
+        copy.verification?.pendingSince = self.maybe { $0.time() }
         return copy
     }
     private mutating func heartbeat(isInPods: Bool) -> HeartbeatSpec {
@@ -470,6 +471,7 @@ struct Maker {
         status.backup.archiveLag = self.maybe { ArchiveLag(revisions: $0.int(), seconds: $0.int()) }
         status.backup.verification = self.maybe { $0.verification() }
         status.backup.verification?.disabledAt = self.maybe { $0.time() }
+        status.backup.verification?.pendingSince = self.maybe { $0.time() }
         status.backup.lastAgreement = self.maybe { DataAgreement(timelineID: $0.text(), revision: $0.int(), time: $0.time()) }
         var divergence = DivergenceStatus(member: self.text(), timelineID: self.text(), foundAt: self.time())
         divergence.lastAgreement = status.backup.lastAgreement

@@ -2397,6 +2397,10 @@ spec:
                         type: string
                         format: date-time
                         description: When verification was removed from the spec.
+                      pendingSince:
+                        type: string
+                        format: date-time
+                        description: When the first scheduled verification after the last success started.
                       underWay:
                         type: object
                         required:
@@ -2808,6 +2812,10 @@ spec:
                               type: string
                               format: date-time
                               description: When verification was removed from the spec.
+                            pendingSince:
+                              type: string
+                              format: date-time
+                              description: When the first scheduled verification after the last success started.
                             underWay:
                               type: object
                               required:

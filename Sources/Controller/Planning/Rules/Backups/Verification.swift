@@ -70,6 +70,7 @@ extension BackupRules {
         if let inherited = self.inheritedResults(inCopy: copy, after: known) {
             let own = known.proofs.filter { proof in !inherited.contains { $0.snapshot == proof.snapshot } }
             known.proofs = own + inherited
+            if inherited.last?.result.isGood == true { known.pendingSince = nil }
         }
         if let (snapshots, archives) = self.contents(ofCopy: copy) {
             let (names, damage) = (Set(snapshots.map(\.name)), known.damage(isCopy: copy != nil))
@@ -84,6 +85,7 @@ extension BackupRules {
         if let done = self.memory.verificationResult, done.request == known.underWay {
             let proof = done.result
             known.underWay = nil
+            if proof.result.isGood { known.pendingSince = nil }
             self.tell(proof, known, inCopy: copy)
             known.proofs.removeAll { $0.snapshot == proof.snapshot }
             known.proofs.append(proof)
@@ -194,6 +196,7 @@ extension BackupRules {
         known.underWay = self.order(chosen, inCopy: copy)
         known.runs &+= 1
         known.lastScheduledTime = self.now
+        known.pendingSince = min(known.pendingSince ?? self.now, self.now)
         known.nextScheduledTime = schedule.nextStart(after: self.now, in: rules)
     }
 
