@@ -180,6 +180,8 @@ struct ServiceProxyClientTests {
         #expect(try ServerOptions.parse([]).caller(isPlugin: false).adapt(text) == text)
         let inNamespace = try ServerOptions.parse(["-n", "shop"]).caller(isPlugin: false)
         #expect(inNamespace.adapt("quorate restore orders") == "quorate -n shop restore orders")
+        let elsewhere = try ServerOptions.parse(["--server", "unix:/a b.sock"]).caller(isPlugin: false, isSudo: false)
+        #expect(elsewhere.adapt("quorate restore orders") == "quorate --server 'unix:/a b.sock' restore orders")
         #expect(Caller.isProgram(of: "/usr/bin/quorate get ec") && !Caller.isProgram(of: "/bin/bash -c /usr/bin/quorate"))
         #expect(
             try ServerOptions.parse([]).caller(isPlugin: false, isSudo: true).adapt("quorate get ec; sudo quorate get es")

@@ -65,9 +65,8 @@ struct ServerOptions: ParsableArguments {
         return address
     }
 
-    /// What leads to the same controller from another command line. ``Caller`` adds the namespace and the operator.
-    var words: [String] {
-        guard !self.kubernetes, !Caller.isPlugin else { return [] }
+    /// What leads to the same controller from another command line.
+    private var words: [String] {
         let options = [
             ("--server", self.server), ("--cacert", self.cacert), ("--cert", self.cert),
             ("--key", self.key),
@@ -113,10 +112,11 @@ extension ServerOptions {
     func caller(isPlugin: Bool = Caller.isPlugin, isSudo: Bool = Caller.isSudo) -> Caller {
         guard self.kubernetes || isPlugin else {
             return Caller(
-                words: (isSudo ? ["sudo"] : []) + ["quorate"] + (self.namespace.map { ["-n", $0] } ?? []),
+                words: (isSudo ? ["sudo"] : []) + ["quorate"] + self.words + (self.namespace.map { ["-n", $0] } ?? []),
                 commands: Self.commands)
         }
         var words = isPlugin ? ["kubectl", "quorate"] : ["quorate", "--kubernetes"]
+        if self.server != nil { words += self.words }
         if let kubeconfig { words += ["--kubeconfig", kubeconfig] }
         if let context { words += ["--context", context] }
         if let operatorNamespace { words += ["--operator-namespace", operatorNamespace] }

@@ -134,6 +134,6 @@ struct UndeleteCommand {
         if let until = self.options.deletedUntil { words += ["--deleted-until", String(until)] }
         if self.options.endedLeases { words.append("--ended-leases") }
         words += self.options.skippedChecks.flatMap { ["--skip-check", $0] }
-        return shellCommand(words + self.server.words + ["--approve", "--plan", list])
+        return shellCommand(words + ["--approve", "--plan", list])
     }
 }

@@ -164,7 +164,7 @@ extension ObjectSubcommand {
         var words = ["objects", "undo"] + selection
         if let cluster = self.options.cluster { words += ["--cluster", cluster] }
         if self.options.etcdPrefix != KeyLayout.defaultPrefix { words += ["--etcd-prefix", self.options.etcdPrefix] }
-        return self.command(words + self.server.words)
+        return self.command(words)
     }
 
     private static func words(selecting request: ObjectRequest, _ period: ReportedPeriod) -> [String] {
@@ -202,6 +202,6 @@ extension ObjectSubcommand {
         if request.includesEncrypted { words.append("--with-encrypted") }
         if request.allowsUnusedKey { words.append("--allow-unused-key") }
         words += (request.skippedChecks ?? []).flatMap { ["--skip-check", $0] }
-        return self.command(words + self.server.words + ["--approve", "--plan", plan.id])
+        return self.command(words + ["--approve", "--plan", plan.id])
     }
 }
