@@ -50,6 +50,17 @@ struct RestoreIntentTests {
         #expect(Self.wish([Self.restore("a", age: 9, .succeeded, of: Self.moment)], as: Self.moment) == "done a")
     }
 
+    @Test("--to-end means the end as it is now, and not that of an earlier preview")
+    func movingEnd() {
+        var source = RestoreSource()
+        source.isEndOfArchive = true
+        var plan = Self.restore("a", age: 99, .awaitingApproval, of: source, isApproved: false)
+        plan.status.basis = RestoreBasis(clusterID: "1", isQuorate: true, survivors: [])
+        #expect(Self.wish([plan], as: source) == "new")
+        plan.status.basis?.isQuorate = false
+        #expect(Self.wish([plan], as: source) == "plan a")
+    }
+
     @Test("It is a new wish once something happened: quorum was lost again, or somebody took a snapshot")
     func since() {
         let done = [Self.restore("a", age: 99, .succeeded)]

@@ -48,6 +48,8 @@ package enum RestoreIntent: Hashable {
             let isSame = restore.spec.source == source || last != nil
             switch (restore.spec.approved, restore.isOver) {
             case (false, false):
+                // The end of a serving cluster's archive moves on, and that plan would discard the writes since.
+                if isSame, source.isEndOfArchive, restore.status.basis?.isQuorate == true { continue }
                 if isSame { return .plan(restore) }
                 if isPlain { return .unclear(restore) }
             case (false, true):
