@@ -1,6 +1,6 @@
 package import Backups
 package import ClusterState
-internal import ControllerRuntime
+package import ControllerRuntime
 internal import Platform
 package import Resources
 package import Runtimes
@@ -11,7 +11,6 @@ internal import WALArchive
 extension StoreAccess {
     package func removeSnapshots(_ old: [SnapshotManifest], of cluster: EtcdCluster, _ places: ClusterPaths) async throws {
         try await self.requireMatchingIdentity(places)
-        try await self.requireLostOwners(of: old, cluster, places)
         try await self.removeRequestedArchives(of: old, cluster)
         defer { self.noteChange(places.backups) }
         let store = try await self.store(places.backups).claimed(by: places.snapshotOwner)
@@ -20,26 +19,53 @@ extension StoreAccess {
         try await store.remove(old)
     }
 
-    /// Refuses to remove the backups of a cluster of another name or namespace that is still running. Such a cluster may share
-    /// the store under another controller, and `spec.backup.supersedes` does not stop it.
-    private func requireLostOwners(of old: [SnapshotManifest], _ cluster: EtcdCluster, _ places: ClusterPaths) async throws {
-        let owner = places.snapshotOwner
-        guard let uid = cluster.spec.backup?.supersedes, uid != owner.uid, old.contains(where: { $0.labels.uid == uid }) else {
-            return
+    /// Refuses to remove the backups of a cluster of another name or namespace that still exists, under this controller or under
+    /// another one that shares the store. `spec.backup.supersedes` does not stop such a cluster.
+    /// - Parameter objects: The state store. It is read only if a snapshot is another cluster's.
+    package func requireLostOwners(of old: [SnapshotManifest], for cluster: EtcdCluster, in objects: ObjectReader) async throws
+    {
+        let owner = ClusterPaths(cluster).snapshotOwner
+        let foreign = old.map(\.labels).filter { !["", owner.uid, owner.key].contains($0.uid) }
+        guard !foreign.isEmpty else { return }
+        let clusters = try await objects.list(EtcdCluster.self)
+        if let name = foreign.map(\.cluster).first(where: { name in
+            clusters.unreadable.keys.contains { $0.hasSuffix("/\(name)") }
+        }) {
+            throw Self.refusal(
+                "the backups of \(name) are kept, because the state store has a cluster of that name that cannot be read: "
+                    + "repair or delete it first")
         }
+        try await self.workers.run { try await self.requireLostOwners(foreign, for: cluster, among: clusters.items) }
+    }
+
+    func requireLostOwners(_ foreign: [SnapshotLabels], for cluster: EtcdCluster, among clusters: [EtcdCluster]) async throws {
+        let places = ClusterPaths(cluster)
+        let listing = try await self.store(places.backups).list()
+        let owners = try await blocking { try StoreOwners(reading: try self.files(of: places.backups)) }
         let store = OtherStore(places.backups, self.disk)
-        guard let entry = try await blocking({ try StoreOwners(reading: try self.files(of: places.backups))[uid] }),
-            entry.cluster != owner.key, entry.supersededBy == nil,
-            let newest = try await self.store(places.backups).list().snapshots.last(where: { $0.labels.uid == uid })
-        else { return }
-        let activity = try await blocking { store.activity(after: newest) }
-        // The time of creation is rounded down to a second.
-        let createdBy = cluster.metadata.creationTimestamp.map { $0 + .seconds(1) } ?? activity.end
-        guard activity.hasOtherController || activity.end > createdBy else { return }
-        throw BackupError(
-            .refused,
-            "the backups of \(entry.cluster) are kept, because another controller manages it, or has backed it up since this "
-                + "cluster was created: delete that cluster first, or remove spec.backup.supersedes to withdraw the request")
+        var seen: Set<String> = []
+        for labels in foreign where seen.insert(labels.uid).inserted {
+            let entry = owners[labels.uid]
+            // A cluster that another has replaced is fenced out of the store.
+            if entry?.supersededBy != nil || entry?.cluster == places.snapshotOwner.key { continue }
+            if let obstacle = labels.removalObstacle(for: cluster, among: clusters, listing, recordedKey: entry?.cluster) {
+                throw Self.refusal(obstacle)
+            }
+            guard !labels.isReleased, entry != nil || labels.cluster != cluster.metadata.name,
+                let newest = listing.snapshots.last(where: { $0.labels.uid == labels.uid })
+            else { continue }
+            let activity = try await blocking { store.activity(after: newest) }
+            // The time of creation is rounded down to a second.
+            let createdBy = cluster.metadata.creationTimestamp.map { $0 + .seconds(1) } ?? activity.end
+            guard activity.hasOtherController || activity.end > createdBy else { continue }
+            throw Self.refusal(
+                "the backups of \(entry?.cluster ?? labels.cluster) are kept, because another controller manages it, or has "
+                    + "backed it up since this cluster was created: delete that cluster first")
+        }
+    }
+
+    private static func refusal(_ obstacle: String) -> BackupError {
+        BackupError(.refused, "\(obstacle). To withdraw the request, remove the annotation \(BackupRemovalRequest.annotation)")
     }
 
     /// A restore may have begun since a removal was decided.
@@ -51,7 +77,7 @@ extension StoreAccess {
     /// the action is repeated only while a snapshot is left.
     private func removeRequestedArchives(of removed: [SnapshotManifest], _ cluster: EtcdCluster) async throws {
         let request = BackupRemovalRequest(in: cluster.metadata)
-        let named = removed.filter { request.includes(clusterID: $0.labels.clusterID, uri: $0.uri) }
+        let named = removed.filter { request.includes(predecessor: $0) }
         let requested = Set(named.map(\.labels.clusterID))
         guard !requested.isEmpty else { return }
         let (places, names) = (ClusterPaths(cluster), Set(removed.map(\.name)))

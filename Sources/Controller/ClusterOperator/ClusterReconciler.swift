@@ -268,7 +268,7 @@ public final class ClusterReconciler: Sendable {
         for snapshot in action.removedSnapshots { try await self.removeObject(of: snapshot.name, cluster) }
         if let kind = action.jobKind {
             self.remember(memory, of: cluster)
-            self.startJob(action, as: kind, on: cluster, probe: supervisor?.stores.storeProbe(for: action, on: cluster))
+            self.startJob(action, as: kind, on: cluster, stores: supervisor?.stores)
             return .milliseconds(1)
         }
         do {
@@ -282,15 +282,21 @@ public final class ClusterReconciler: Sendable {
         return .milliseconds(1)
     }
 
-    private func startJob(_ action: Action, as kind: JobKind, on cluster: EtcdCluster, probe: StoreProbe?) {
-        self.jobs.start(action, as: kind, on: cluster, probe: probe) { [executor, mayAct] progress in
+    private func startJob(_ action: Action, as kind: JobKind, on cluster: EtcdCluster, stores: StoreAccess?) {
+        let probe = stores?.storeProbe(for: action, on: cluster)
+        self.jobs.start(action, as: kind, on: cluster, probe: probe) { [executor, mayAct, objects] progress in
             func failure(_ message: String) -> Result<Outcome, ActionError> {
                 .failure(ActionError(action: action.description, reason: "Other", message: message))
             }
             // The job may have been queued for long.
             guard mayAct() else { return failure("this controller is no longer the leader") }
             do {
+                if case .removeSnapshots(let old) = action {
+                    try await stores?.requireLostOwners(of: old, for: cluster, in: objects.reader)
+                }
                 return .success(try await executor.perform(action, on: cluster, progress: progress))
+            } catch let error as BackupError {
+                return .failure(ActionError(action: action.description, reason: error.reason, message: error.message))
             } catch let error as ActionError {
                 return .failure(error)
             } catch {

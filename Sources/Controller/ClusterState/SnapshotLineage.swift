@@ -32,11 +32,38 @@ package struct SnapshotLineage: Sendable {
             return
         }
         let others = listing?.others ?? []
-        // The snapshots of a deleted cluster are marked with its key instead of a uid.
-        let deleted = others.map(\.labels).filter { $0.uid.contains("/") }
+        let deleted = others.map(\.labels).filter(\.isReleased)
         let key = deleted.last { $0.originUID == backup.supersedes || !source.isEmpty && $0.clusterID == source }?.uid
         let superseded = others.filter { $0.labels.uid == backup.supersedes || $0.labels.uid == key }
         self.predecessors = superseded + snapshots.filter { !links.contains($0) }
+    }
+}
+
+extension SnapshotLabels {
+    /// Whether the snapshot's cluster was deleted. It is then marked with `NAMESPACE/NAME` instead of a uid, for the next cluster
+    /// of that name.
+    package var isReleased: Bool { self.uid.contains("/") }
+
+    /// Why the snapshot is kept although `cluster` may request its removal, and the remedy; nil if no other cluster is known to
+    /// need it.
+    /// - Parameters:
+    ///   - clusters: The clusters in the state store.
+    ///   - listing: Of the snapshot's store.
+    ///   - recordedKey: `NAMESPACE/NAME` of the snapshot's cluster, if the store's owners were read and have it.
+    package func removalObstacle(
+        for cluster: EtcdCluster, among clusters: [EtcdCluster], _ listing: SnapshotListing?, recordedKey: String? = nil
+    ) -> String? {
+        func key(_ cluster: EtcdCluster) -> String { "\(cluster.metadata.namespace)/\(cluster.metadata.name)" }
+        let ownerKey = self.isReleased ? self.uid : recordedKey
+        if let owner = clusters.first(where: {
+            key($0) != key(cluster) && ($0.metadata.uid == self.uid || key($0) == ownerKey)
+        }) {
+            return "the backups of \(key(owner)) are kept for as long as that cluster exists"
+        }
+        let isOther = ownerKey.map { $0 != key(cluster) } ?? (self.cluster != cluster.metadata.name)
+        guard isOther, !self.isReleased, listing?.hibernatedClusters.contains(self.cluster) == true else { return nil }
+        return "the backups of \(ownerKey ?? self.cluster) are kept, because that cluster is hibernated. "
+            + "If it is lost, delete the file \(HibernationRecord.prefix)\(self.cluster).json in the backup store"
     }
 }
 

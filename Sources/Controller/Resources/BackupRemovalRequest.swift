@@ -2,27 +2,42 @@ package import Platform
 
 /// A request to remove a snapshot, or the backups of a cluster's predecessors.
 ///
-/// The annotation holds the cluster's uid, so it has no effect on
-/// a copy of the object. Each further word names an etcd cluster and a store, so it has no effect on the cluster's next store;
-/// or a snapshot and when it was taken, so it has no effect on a later one of that name.
+/// The annotation holds the cluster's uid, so it has no effect on a copy of the object. It stays after the removal, so each
+/// further word is limited to the backups that were approved:
+///
+/// - `CLUSTERID@STORE<=SECONDS` names a predecessor's snapshots in one store, up to the newest that was listed.
+/// - `NAME=SECONDS` names one snapshot, and no later one of that name.
+/// - `CLUSTERID@STORE`, which earlier versions wrote, has no time of its own.
 package struct BackupRemovalRequest {
     package static let annotation = "requests.quorate.dev/remove-backups"
 
     private let words: Set<String>
+    private let clusterCreatedAt: Timestamp?
 
     /// An object's request; empty if it has none of its own.
     package init(in metadata: ObjectMeta) {
         let words = (metadata.annotations[Self.annotation] ?? "").split(separator: " ").map(String.init)
         self.words = words.first == metadata.uid ? Set(words.dropFirst()) : []
+        self.clusterCreatedAt = metadata.creationTimestamp
     }
 
     /// The annotation's value.
     package static func text(for metadata: ObjectMeta, removing rows: [BackupRow]) -> String {
-        ([metadata.uid] + Set(rows.map { Self.timeline($0.clusterID, $0.uri) }).sorted()).joined(separator: " ")
+        let newest = Dictionary(rows.map { (Self.timeline($0.clusterID, $0.uri), $0.takenAt.seconds) }) { max($0, $1) }
+        return ([metadata.uid] + newest.map { "\($0.key)<=\($0.value)" }.sorted()).joined(separator: " ")
     }
 
-    /// Whether it names the snapshot of this etcd cluster at this URI.
-    package func includes(clusterID: String, uri: String) -> Bool { self.words.contains(Self.timeline(clusterID, uri)) }
+    /// Whether it names a predecessor's snapshot.
+    /// - Parameter isReleased: Whether the snapshot waits for the next cluster of its name. That one may resume the same etcd
+    ///   cluster, and leave more snapshots that nobody has approved.
+    package func includes(predecessor row: BackupRow, isReleased: Bool) -> Bool {
+        let timeline = Self.timeline(row.clusterID, row.uri)
+        if self.words.contains(timeline) { return !isReleased || self.clusterCreatedAt.map { row.takenAt <= $0 } == true }
+        let prefix = "\(timeline)<="
+        return self.words.contains { word in
+            word.hasPrefix(prefix) && Int64(word.dropFirst(prefix.count)).map { row.takenAt.seconds <= $0 } == true
+        }
+    }
 
     /// The annotation's value that removes one snapshot.
     package static func text(for metadata: ObjectMeta, removingOnly row: BackupRow) -> String {

@@ -104,7 +104,7 @@ struct BackupCopyTests {
         #expect(try world.checkStatus() && world.checkCopy())
         #expect(try world.restore(.latest, from: "\(world.bucket.uri)/\(pinned).snapshot") > 1)
 
-        let report = try #require(world.controller?.lastInput.map(BackupAccount.report))
+        let report = try #require(world.controller?.lastInput.map { BackupAccount.report($0) })
         let row = report.snapshots[1]
         let lost = try #require(row.dependentPoints)
         #expect(report.snapshots[0].isPinned && report.snapshots[2].dependentPoints == nil)

@@ -54,7 +54,7 @@ struct BackupFaultTests {
         world.killController()
         world.startController()
         try await world.run(for: .seconds(30))
-        let periods = try #require(world.controller?.lastInput.map(BackupAccount.report)).stretches
+        let periods = try #require(world.controller?.lastInput.map { BackupAccount.report($0) }).stretches
         #expect(periods.contains { $0.latest < outage } && periods.contains { $0.earliest > outage })
         #expect(!periods.contains { $0.earliest <= outage && outage <= $0.latest })
     }

@@ -12,7 +12,7 @@ import Testing
 @Suite("Changes of the retention policy")
 struct RetentionChangeTests {
     private static func report(_ world: BackupFaultWorld) throws -> BackupReport {
-        try #require(world.controller?.lastInput.map(BackupAccount.report))
+        try #require(world.controller?.lastInput.map { BackupAccount.report($0) })
     }
 
     /// Runs `body` on a cluster with four snapshots in its store and in its copy, and a rule that keeps `keepLast`.

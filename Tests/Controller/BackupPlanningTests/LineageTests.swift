@@ -71,6 +71,66 @@ struct LineageTests {
         #expect(predecessors() == ["a", "b"])
     }
 
+    /// A running cluster that was restored from `prod`, whose snapshots are in its store with this mark.
+    private static func clone(besideProdMarked mark: String, takenAt times: [Int64]) -> DecisionInput {
+        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        play.step(for: .seconds(60))
+        var input = play.input
+        input.cluster.metadata.creationTimestamp = Timestamp(seconds: 100)
+        input.cluster.status.lastRestore = LastRestore(name: "", startRevision: 1)
+        input.cluster.status.lastRestore?.sourceClusterID = "aa"
+        input.observed.snapshots?.others = times.map { time in
+            var snapshot = Self.snapshot("prod-\(time)", uid: "p", id: "aa")
+            snapshot.labels.cluster = "prod"
+            snapshot.labels.takenAt = Timestamp(seconds: time)
+            snapshot.labels.mark(as: mark)
+            return snapshot
+        }
+        return input
+    }
+
+    @Test("A request does not cover the snapshots that a re-created cluster leaves later")
+    func laterSnapshots() {
+        func requested(_ input: DecisionInput, _ request: String) -> [String]? {
+            var cluster = input.cluster
+            cluster.metadata.annotations[BackupRemovalRequest.annotation] = request
+            let own = Self.snapshot("own", uid: cluster.metadata.uid, id: cluster.status.currentTimeline ?? "")
+            var observed = input.observed
+            observed.snapshots?.snapshots = [own]
+            let lineage = SnapshotLineage(cluster, cluster.status, observed.snapshots)
+            return StoreRetention(cluster, cluster.status, observed.snapshots)?
+                .requested(own: lineage.own, predecessors: lineage.predecessors, in: BackupCatalog(observed, cluster.status))
+                .map(\.name)
+        }
+        let input = Self.clone(besideProdMarked: "default/prod", takenAt: [50, 150, 900])
+        let approved = (input.observed.snapshots?.others ?? []).dropLast().map(BackupRow.init)
+        let request = BackupRemovalRequest.text(for: input.cluster.metadata, removing: approved)
+        #expect(requested(input, request) == ["prod-50", "prod-150"])
+
+        let oldForm = String(request.prefix { $0 != "<" })
+        #expect(requested(input, oldForm) == ["prod-50"])
+        var lost = Self.clone(besideProdMarked: "p", takenAt: [50, 150])
+        lost.cluster.spec.backup?.supersedes = "p"
+        #expect(requested(lost, oldForm) == ["prod-50", "prod-150"])
+    }
+
+    @Test(
+        "No removal is offered for the backups of a cluster that exists", arguments: ["p", "default/prod"], [String?.none, "p"])
+    func existingOwner(mark: String, supersedes: String?) {
+        var input = Self.clone(besideProdMarked: mark, takenAt: [50])
+        input.cluster.spec.backup?.supersedes = supersedes
+        func isOffered(among clusters: [EtcdCluster]) -> Bool {
+            let report = BackupAccount.report(input, among: clusters + [input.cluster])
+            return report.notes.contains { $0.contains("--remove-predecessors") }
+                || report.others.contains { $0.keptBy == [BackupRow.predecessor] }
+        }
+        var prod = EtcdCluster(metadata: ObjectMeta(name: "prod"), spec: input.cluster.spec)
+        prod.metadata.uid = mark == "p" ? "p" : "re-created"
+        #expect(isOffered(among: []) && !isOffered(among: [prod]))
+        input.observed.snapshots?.hibernatedClusters = ["prod"]
+        #expect(isOffered(among: []) == (mark != "p"))
+    }
+
     @Test("A cluster that started empty warns of a predecessor's snapshots, and removes them only on request")
     func startedEmpty() {
         var play = Play(replicas: 1) { spec in

@@ -62,6 +62,22 @@ private struct Site {
             disk: disk ?? self.disk, workers: WorkerGroup(Scheduler(clock: self.clock, isInline: true)), permission: permission)
     }
 
+    /// Why a cluster may not remove a snapshot from `/mnt/store`; nil if it may.
+    func refusal(
+        toRemove snapshot: SnapshotManifest, for cluster: EtcdCluster, among others: [EtcdCluster] = []
+    ) async -> String? {
+        let store = self.store(at: "/mnt/store")
+        let environment = StoreEnvironment(
+            store: { _ in store }, buckets: nil, archives: LogArchives(disk: self.disk, clock: self.clock), disk: self.disk)
+        let access = StoreAccess(environment, workers: WorkerGroup(Scheduler(clock: self.clock, isInline: true))) { _ in }
+        do {
+            try await access.requireLostOwners([snapshot.labels], for: cluster, among: others + [cluster])
+            return nil
+        } catch {
+            return "\(error)"
+        }
+    }
+
     func search(
         for cluster: EtcdCluster, among others: [EtcdCluster] = [], with finder: OrphanFinder? = nil
     ) async -> OrphanSearch? {
@@ -219,12 +235,29 @@ struct OrphanFinderTests {
         new.spec.backup?.supersedes = former.metadata.uid
         try await site.backUp(new)
         if isRunning { try await site.backUp(former) }
-        let store = site.store(at: "/mnt/store")
-        let environment = StoreEnvironment(
-            store: { _ in store }, buckets: nil, archives: LogArchives(disk: site.disk, clock: site.clock), disk: site.disk)
-        let access = StoreAccess(environment, workers: WorkerGroup(Scheduler(clock: site.clock, isInline: true))) { _ in }
-        let isRemoved = (try? await access.removeSnapshots([old], of: new, ClusterPaths(new))) != nil
-        #expect(isRemoved == !isRunning)
-        #expect(try await store.list().snapshots.contains(old) == isRunning)
+        #expect(await (site.refusal(toRemove: old, for: new) != nil) == isRunning)
+    }
+
+    @Test("Nor are those of a cluster that exists, is hibernated, or was created again, however long ago they were written")
+    func removalBesideOwner() async throws {
+        let site = Site()
+        let prod = try site.cluster("default/prod", store: Self.fixed)
+        var old = try await site.backUp(prod)
+        let clone = try site.cluster("default/clone", store: Self.fixed)
+        try await site.backUp(clone)
+        var recreated = prod
+        recreated.metadata.uid = "re-created"
+        for owner in [prod, recreated] {
+            #expect(await site.refusal(toRemove: old, for: clone, among: [owner])?.contains("that cluster exists") == true)
+        }
+        let files = DirectoryFiles(path: "/mnt/store", disk: site.disk)
+        try HibernationRecord(clusterID: old.labels.clusterID, raftIndex: 9, since: site.clock.now()).write(
+            of: "prod", to: files)
+        #expect(await site.refusal(toRemove: old, for: clone)?.contains(".hibernation.prod.json") == true)
+
+        try await site.store(at: "/mnt/store").release(ClusterPaths(prod).snapshotOwner)
+        old.labels.mark(as: "default/prod")
+        #expect(await site.refusal(toRemove: old, for: clone, among: [recreated])?.contains("that cluster exists") == true)
+        #expect(await site.refusal(toRemove: old, for: clone) == nil)
     }
 }

@@ -4,6 +4,7 @@ internal import BackupAccess
 internal import Backups
 internal import ClusterState
 internal import Codecs
+internal import ControllerRuntime
 public import Platform
 internal import Recovery
 public import Resources
@@ -21,9 +22,11 @@ extension ClusterPlans {
         if !snapshots.isEmpty || cluster.spec.backup?.encryption != nil, let lister {
             input.observed.copies = await lister.copies(input.cluster, true)
         }
+        var clusters: [EtcdCluster] = []
+        if input.observed.snapshots?.others.isEmpty == false { clusters = try await self.objects.list(EtcdCluster.self).items }
         // A store that does not respond is not asked again for its archives.
         guard !snapshots.isEmpty else {
-            var report = BackupAccount.report(input)
+            var report = BackupAccount.report(input, among: clusters)
             report.recipients = BackupAccount.recipients(input, isArchiveListed: false)
             return report
         }
@@ -48,7 +51,7 @@ extension ClusterPlans {
             earlier = listings?.lastListing(damaged: damaged).segments ?? []
         }
         input.observed.archives.segments += earlier
-        var report = BackupAccount.report(input)
+        var report = BackupAccount.report(input, among: clusters)
         report.recipients = BackupAccount.recipients(input, isArchiveListed: found.failures.isEmpty)
         let counted = earlier.isEmpty ? "only other copies of the WAL are counted" : "its last listing is used"
         report.notes += found.failures.map {

@@ -9,7 +9,7 @@ public import Resources
 /// Tells what would be done for clusters, those that are there and those that are only thought of. It can look, and has nothing
 /// to write with.
 public struct ClusterPlans: Sendable {
-    private let objects: ObjectReader
+    let objects: ObjectReader
     var observer: any ClusterObserver
     private let clock: any WallClock
     private let baseDirectory: String

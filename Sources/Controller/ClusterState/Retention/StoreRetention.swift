@@ -70,7 +70,7 @@ package struct StoreRetention: Sendable {
     ) -> [SnapshotManifest] {
         guard let newest = catalog.usableSnapshots.last else { return [] }
         let named =
-            predecessors.filter { self.request.includes(clusterID: $0.labels.clusterID, uri: $0.uri) }
+            predecessors.filter { self.request.includes(predecessor: $0) }
             + own.dropLast().filter { self.request.includes(snapshot: $0.name, takenAt: $0.labels.takenAt) && $0 != newest }
         return named.filter { !self.pins.contains($0.name) && !self.inUse.contains($0.name) }
     }
@@ -126,6 +126,12 @@ extension CopyObservation {
         var counted = self
         counted.snapshots?.snapshots = SnapshotLineage(cluster, status, self.snapshots).own
         return counted.catalog(status)
+    }
+}
+
+extension BackupRemovalRequest {
+    package func includes(predecessor snapshot: SnapshotManifest) -> Bool {
+        self.includes(predecessor: BackupRow(snapshot), isReleased: snapshot.labels.isReleased)
     }
 }
 

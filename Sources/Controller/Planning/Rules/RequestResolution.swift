@@ -63,7 +63,7 @@ extension DecisionBuilder {
             guard let snapshots = self.snapshotsInAllStores else { return .unknown }
             let request = BackupRemovalRequest(in: self.cluster.metadata)
             let namesAny = snapshots.contains {
-                request.includes(clusterID: $0.labels.clusterID, uri: $0.uri)
+                request.includes(predecessor: $0)
                     || request.includes(snapshot: $0.name, takenAt: $0.labels.takenAt)
             }
             return .accepted(

@@ -51,7 +51,7 @@ extension BackupFaultWorld {
                 for revision in [first, other] { try self.check(revision, claimedBy: "the status's window by revision") }
             }
         }
-        guard let report = self.controller?.lastInput.map(BackupAccount.report) else { return }
+        guard let report = self.controller?.lastInput.map({ BackupAccount.report($0) }) else { return }
         // The newest period is the status's window, together with what only the spool has.
         for period in report.stretches.dropLast() {
             try self.check(period.earliest...period.latest, claimedBy: "the list of backups")

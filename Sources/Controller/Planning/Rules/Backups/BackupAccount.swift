@@ -9,8 +9,10 @@ package import Resources
 /// Says what there is to restore a cluster from, and what of it will go. Pure, and from the same ``BackupCatalog`` as restores
 /// and retention.
 package enum BackupAccount {
-    /// - Parameter input: What `decide` would be given now.
-    package static func report(_ input: DecisionInput) -> BackupReport {
+    /// - Parameters:
+    ///   - input: What `decide` would be given now.
+    ///   - clusters: The clusters in the state store, whose backups are not offered for removal.
+    package static func report(_ input: DecisionInput, among clusters: [EtcdCluster] = []) -> BackupReport {
         var builder = DecisionBuilder(self.withoutSpool(input))
         builder.backups { $0.measureArchive() }
         var report = BackupReport(time: input.now)
@@ -27,7 +29,7 @@ package enum BackupAccount {
         report.damaged = listing.damageByFile.sorted { $0.key < $1.key }.map { DamagedSnapshot(name: $0.key, reason: $0.value) }
         let catalog = BackupCatalog(input.observed, builder.status, includesSpool: true)
         self.addDamage(catalog, builder, to: &report)
-        self.addSnapshots(catalog, builder, to: &report)
+        self.addSnapshots(catalog, builder, among: clusters, to: &report)
         self.addVerifications(builder, to: &report)
         self.addPause(builder, to: &report)
         report.pendingRemovals = builder.pendingRemovals
@@ -75,7 +77,9 @@ package enum BackupAccount {
 
     // MARK: What goes when
 
-    private static func addSnapshots(_ catalog: BackupCatalog, _ builder: DecisionBuilder, to report: inout BackupReport) {
+    private static func addSnapshots(
+        _ catalog: BackupCatalog, _ builder: DecisionBuilder, among clusters: [EtcdCluster], to report: inout BackupReport
+    ) {
         let snapshots = catalog.intactSnapshots
         guard let retention = builder.retention else {
             report.snapshots = snapshots.map(BackupRow.init)
@@ -119,7 +123,16 @@ package enum BackupAccount {
             if verdict.reasons == [.recoveryWindow], !row.isRemovedNext { row.keptUntil = nil }
             return row
         }
-        let (judged, predecessors) = (Set(verdicts.map(\.snapshot.uri)), Set(builder.lineage.predecessors.map(\.uri)))
+        var removable: [SnapshotManifest] = []
+        for snapshot in builder.lineage.predecessors {
+            let listing = builder.input.observed.snapshots
+            if let obstacle = snapshot.labels.removalObstacle(for: builder.cluster, among: clusters, listing) {
+                if !report.notes.contains(obstacle) { report.notes.append(obstacle) }
+            } else {
+                removable.append(snapshot)
+            }
+        }
+        let (judged, predecessors) = (Set(verdicts.map(\.snapshot.uri)), Set(removable.map(\.uri)))
         let held = builder.heldTimelines
         func labelled(_ row: BackupRow) -> BackupRow {
             var row = row
@@ -130,8 +143,8 @@ package enum BackupAccount {
         let inherited = snapshots.filter { !judged.contains($0.uri) }.map { labelled(BackupRow($0)) }
         report.snapshots.insert(contentsOf: inherited, at: 0)
         report.others = report.others.map(labelled)
-        if let notice = builder.predecessorNotice { report.notes.append(notice) }
-        report.notes += builder.formerNameNotices
+        if let notice = builder.notice(ofPredecessors: removable) { report.notes.append(notice) }
+        report.notes += builder.formerNameNotices(among: clusters)
         if let notice = builder.rollbackNotice { report.notes.append(notice) }
     }
 

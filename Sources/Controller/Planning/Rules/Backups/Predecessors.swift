@@ -17,8 +17,9 @@ extension RuleContext {
     var lineage: SnapshotLineage { SnapshotLineage(self.cluster, self.status, self.input.observed.snapshots) }
 
     /// Why retention leaves some snapshots alone, as a sentence without its full stop; nil if there are none.
-    package var predecessorNotice: String? {
-        let predecessors = self.lineage.predecessors
+    package var predecessorNotice: String? { self.notice(ofPredecessors: self.lineage.predecessors) }
+
+    func notice(ofPredecessors predecessors: [SnapshotManifest]) -> String? {
         let count = predecessors.count
         guard let name = predecessors.first?.labels.cluster else { return nil }
         let run = self.cluster.isOperatedWithKubectl ? "an administrator can run" : "run"
@@ -28,12 +29,14 @@ extension RuleContext {
 
     /// How to remove the backups in the store that may be from before a rename: those of a deleted cluster, and those that this
     /// cluster was restored from. A sentence for each such cluster, without its full stop.
-    var formerNameNotices: [String] {
+    /// - Parameter clusters: The clusters in the state store. Nothing is offered for their backups.
+    func formerNameNotices(among clusters: [EtcdCluster]) -> [String] {
         let (predecessors, source) = (Set(self.lineage.predecessors.map(\.uri)), self.status.lastRestore?.sourceClusterID)
-        let former = (self.input.observed.snapshots?.others ?? []).filter { !predecessors.contains($0.uri) }.map(\.labels)
-            .filter {
-                !$0.originUID.isEmpty && ($0.uid.contains("/") || $0.clusterID == source)
-            }
+        let listing = self.input.observed.snapshots
+        let former = (listing?.others ?? []).filter { !predecessors.contains($0.uri) }.map(\.labels).filter {
+            !$0.originUID.isEmpty && ($0.isReleased || $0.clusterID == source)
+                && $0.removalObstacle(for: self.cluster, among: clusters, listing) == nil
+        }
         return Dictionary(former.map { ($0.uid, $0) }) { $1 }.sorted { $0.key < $1.key }.map { mark, labels in
             "the store also has backups of \(mark.contains("/") ? mark : labels.cluster). If that cluster is gone and they are "
                 + "not needed, set spec.backup.supersedes: \(mark.contains("/") ? labels.originUID : mark), and run: quorate "
