@@ -1,6 +1,7 @@
 internal import Backups
 package import ClusterState
 package import ControllerRuntime
+internal import Glibc
 package import Platform
 internal import Recovery
 package import Resources
@@ -17,6 +18,15 @@ package struct OrphanFinder: Sendable {
         var search = OrphanSearch.pending
         /// The latest point of each lost cluster's backups when they were first found, by its uid.
         var firstEnds: [String: Timestamp] = [:]
+        /// The paths of the neighbouring folders without snapshots. They are not listed again while the cluster waits anyway.
+        var emptyFolders: Set<String> = []
+    }
+
+    /// A folder that would be the cluster's store under another name or namespace.
+    private struct Neighbour {
+        var location: BackupLocation
+        /// Its path from the folder that was listed to find it, with a `/` at its end.
+        var folder: String
     }
 
     /// A store, and the newest snapshot of one cluster there.
@@ -26,9 +36,6 @@ package struct OrphanFinder: Sendable {
         var snapshot: SnapshotManifest
         var isStoreShared: Bool
     }
-
-    /// How many folders are examined beside each store.
-    private static let maxFolders = 2000
 
     private let disk: any Disk
     private let clock: any WallClock
@@ -60,7 +67,15 @@ package struct OrphanFinder: Sendable {
         await self.task.startIfDue(for: stores, waitingAtMost: limit ?? self.task.turnTimeout) { last in
             var output = last ?? Output()
             do {
-                output.search = .finished(try await self.orphans(of: cluster, clusters, firstEnds: &output.firstEnds))
+                let skipsFolders = !output.emptyFolders.isEmpty
+                var found = try await self.orphans(of: cluster, clusters, &output)
+                if found.isEmpty, skipsFolders {
+                    // Only a complete search lets the cluster start empty.
+                    output.emptyFolders = []
+                    found = try await self.orphans(of: cluster, clusters, &output)
+                }
+                if found.isEmpty { output.emptyFolders = [] }
+                output.search = .finished(found)
             } catch {
                 output.search = .failed((error as? BackupError)?.message ?? "\(error)")
             }
@@ -72,7 +87,7 @@ package struct OrphanFinder: Sendable {
     }
 
     private func orphans(
-        of cluster: EtcdCluster, _ clusters: Clusters, firstEnds: inout [String: Timestamp]
+        of cluster: EtcdCluster, _ clusters: Clusters, _ output: inout Output
     ) async throws -> [OrphanedBackups] {
         let paths = ClusterPaths(cluster)
         var candidates: [Candidate] = []
@@ -90,19 +105,27 @@ package struct OrphanFinder: Sendable {
         let others = try await clusters().filter { $0.storeKey != cluster.storeKey }
         // A rename in Git deletes one cluster and creates another.
         let staying = others.filter { $0.metadata.deletionTimestamp == nil }
-        let used = Set(([cluster] + staying).flatMap { ClusterPaths($0).knownStores }.map(\.path))
-        for location in neighbours where !used.contains(location.path) {
-            candidates += try await self.permittedCandidates(in: location, for: cluster)
+        var skipped = output.emptyFolders.union(([cluster] + staying).flatMap { ClusterPaths($0).knownStores }.map(\.path))
+        for (root, folders) in neighbours {
+            let unused = folders.filter { skipped.insert($0.location.path).inserted }
+            let results = try await self.reading(root) { [disk] in try Self.mayHaveSnapshots(unused, in: root, disk) }
+            for (neighbour, mayHaveSnapshots) in zip(unused, results ?? []) {
+                if mayHaveSnapshots {
+                    candidates += try await self.permittedCandidates(in: neighbour.location, beside: root, for: cluster)
+                } else {
+                    output.emptyFolders.insert(neighbour.location.path)
+                }
+            }
         }
         var orphans: [OrphanedBackups] = []
         for candidate in candidates where !staying.contains(where: { $0.accounts(for: candidate.key, candidate.snapshot) }) {
             let labels = candidate.snapshot.labels
-            let isDeleted = labels.uid.contains("/")
+            let isDeleted = labels.isReleased
             if !isDeleted, !others.contains(where: { $0.metadata.uid == labels.uid }) {
                 let activity = try await blocking { candidate.store.activity(after: candidate.snapshot) }
                 let place = "\(labels.uid) \(candidate.store.location.path)"
-                let first = firstEnds[place] ?? activity.end
-                firstEnds[place] = first
+                let first = output.firstEnds[place] ?? activity.end
+                output.firstEnds[place] = first
                 // Neither comparison is enough: the lost host's clock may have been ahead, and a store grows while it is copied.
                 let isWritten = activity.end > first && activity.end > cluster.metadata.creationTimestamp ?? activity.end
                 if activity.hasOtherController || isWritten { continue }
@@ -120,52 +143,91 @@ package struct OrphanFinder: Sendable {
 
     /// The stores whose path differs from one of the cluster's in a part that has its name or its namespace. For
     /// `s3://etcd/shop/orders`, those match `s3://etcd/shop/*` and `s3://etcd/*/orders`.
-    private func neighbours(of cluster: EtcdCluster) async throws -> [BackupLocation] {
+    /// - Returns: The folders that were listed, each with the stores that it may contain.
+    private func neighbours(of cluster: EtcdCluster) async throws -> [(root: BackupLocation, folders: [Neighbour])] {
         let names = [cluster.metadata.name, cluster.metadata.namespace]
-        var found: [BackupLocation] = []
+        var found: [(root: BackupLocation, folders: [Neighbour])] = []
         for store in ClusterPaths(cluster).writtenStores {
             let parts = store.pathParts
             for index in parts.indices.suffix(3) where names.contains(where: { Self.isWord($0, in: parts[index]) }) {
                 let (parent, rest) = (Array(parts[..<index]), Array(parts[(index + 1)...]))
                 let root = store.replacingPath(parent)
-                do {
-                    let folders = try await blocking { [disk] in try Self.stores(in: root, at: rest, disk) }
-                    found += folders.map { store.replacingPath(parent + [$0] + rest) }
-                } catch {
-                    // Credentials may be limited to the cluster's own prefix. The error may name another tenant's.
-                    guard Self.isTemporary(error) else { continue }
-                    throw self.permission == nil ? error : BackupError(.unavailable, "\(root.path) does not respond")
+                let entries = try await self.reading(root) { [disk] in try OtherStore(root, disk).files().entries("") }
+                let folders = (entries ?? []).map(\.name).filter {
+                    $0.hasSuffix("/") && !$0.hasPrefix(".") && $0 != "\(parts[index])/"
+                }.map { name in
+                    Neighbour(
+                        location: store.replacingPath(parent + [String(name.dropLast())] + rest),
+                        folder: name + rest.map { "\($0)/" }.joined())
                 }
+                if !folders.isEmpty { found.append((root, folders)) }
             }
         }
-        var seen: Set<String> = []
-        return found.filter { seen.insert($0.path).inserted }
+        return found
     }
 
-    /// The names of the folders that have snapshots at a relative path. Blocks.
-    private static func stores(in root: BackupLocation, at rest: [String], _ disk: any Disk) throws -> [String] {
+    /// Whether each folder has a manifest. One that cannot be listed may have, and is examined like those. Blocks.
+    private static func mayHaveSnapshots(_ folders: [Neighbour], in root: BackupLocation, _ disk: any Disk) throws -> [Bool] {
+        guard !folders.isEmpty else { return [] }
         let files = try OtherStore(root, disk).files()
-        let folders = try files.entries("").map(\.name).filter { $0.hasSuffix("/") && !$0.hasPrefix(".") }
-        return try folders.prefix(self.maxFolders).filter { folder in
-            do {
-                let entries = try files.entries(folder + rest.map { "\($0)/" }.joined())
-                return entries.contains { $0.name.hasSuffix(SnapshotDirectory.manifestSuffix) }
+        return try ConcurrentReads.map(folders.map(\.folder), in: root.path) { folder throws(BackupError) -> Bool in
+            do throws(BackupError) {
+                return try files.entries(folder).contains { $0.name.hasSuffix(SnapshotDirectory.manifestSuffix) }
             } catch {
-                if self.isTemporary(error) { throw error }
-                return false
+                if Self.isTemporary(error) { throw error }
+                return error.code != .denied
             }
-        }.map { String($0.dropLast()) }
+        }
     }
 
     /// The candidates in a neighbouring store that the cluster's namespace may know of.
-    private func permittedCandidates(in location: BackupLocation, for cluster: EtcdCluster) async throws -> [Candidate] {
-        if await self.permission?(location.path, .search, cluster) == nil {
-            return try await self.candidates(in: location, for: cluster, assumesNamespace: true)
+    private func permittedCandidates(
+        in location: BackupLocation, beside root: BackupLocation, for cluster: EtcdCluster
+    ) async throws -> [Candidate] {
+        func isPermitted(_ use: SourceUse) async throws -> Bool {
+            guard let refusal = await self.permission?(location.path, use, cluster) else { return true }
+            guard refusal.isCheckFailure else { return false }
+            throw BackupError(
+                .unavailable,
+                "the permission to read the stores in \(root.path) cannot be checked, because the state store failed")
         }
+        let maySearch = try await isPermitted(.search)
         // After a total loss, only the backups show that a location is the namespace's.
-        guard await self.permission?(location.path, .restore, cluster) == nil else { return [] }
-        let all = (try? await self.candidates(in: location, for: cluster, assumesNamespace: false)) ?? []
-        return all.filter { $0.key.hasPrefix("\(cluster.metadata.namespace)/") }
+        if !maySearch, try await !isPermitted(.restore) { return [] }
+        do {
+            return try await self.candidates(in: location, for: cluster, assumesNamespace: maySearch)
+                .filter { maySearch || $0.key.hasPrefix("\(cluster.metadata.namespace)/") }
+        } catch {
+            try await self.requireNoAccess(to: location, in: root, after: error)
+            return []
+        }
+    }
+
+    /// Runs work that reads a folder, and blocks. Nil if the cluster has no access to that folder.
+    private func reading<Value: Sendable>(
+        _ root: BackupLocation, _ work: @escaping @Sendable () throws -> Value
+    ) async throws -> Value? {
+        do {
+            return try await blocking(work)
+        } catch {
+            try await self.requireNoAccess(to: root, in: root, after: error)
+            return nil
+        }
+    }
+
+    /// Throws unless an error means that the cluster has no access to a location: its credentials may be limited to its own
+    /// prefix, and a directory may be another user's. After any other error it is not known what is there.
+    private func requireNoAccess(to location: BackupLocation, in root: BackupLocation, after error: any Error) async throws {
+        if location.isInBucket {
+            guard Self.isTemporary(error) else { return }
+        } else {
+            // A `BackupError` has no error number.
+            do { _ = try await blocking { [disk] in try disk.list(location.path) } } catch {
+                if let code = (error as? DiskError)?.code, [EACCES, EPERM, ENOTDIR].contains(code) { return }
+            }
+        }
+        // The error may name another tenant's store.
+        throw self.permission == nil ? error : BackupError(.unavailable, "\(root.path), or a store in it, cannot be read")
     }
 
     /// The clusters in a store that have the cluster's name or namespace, except external ones.
@@ -182,7 +244,7 @@ package struct OrphanFinder: Sendable {
         for snapshot in snapshots {
             let labels = snapshot.labels
             // A manifest has no namespace. The snapshots of a deleted cluster are marked with its key instead of a uid.
-            let recorded = labels.uid.contains("/") ? labels.uid : owners[labels.uid]?.cluster
+            let recorded = labels.isReleased ? labels.uid : owners[labels.uid]?.cluster
             if let key = recorded ?? (assumesNamespace ? "\(namespace)/\(labels.cluster)" : nil) { newest[key] = snapshot }
         }
         return newest.sorted { $0.key < $1.key }.filter { key, snapshot in

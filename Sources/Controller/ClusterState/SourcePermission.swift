@@ -12,8 +12,11 @@ package struct SourceRefusal: Sendable, Hashable {
     /// The source's timelines, if its owner has removed the namespace from `sharedWith`. Only a replica of one of these is
     /// deleted. Any other may be the last copy of its data.
     package var revokedTimelines: [String]
+    /// Whether the permission could not be checked, so that the cluster may have it.
+    package var isCheckFailure: Bool
 
-    package init(_ message: String, revokedTimelines: [String] = []) {
+    package init(_ message: String, revokedTimelines: [String] = [], isCheckFailure: Bool = false) {
+        self.isCheckFailure = isCheckFailure
         self.message = message
         self.revokedTimelines = revokedTimelines
     }

@@ -1,10 +1,12 @@
 import Backups
 import ControllerRuntime
 import Digests
+import Domain
 import FakeBackupStore
 import Platform
 import Resources
 import Runtimes
+import Synchronization
 import TestSupport
 import Testing
 
@@ -62,6 +64,10 @@ private struct Site {
             disk: disk ?? self.disk, workers: WorkerGroup(Scheduler(clock: self.clock, isInline: true)), permission: permission)
     }
 
+    func finder(in bucket: DirectoryBucket) -> OrphanFinder {
+        self.finder(disk: BackupDisk(self.disk, stores: bucket, scratch: "/scratch"))
+    }
+
     /// Why a cluster may not remove a snapshot from `/mnt/store`; nil if it may.
     func refusal(
         toRemove snapshot: SnapshotManifest, for cluster: EtcdCluster, among others: [EtcdCluster] = []
@@ -94,12 +100,57 @@ private struct Site {
     }
 }
 
+/// The folders of a bucket that were listed, as paths in `/bucket`.
+private final class ListLog: Sendable {
+    let paths = Mutex<[String]>([])
+
+    func take() -> [String] { self.paths.withLock { exchange(&$0, with: []) } }
+}
+
+/// A prefix of a bucket, which can be listed, and perhaps not read.
+private struct PrefixFiles: BackupFiles {
+    let files: DirectoryFiles
+    let path: String
+    let mayRead: Bool
+    let log: ListLog
+
+    private var denial: BackupError { BackupError(.denied, "\(self.path): access denied") }
+    var uri: String { self.files.uri }
+
+    func entries(_ folder: String) throws(BackupError) -> [BackupFile] {
+        self.log.paths.withLock { $0.append("\(self.path)/\(folder)") }
+        return try self.files.entries(folder)
+    }
+
+    func read(_ name: String, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
+        guard self.mayRead else { throw self.denial }
+        return try self.files.read(name, at: offset, count: count)
+    }
+
+    func read(_ file: BackupFile, at offset: Int64, count: Int) throws(BackupError) -> [UInt8] {
+        try self.read(file.name, at: offset, count: count)
+    }
+
+    func list(_ prefix: String) throws(BackupError) -> [BackupFile] { try self.files.list(prefix) }
+    func stat(_ name: String) throws(BackupError) -> BackupFile? { try self.files.stat(name) }
+    func put(_ name: String, _ bytes: [UInt8], if condition: PutCondition) throws(BackupError) -> BackupFile {
+        throw self.denial
+    }
+    func upload(_ name: String) throws(BackupError) -> any BackupUpload { throw self.denial }
+    func remove(_ names: [String]) throws(BackupError) { throw self.denial }
+    func freeBytes() -> Int64? { nil }
+    func sweep() throws(BackupError) {}
+}
+
 /// The directory `/bucket` as the bucket `etcd`.
 private struct DirectoryBucket: BackupStores {
     let disk: any Disk
     var place: S3Location?
     /// The error for each prefix that cannot be read.
     var failures: [String: BackupError.Code] = [:]
+    /// The only prefix whose objects can be read, as under the documented IAM policy; nil for all.
+    var readablePrefix: String?
+    var log = ListLog()
 
     func files(of place: BackupLocation) throws(BackupError) -> any BackupFiles {
         Issue.record("\(place.path) would be read with this cluster's credentials from now on")
@@ -110,11 +161,16 @@ private struct DirectoryBucket: BackupStores {
         guard let place else { throw BackupError(.denied, "no credentials") }
         if let code = self.failures[place.prefix] { throw BackupError(code, "\(uri) failed") }
         let path = place.prefix.isEmpty ? "/bucket" : "/bucket/\(place.prefix)"
-        return (DirectoryFiles(path: path, disk: self.disk), String(uri.dropFirst(place.uri.count + 1)))
+        let files = PrefixFiles(
+            files: DirectoryFiles(path: path, disk: self.disk), path: path,
+            mayRead: self.readablePrefix == nil || self.readablePrefix == place.prefix, log: self.log)
+        return (files, String(uri.dropFirst(place.uri.count + 1)))
     }
 
     func reading(bucketOf place: S3Location) -> any BackupStores {
-        DirectoryBucket(disk: self.disk, place: place, failures: self.failures)
+        var bucket = self
+        bucket.place = place
+        return bucket
     }
 }
 
@@ -201,13 +257,58 @@ struct OrphanFinderTests {
         }
         let new = try site.cluster("default/orders", store: Self.bucket)
         func finder(_ failures: [String: BackupError.Code]) -> OrphanFinder {
-            let bucket = DirectoryBucket(disk: site.disk, failures: failures)
-            return site.finder(disk: BackupDisk(site.disk, stores: bucket, scratch: "/scratch"))
+            site.finder(in: DirectoryBucket(disk: site.disk, failures: failures))
         }
         let expected = ["default/former in s3://etcd/default/former", "shop/orders in s3://etcd/shop/orders"]
         #expect(await site.orphans(of: new, with: finder([:])) == expected)
         #expect(await site.orphans(of: new, with: finder(["": .denied])) == [expected[0]])
         #expect(await site.search(for: new, with: finder(["": .unavailable])) == .failed("s3://etcd failed"))
+    }
+
+    @Test("It skips a prefix that its credentials can list but not read")
+    func listOnly() async throws {
+        let site = Site()
+        try await site.backUp(try site.cluster("default/former"), to: "/bucket/default/former")
+        let finder = site.finder(in: DirectoryBucket(disk: site.disk, readablePrefix: "default/orders"))
+        #expect(await site.orphans(of: try site.cluster("default/orders", store: Self.bucket), with: finder) == [])
+    }
+
+    @Test("It lists no store that is in use, and an empty folder again only before the cluster starts")
+    func requests() async throws {
+        let site = Site()
+        let (used, lost) = (try site.cluster("default/used", store: Self.bucket), try site.cluster("default/lost"))
+        try await site.backUp(used, to: "/bucket/default/used")
+        try await site.backUp(lost, to: "/bucket/default/lost")
+        try DirectoryFiles(path: "/bucket", disk: site.disk).put("default/late/notes", [1], if: .always)
+        let (new, bucket) = (try site.cluster("default/orders", store: Self.bucket), DirectoryBucket(disk: site.disk))
+        let finder = site.finder(in: bucket)
+        for isFirst in [true, false] {
+            #expect(await site.orphans(of: new, among: [used], with: finder) == ["default/lost in s3://etcd/default/lost"])
+            let listed = bucket.log.take()
+            #expect(!listed.contains("/bucket/default/used/") && listed.contains("/bucket/default/late/") == isFirst)
+            site.clock.advance(by: .seconds(600))
+        }
+        try await site.backUp(try site.cluster("default/late"), to: "/bucket/default/late")
+        #expect(await site.orphans(of: new, among: [used, lost], with: finder) == ["default/late in s3://etcd/default/late"])
+    }
+
+    @Test("It examines every folder, however many there are")
+    func manyFolders() async throws {
+        let site = Site()
+        try await site.backUp(try site.cluster("default/zebra"))
+        for number in 0..<2001 { try site.disk.makeDirectory("/srv/backups/folder-\(number)") }
+        #expect(await site.orphans(of: try site.cluster("default/orders")) == ["default/zebra in /srv/backups/zebra"])
+    }
+
+    @Test("A permission that cannot be checked fails the search, without naming the store", arguments: [true, false])
+    func uncheckedPermission(failsFirst: Bool) async throws {
+        let site = Site()
+        try await site.backUp(try site.cluster("shop/former"))
+        let finder = site.finder { path, use, _ in SourceRefusal(path, isCheckFailure: (use == .search) == failsFirst) }
+        guard case .failed(let cause)? = await site.search(for: try site.cluster("shop/orders"), with: finder) else {
+            throw TestSupportError("the search did not fail")
+        }
+        #expect(cause.contains("cannot be checked") && !cause.contains("former"))
     }
 
     @Test("A tenant learns only of backups that it may read, or that its own namespace wrote")

@@ -15,7 +15,7 @@ extension KubernetesBackedStore {
         do {
             return try await self.refusal(toRead: source, as: use, in: cluster.metadata.namespace, for: cluster)
         } catch {
-            return SourceRefusal("the permission to read \(source) cannot be checked: \(error)")
+            return SourceRefusal("the permission to read \(source) cannot be checked: \(error)", isCheckFailure: true)
         }
     }
 

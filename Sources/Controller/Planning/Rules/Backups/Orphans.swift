@@ -12,7 +12,10 @@ extension RuleContext {
         switch self.input.observed.orphanSearch {
         case nil: return nil
         case .pending?:
-            return ("the search for backups under another name or namespace has not finished", "it has finished")
+            return (
+                "the search for backups under another name or namespace has not finished",
+                "it has finished, or spec.bootstrap.mode is removed"
+            )
         case .failed(let cause)?:
             return (
                 "it may have backups under another name or namespace, and the search for them failed: \(cause)",
