@@ -21,6 +21,18 @@ package struct BackupRemovalRequest {
         self.clusterCreatedAt = metadata.creationTimestamp
     }
 
+    /// Whether a value has a first word that can be a uid, and a further word that can name a backup.
+    static func isWellFormed(_ value: String) -> Bool {
+        func namesBackup(_ word: Substring) -> Bool {
+            let parts = word.split(separator: "=", omittingEmptySubsequences: false)
+            if parts.count > 1 { return parts.count == 2 && !parts[0].isEmpty && Int64(parts[1]) != nil }
+            let timeline = word.split(separator: "@", omittingEmptySubsequences: false)
+            return timeline.count == 2 && UInt64(timeline[1], radix: 16) != nil
+        }
+        let words = value.split(separator: " ")
+        return words.dropFirst().contains(where: namesBackup) && !namesBackup(words[0])
+    }
+
     /// The annotation's value.
     package static func text(for metadata: ObjectMeta, removing rows: [BackupRow]) -> String {
         let newest = Dictionary(rows.map { (Self.timeline($0.clusterID, $0.uri), $0.takenAt.seconds) }) { max($0, $1) }

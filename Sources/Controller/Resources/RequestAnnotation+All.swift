@@ -33,9 +33,8 @@ extension RequestAnnotation {
             isValid: { _ in true }),
         Self(
             BackupRemovalRequest.annotation, on: .clusterWithBackups, "Removes a snapshot, or the backups of predecessors",
-            value: "the cluster's `metadata.uid`, then the backups, as the `quorate` command writes them",
-            risk: "removes backups",
-            isValid: { $0.split(separator: " ").count > 1 }),
+            value: "the cluster's `metadata.uid`, then `NAME=SECONDS` for each snapshot, with its `takenAt` in Unix time",
+            risk: "removes the backups that it names", isValid: { BackupRemovalRequest.isWellFormed($0) }),
         Self(
             PendingRemoval.approvalAnnotation, on: .clusterWithBackups, "Ends the grace period of a changed retention policy",
             value: "IDs from `status.backup.pendingRemovals`, separated by spaces or commas",

@@ -39,7 +39,18 @@ struct ObjectDiffTests {
         let cluster = try Self.cluster("backup: {}")
         var requesting = cluster
         requesting.metadata.annotations = [BackupRemovalRequest.annotation: "u1 a=1", "team": "shop"]
-        #expect(ObjectDiff(from: cluster, to: requesting).risks == ["the request remove-backups removes backups"])
+        #expect(
+            ObjectDiff(from: cluster, to: requesting).risks == ["the request remove-backups removes the backups that it names"])
+        let values = [
+            ("u1 nightly", false), ("u1 nightly=2027-01-04T20:00:54Z", false), ("a=1 b=2", false), ("u1 a=1,b=2", false),
+            ("", false), ("u1 nightly a=1", true), ("u1 a1@b2", true), ("u1 a1@b2<=3", true),
+        ]
+        for (value, isWellFormed) in values {
+            var other = cluster
+            other.metadata.annotations = [BackupRemovalRequest.annotation: value]
+            #expect(ObjectDiff(from: cluster, to: other).risks.isEmpty != isWellFormed, "\(value)")
+            #expect(RequestAnnotation.ignored(on: other).isEmpty == isWellFormed, "\(value)")
+        }
         #expect(ObjectDiff(from: requesting, to: requesting).risks == [])
         #expect(ObjectDiff(from: requesting, to: cluster).risks == [])
         #expect(ObjectDiff(from: nil, to: try Self.cluster("backup: {supersedes: u1}")).risks.count == 1)
