@@ -13,7 +13,10 @@ extension DescribeView {
         var printed = Set(troubles.map(\.message))
         var lines = self.summaryHeading() + self.troubles()
         if status.operation != nil || !status.jobs.isEmpty { lines += self.operation() }
-        lines += self.blocked(status.blocked.filter { action in !troubles.contains { $0.what == "Blocked: \(action.action)" } })
+        lines += self.blocked(
+            status.blocked.filter { action in
+                !troubles.contains { $0.what == "Blocked: \(action.action)" || action.isRepeated(in: $0.message) }
+            })
         lines += self.abnormalConditions(&printed)
         lines += self.backupSummary(&printed)
         lines += self.members(isWide: false) + self.oldMembers() + self.latestEvents(printed)
@@ -44,6 +47,8 @@ extension DescribeView {
             if Self.mainConditions.contains(condition.kind), condition.status == .true { continue }
             let age = Human.age(of: condition.lastTransitionTime, at: self.now)
             lines.append("  \(condition.type) is \(condition.status.rawValue) (\(condition.reason)) for \(age)")
+            let repeatsWait = self.cluster.status.blocked.contains { $0.isRepeated(in: condition.message) }
+            if condition.kind == .progressing, repeatsWait { continue }
             guard !condition.message.isEmpty, printed.insert(condition.message).inserted else { continue }
             lines += Prose.wrap(condition.message, after: "    ")
         }

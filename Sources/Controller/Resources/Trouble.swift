@@ -55,7 +55,11 @@ extension EtcdCluster {
         if self.metadata.deletionTimestamp == nil {
             for (index, alarm) in Alarm.all.enumerated() {
                 guard let condition = self.latest(alarm.type), alarm.rings(for: self, condition) else { continue }
-                let remedy = self.externalRemedy(for: condition) ?? alarm.remedy(self.metadata.name, condition)
+                // A cluster that waits to be created has no logs to read, and the message says what it waits for.
+                let isUncreated =
+                    alarm.type == .available && alarm.status == .false && self.isNew && self.status.members.isEmpty
+                let remedy =
+                    isUncreated ? "" : self.externalRemedy(for: condition) ?? alarm.remedy(self.metadata.name, condition)
                 troubles.append(
                     Trouble(
                         what: alarm.what, message: condition.message, remedy: remedy,
@@ -63,6 +67,7 @@ extension EtcdCluster {
             }
         }
         for blocked in self.status.blocked where !self.expects(blocked) {
+            if troubles.contains(where: { $0.begins == nil && blocked.isRepeated(in: $0.message) }) { continue }
             troubles.append(
                 Trouble(
                     what: "Blocked: \(blocked.action)", message: blocked.reason,
@@ -128,6 +133,13 @@ extension EtcdCluster {
     private func expects(_ blocked: BlockedAction) -> Bool {
         blocked.goesOnByItself || self.spec.paused && blocked.action == "Everything"
             || self.spec.backup?.suspend == true && blocked.action == "Snapshot"
+    }
+}
+
+extension BlockedAction {
+    /// Whether a message gives both the reason for this wait and what ends it, so that a reader needs only one of the two.
+    package func isRepeated(in message: String) -> Bool {
+        !self.unblockedWhen.isEmpty && message.contains(self.reason) && message.contains(self.unblockedWhen)
     }
 }
 

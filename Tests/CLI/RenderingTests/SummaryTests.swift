@@ -45,6 +45,24 @@ struct SummaryTests {
             """)
     }
 
+    @Test(
+        "describe prints the choices of a cluster that waits to be created once, and no advice about logs", arguments: [5, 300])
+    func uncreated(age: Int) {
+        var cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())
+        let (why, until, since) = ("it has found backups", "you decide", Samples.now - .seconds(age))
+        cluster.status.phase = .creating
+        cluster.status.blocked = [BlockedAction(action: "Bootstrap", reason: why, since: since, unblockedWhen: until)]
+        cluster.status.conditions = [
+            ("Available", "ExistingBackups", "orders will not start empty: \(why). It waits until \(until)"),
+            ("Progressing", "Blocked", "Bootstrap is blocked: \(why). It continues when: \(until)"),
+        ].map { type, reason, message in
+            Condition(
+                type: type, status: .false, reason: reason, message: message, observedGeneration: 1, lastTransitionTime: since)
+        }
+        let lines = Self.describe(cluster)
+        #expect(lines.count { $0.contains("decide") } == 1 && !lines.contains { $0.contains("quorate logs") }, "\(lines)")
+    }
+
     @Test("describe shows what is unknown, blocked or failing, each once")
     func problems() {
         var cluster = Samples.growing()
