@@ -14,6 +14,11 @@ internal import WALArchive
 package struct OrphanFinder: Sendable {
     package typealias Clusters = @Sendable () async throws -> [EtcdCluster]
 
+    private struct Input: Equatable {
+        var stores: [BackupLocation]
+        var hasRestore: Bool
+    }
+
     private struct Output {
         var search = OrphanSearch.pending
         /// The latest point of each lost cluster's backups when they were first found, by its uid.
@@ -40,7 +45,7 @@ package struct OrphanFinder: Sendable {
     private let disk: any Disk
     private let clock: any WallClock
     private let permission: SourcePermission?
-    private let task: PeriodicTask<[BackupLocation], Output>
+    private let task: PeriodicTask<Input, Output>
 
     /// - Parameter permission: Nil unless tenants share the controller.
     package init(disk: any Disk, workers: WorkerGroup, permission: SourcePermission?) {
@@ -50,7 +55,7 @@ package struct OrphanFinder: Sendable {
         self.task = PeriodicTask(in: workers)
     }
 
-    /// Searches if that is due, and returns the last result; nil unless `mode: Auto` may start the cluster empty.
+    /// Searches if that is due, and returns the last result; nil unless a new cluster with `mode: Auto` has no backups.
     /// - Parameters:
     ///   - limit: How long to wait for the search; nil for as long as a turn does.
     ///   - clusters: Lists this controller's clusters.
@@ -59,12 +64,12 @@ package struct OrphanFinder: Sendable {
         among clusters: @escaping Clusters
     ) async -> OrphanSearch? {
         let (spec, status) = (cluster.spec, cluster.status)
-        guard spec.bootstrap?.mode == .auto, spec.bootstrap?.restore == nil, spec.backup != nil, status.clusterID == nil,
+        guard spec.bootstrap?.mode == .auto, spec.backup != nil, status.clusterID == nil,
             status.operation == nil, status.standby == nil, cluster.metadata.deletionTimestamp == nil,
             let listing = observed.snapshots, listing.snapshots.isEmpty, listing.conflict == nil
         else { return nil }
-        let stores = ClusterPaths(cluster).writtenStores
-        await self.task.startIfDue(for: stores, waitingAtMost: limit ?? self.task.turnTimeout) { last in
+        let input = Input(stores: ClusterPaths(cluster).writtenStores, hasRestore: spec.bootstrap?.restore != nil)
+        await self.task.startIfDue(for: input, waitingAtMost: limit ?? self.task.turnTimeout) { last in
             var output = last ?? Output()
             do {
                 let skipsFolders = !output.emptyFolders.isEmpty
@@ -83,7 +88,7 @@ package struct OrphanFinder: Sendable {
             let age = cluster.metadata.creationTimestamp.map { self.clock.now() - $0 } ?? .zero
             return (output, .after(min(max(age / 4, .seconds(5)), .seconds(600))))
         }
-        return self.task.output(for: stores)?.search ?? .pending
+        return self.task.output(for: input)?.search ?? .pending
     }
 
     private func orphans(
@@ -97,8 +102,10 @@ package struct OrphanFinder: Sendable {
                 if Self.isTemporary(error) { throw error }
             }
         }
-        // A cluster that finds backups under its own name is not misplaced, and other rules decide about those.
-        if candidates.contains(where: { $0.key == paths.cluster.key }) { return [] }
+        // A cluster that finds backups under its own name is not misplaced, and other rules decide about those. They do
+        // not stop `spec.bootstrap.restore` for backups that only a copy has.
+        let hasOwn = candidates.contains { $0.key == paths.cluster.key }
+        if hasOwn, cluster.spec.bootstrap?.restore == nil { return [] }
         let neighbours = try await self.neighbours(of: cluster)
         guard !candidates.isEmpty || !neighbours.isEmpty else { return [] }
 
@@ -130,11 +137,14 @@ package struct OrphanFinder: Sendable {
                 let isWritten = activity.end > first && activity.end > cluster.metadata.creationTimestamp ?? activity.end
                 if activity.hasOtherController || isWritten { continue }
             }
-            orphans.append(
-                OrphanedBackups(
-                    store: candidate.store.location.path, cluster: candidate.key,
-                    uid: isDeleted ? labels.originUID : labels.uid, takenAt: labels.takenAt,
-                    timeline: candidate.isStoreShared ? labels.clusterID : nil))
+            var orphan = OrphanedBackups(
+                store: candidate.store.location.path, cluster: candidate.key,
+                uid: isDeleted ? labels.originUID : labels.uid, takenAt: labels.takenAt,
+                timeline: candidate.isStoreShared ? labels.clusterID : nil)
+            let isLeaving = isDeleted || others.contains { $0.metadata.uid == labels.uid }
+            let isClone = staying.compactMap(\.status.currentTimeline).contains(where: labels.ancestorClusterIDs.contains)
+            if !(isLeaving && isClone) { orphan.completedRestores = labels.completedRestores }
+            orphans.append(orphan)
         }
         // The sort is stable, so a first store comes before its copies.
         var seen: Set<String> = []

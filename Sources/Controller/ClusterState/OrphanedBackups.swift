@@ -14,6 +14,9 @@ package struct OrphanedBackups: Sendable, Hashable {
     package var takenAt: Timestamp
     /// That snapshot's timeline, if the store has other clusters' backups too, so that a restore must choose.
     package var timeline: String?
+    /// That snapshot's ``RestoreHistory``, which shows whether the new cluster's `spec.bootstrap.restore` is left over from that
+    /// cluster. Empty for a deleted clone of a cluster that still exists, because the next clone is meant to start afresh.
+    package var completedRestores: [String] = []
 
     package init(store: String, cluster: String, uid: String, takenAt: Timestamp, timeline: String? = nil) {
         self.store = store

@@ -46,17 +46,20 @@ private struct Site {
 
     /// Has a cluster take a snapshot now, in the directory that its spec names unless another is given.
     @discardableResult
-    func backUp(_ cluster: EtcdCluster, to path: String? = nil) async throws -> SnapshotManifest {
+    func backUp(
+        _ cluster: EtcdCluster, to path: String? = nil, labelled: (inout SnapshotLabels) -> Void = { _ in }
+    ) async throws -> SnapshotManifest {
         let (paths, image) = (ClusterPaths(cluster), [UInt8](repeating: 7, count: 1024))
         let store = try await self.store(at: path ?? paths.backups.path).claimed(by: paths.snapshotOwner)
         let writer = try await store.begin("\(cluster.metadata.uid)-\(self.clock.now().seconds)")
         try await writer.write(image + SHA256.hash(image))
         defer { self.clock.advance(by: .seconds(60)) }
-        return try await writer.commit(
-            SnapshotLabels(
-                cluster: cluster.metadata.name, uid: cluster.metadata.uid,
-                clusterID: String(cluster.metadata.uid.utf8.reduce(0) { $0 + Int($1) }, radix: 16), member: "m",
-                takenAt: self.clock.now()))
+        var labels = SnapshotLabels(
+            cluster: cluster.metadata.name, uid: cluster.metadata.uid,
+            clusterID: String(cluster.metadata.uid.utf8.reduce(0) { $0 + Int($1) }, radix: 16), member: "m",
+            takenAt: self.clock.now())
+        labelled(&labels)
+        return try await writer.commit(labels)
     }
 
     func finder(disk: (any Disk)? = nil, permission: SourcePermission? = nil) -> OrphanFinder {
@@ -232,6 +235,31 @@ struct OrphanFinderTests {
         let site = Site()
         for key in ["default/orders", "default/former"] { try await site.backUp(try site.cluster(key)) }
         #expect(await site.orphans(of: try site.cluster("default/orders")) == [])
+    }
+
+    @Test("With bootstrap.restore, it reports the restores that have run, except for a deleted clone of an existing cluster")
+    func restoreHistory() async throws {
+        let site = Site()
+        let earlier = try site.cluster("shop/sales", store: Self.bucket)
+        try await site.backUp(earlier, to: "/bucket/shop/sales") { labels in
+            labels.completedRestores = ["f1"]
+            labels.ancestorClusterIDs = ["a1"]
+        }
+        func history(of key: String = "default/sales", among others: [EtcdCluster]) async throws -> [String]? {
+            let copy = key == "shop/sales" ? Self.bucket : nil
+            var new = try site.cluster(key, store: copy == nil ? Self.bucket : nil, copy: copy)
+            new.spec.bootstrap?.restore = RestoreSource(from: "s3://etcd/shop/orders")
+            let finder = site.finder(in: DirectoryBucket(disk: site.disk))
+            guard case .finished(let found)? = await site.search(for: new, among: others, with: finder) else { return nil }
+            return found.first?.completedRestores
+        }
+        var source = try site.cluster("shop/orders")
+        source.status.clusterID = "a1"
+        #expect(try await history(among: [source]) == ["f1"])
+        #expect(try await history(of: "shop/sales", among: []) == ["f1"], "its own backups in a copy")
+        try await site.store(at: "/bucket/shop/sales").release(ClusterPaths(earlier).snapshotOwner)
+        #expect(try await history(among: []) == ["f1"])
+        #expect(try await history(among: [source]) == [])
     }
 
     @Test("Another controller's cluster is recognized by a new backup, and not by a clock that was ahead")

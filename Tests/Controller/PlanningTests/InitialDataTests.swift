@@ -140,8 +140,59 @@ struct InitialDataTests {
         play.step(for: .seconds(30))
         #expect(play.actions.isEmpty && Self.obstacle(play).contains("requestID"), "\(Self.obstacle(play))")
         play.cluster.spec.bootstrap?.mode = .auto
+        let summary = Planner.plan(play.input).summary
+        #expect(
+            summary.contains("it is ignored. The plan assumes that \(ClusterPaths(play.cluster).backups.path) can"),
+            "\(summary)")
         #expect(play.run { $0.isSettled })
         #expect(play.model.agreements.last?.revision == 20)
+    }
+
+    @Test(
+        "With mode Auto, a bootstrap.restore waits if it has run under another name or namespace",
+        arguments: ["shop/orders", "default/former"])
+    func leftoverUnderAnotherKey(key: String) throws {
+        func input(_ source: RestoreSource, hasRun: Bool = true, timeline: String? = nil) -> DecisionInput {
+            var bootstrap = BootstrapSpec()
+            bootstrap.mode = .auto
+            bootstrap.restore = source
+            var input = Play(replicas: 1) { ($0.backup, $0.bootstrap) = (BackupSpec(), bootstrap) }.input
+            var (earlier, ran) = (input.cluster, source)
+            earlier.metadata.namespace = String(key.split(separator: "/")[0])
+            earlier.metadata.name = String(key.split(separator: "/")[1])
+            ran.requestID = nil
+            var orphan = OrphanedBackups(
+                store: "s3://etcd/\(key)", cluster: key, uid: "u1", takenAt: input.now, timeline: timeline)
+            if hasRun { orphan.completedRestores = [RestoreHistory.fingerprint(of: ran, name: "", for: earlier)] }
+            input.observed.orphanSearch = .finished([orphan])
+            return input
+        }
+        func restores(_ input: DecisionInput) -> Bool { decide(input).action?.name == "ResolveTarget" }
+        var source = RestoreSource(from: "s3://etcd/shop/first")
+        let decision = decide(input(source))
+        let available = try #require(decision.status.conditions[.available])
+        #expect(decision.action == nil && available.reason == "ExistingBackups")
+        #expect(available.message.contains("restore.from: s3://etcd/\(key)") && available.message.contains("requestID"))
+        #expect(decision.status.backup.findings.contains { $0.severity == .critical && $0.reason == "ExistingBackups" })
+        let plan = Planner.plan(input(source))
+        #expect(plan.steps.isEmpty && plan.summary.contains(key) && !plan.summary.contains("assumes"), "\(plan.summary)")
+
+        // A clone, and the remedies.
+        #expect(restores(input(source, hasRun: false)))
+        #expect(Planner.plan(input(source, hasRun: false)).summary.contains("assumes that s3://etcd/shop/first can"))
+        source.requestID = "again"
+        #expect(restores(input(source)))
+        source = RestoreSource(from: "s3://etcd/\(key)")
+        #expect(restores(input(source)))
+        source.options.timeline = "a1"
+        #expect(restores(input(source, timeline: "a1")) && !restores(input(source, timeline: "b2")))
+
+        var unsearched = input(source)
+        unsearched.observed.orphanSearch = .failed("no response")
+        #expect(!restores(unsearched))
+        source = RestoreSource(from: ClusterPaths(unsearched.cluster).backups.path)
+        unsearched.cluster.spec.bootstrap?.restore = source
+        #expect(restores(unsearched))
     }
 
     @Test("A finished EtcdRestore that is created again is refused, in every state of the cluster", arguments: 0..<3)

@@ -99,11 +99,7 @@ extension RuleContext {
 
     /// Whether running a request again restores the newest data, and so loses nothing.
     private func meansLatestBackup(_ source: RestoreSource) -> Bool {
-        if source.isEndOfArchive { return true }
-        guard source.target == .latest, let from = source.from, let location = try? SnapshotLocation.parse(from) else {
-            return false
-        }
-        return location.path.split(separator: "/") == self.storePath.split(separator: "/")
+        source.isEndOfArchive || source.isLatestPoint(in: self.storePath)
     }
 
     /// The snapshots of the last cluster of this name, oldest first, unless the user has chosen to do without them.
@@ -142,5 +138,15 @@ extension RuleContext {
 
     package func fingerprint(of source: RestoreSource, named name: String) -> String {
         RestoreHistory.fingerprint(of: source, name: name, for: self.cluster)
+    }
+}
+
+extension RestoreSource {
+    /// Whether it names a whole backup store, and no earlier target there.
+    func isLatestPoint(in store: String) -> Bool {
+        guard self.target == .latest, let from = self.from, let location = try? SnapshotLocation.parse(from) else {
+            return false
+        }
+        return location.path.split(separator: "/") == store.split(separator: "/")
     }
 }

@@ -9,13 +9,14 @@ internal import Resources
 
 extension BackupRules {
     /// Keeps a new cluster from starting empty while its backup store has, or may have, the backups of a lost cluster of the
-    /// same name, or with `mode: Auto` of a similar one. Clients would take the empty cluster for their data.
+    /// same name, or with `mode: Auto` of a similar one. Clients would take the empty cluster for their data, as they would
+    /// the older data of a `spec.bootstrap.restore` that is left over from that similar cluster.
     package mutating func waitForBackupStore() -> RuleResult? {
         guard let wait = self.emptyStartObstacle else { return nil }
         let isSearching = self.input.observed.orphanSearch == .pending && self.orphanWait?.why == wait.why
         self.block("Bootstrap", wait.why, until: wait.until, isTransient: isSearching)
         return self.wait(
-            "\(self.name) will not start empty: \(wait.why).", for: isSearching ? .seconds(1) : Self.steadyInterval)
+            "\(self.startRefusal): \(wait.why).", for: isSearching ? .seconds(1) : Self.steadyInterval)
     }
 
     /// Remembers the store's ID together with the last snapshot, whose URI says at which location that ID is expected.
@@ -69,13 +70,26 @@ extension RuleContext {
                 ? nil : ("ExistingBackups", "\(self.name) will not start empty: \(wait.why). It waits until \(wait.until).")
         }
         guard self.storeProblem != nil else { return nil }
-        return ("BackupStoreUnreadable", "\(self.name) will not start empty: \(wait.why). It starts when \(wait.until).")
+        return ("BackupStoreUnreadable", "\(self.startRefusal): \(wait.why). It starts when \(wait.until).")
+    }
+
+    private var isAboutToBeCreated: Bool {
+        self.status.clusterID == nil && self.operation == nil && self.spec.bootstrap?.adopt == nil && self.spec.external == nil
+            && self.status.standby == nil
     }
 
     /// Whether the next step of a new cluster would be to create members without data.
-    private var wouldStartEmpty: Bool {
-        self.status.clusterID == nil && self.operation == nil && self.spec.bootstrap?.adopt == nil && self.spec.external == nil
-            && self.status.standby == nil && self.retainedMembers.isEmpty && self.initialData == .local
+    private var wouldStartEmpty: Bool { self.isAboutToBeCreated && self.retainedMembers.isEmpty && self.initialData == .local }
+
+    /// `spec.bootstrap.restore`, if the next step of a new cluster would be to run it.
+    var dueBootstrapRestore: RestoreSource? {
+        guard self.isAboutToBeCreated, case .restore(let source) = self.initialData else { return nil }
+        return source
+    }
+
+    /// What a new cluster does not do while it has an ``emptyStartObstacle``, to begin a sentence.
+    var startRefusal: String {
+        "\(self.name) will not \(self.dueBootstrapRestore == nil ? "start empty" : "run spec.bootstrap.restore")"
     }
 
     /// A bucket that does not exist has no backups.
@@ -84,7 +98,8 @@ extension RuleContext {
     }
 
     package var emptyStartObstacle: (why: String, until: String)? {
-        guard self.spec.backup != nil, self.wouldStartEmpty else { return nil }
+        guard self.spec.backup != nil else { return nil }
+        guard self.wouldStartEmpty else { return self.dueBootstrapRestore == nil ? nil : self.orphanWait }
         if planted(.autoStartsEmpty), self.spec.bootstrap?.mode == .auto { return nil }
         let observed = self.input.observed
         var failure = self.isBucketMissing ? nil : observed.backupFailure
