@@ -41,10 +41,11 @@ extension LiveObserver {
             guard let listing = result.snapshots, result.trouble == nil else { continue }
             var copy = CopyObservation(name: location.name)
             copy.snapshots = listing
-            // Listing a WAL archive takes many requests, and only a pending removal and the recipients depend on it.
+            // Listing a WAL archive takes many requests, and only a removal and the recipients depend on it.
             paths.backups = location.store
             let archives = self.disk.map { ArchiveListings(disk: $0, workers: cache.workers) }
-            if StoreRetention(cluster, cluster.status, listing, copy: location.name)?.record.change != nil,
+            let unpins = !listing.pinned.isDisjoint(with: PinRequest(in: cluster.metadata).unpinned)
+            if unpins || StoreRetention(cluster, cluster.status, listing, copy: location.name)?.record.change != nil,
                 cluster.spec.backup?.archive != nil, let archives
             {
                 copy.archives = await archives.listing(

@@ -1,5 +1,6 @@
 internal import Backups
 public import ClusterState
+internal import PlanningCore
 internal import Platform
 public import Resources
 internal import Runtimes
@@ -10,12 +11,25 @@ public enum Planner {
     public static let limit = 200
 
     public static func plan(_ start: DecisionInput) -> Plan {
-        var plan = self.simulate(start)
-        plan.pendingRemovals = DecisionBuilder(start).pendingRemovals
-        if !plan.pendingRemovals.isEmpty {
-            if plan.summary == RuleResult.idle.why { plan.summary = "No step is due now." }
-            plan.summary += " Backups will be removed after a grace period."
+        let recorded = start.recordingRetentionRequests
+        let (before, after) = (DecisionBuilder(start), DecisionBuilder(recorded))
+        var plan = self.simulate(recorded)
+        var sentences: [String] = []
+        let requested = after.removals(requestedSince: before)
+        if RetentionPause(start.cluster, start.cluster.status, start.observed) == nil {
+            plan.pendingRemovals = requested
+            if !requested.isEmpty { sentences.append("Backups will be removed at once, as requested.") }
+        } else if !requested.isEmpty {
+            sentences.append("Retention is paused. When it resumes, backups will be removed at once, as requested.")
         }
+        let deferred = after.pendingRemovals
+        plan.pendingRemovals += deferred
+        if !deferred.isEmpty {
+            sentences.append("\(requested.isEmpty ? "Backups" : "Others") will be removed after a grace period.")
+        }
+        if !sentences.isEmpty, plan.summary == RuleResult.idle.why { plan.summary = "No step is due now." }
+        if let ignored = decide(start.forPlan).status.conditions[.requestIgnored] { sentences.append(ignored.message) }
+        plan.summary = ([plan.summary] + sentences).joined(separator: " ")
         return plan
     }
 
@@ -24,6 +38,7 @@ public enum Planner {
         var model = ModelCluster(name: start.cluster.metadata.name, observed: start.observed, status: start.cluster.status)
         model.trustsSources = true
         if start.cluster.spec.runtime.hosts != nil { model.hosts = start.observed.hosts }
+        var unmodelled = start.observed
         var steps: [PlanStep] = []
         var blocked: [BlockedAction] = []
         var idle = 0
@@ -58,6 +73,10 @@ public enum Planner {
                 incomplete = "only the next step of an external cluster is planned"
                 break
             }
+            // A predecessor's snapshots enter the model only to be removed.
+            let predecessors = unmodelled.snapshots?.others.filter(action.removedSnapshots.contains) ?? []
+            model.snapshots += predecessors
+            unmodelled.snapshots?.others.removeAll(where: predecessors.contains)
             do throws(ActionError) {
                 var outcome = try model.perform(action, now: input.now)
                 // The model has no WAL archive, which a hibernation has completed.
@@ -72,7 +91,7 @@ public enum Planner {
                 break
             }
             input.observed = model.observe(input.cluster)
-            input.observed.keepUnmodelled(of: start.observed)
+            input.observed.keepUnmodelled(of: unmodelled)
             // The model has no other cluster's backups, and a new cluster's data may depend on them.
             if decision.status.token == nil, decision.status.clusterID == nil, decision.status.operation == nil {
                 input.observed.snapshots = start.observed.snapshots
@@ -94,13 +113,27 @@ public enum Planner {
             summary = self.pending(input.cluster.status.conditions) ?? summary
         }
         let isRestored = input.cluster.status.lastRestore != nil || input.cluster.status.operation?.type == .restore
-        if start.cluster.status.clusterID == nil, isRestored, let source = start.cluster.spec.bootstrap?.restore?.from {
-            summary += " The plan assumes that \(source) can be restored; to check, run: quorate verify \(shellQuoted(source))"
-        }
+        if start.cluster.status.clusterID == nil, isRestored { summary += self.assumption(DecisionBuilder(start)) }
         guard let synced, synced.status == .false else { return Plan(steps: steps, blocked: blocked, summary: summary) }
         var plan = Plan(steps: steps, blocked: blocked, summary: "\(summary) \(self.doubt(synced.reason))")
         plan.notes = [synced.message] + input.cluster.status.conditions.filter { $0.kind == .fieldsDeferred }.map(\.message)
         return plan
+    }
+
+    /// Says which source of a new cluster's data the model trusts without reading it, to follow a sentence.
+    private static func assumption(_ start: DecisionBuilder) -> String {
+        func assumes(_ source: String) -> String {
+            " The plan assumes that \(source) can be restored; to check, run: quorate verify \(shellQuoted(source))"
+        }
+        guard start.operation == nil else { return "" }
+        switch start.initialData {
+        case .restore(let source): return source.from.map(assumes) ?? ""
+        case .latestBackup:
+            let ignored =
+                start.spec.bootstrap?.restore == nil ? "" : " spec.bootstrap.restore has already run, so it is ignored."
+            return ignored + assumes(start.storePath)
+        case .local, .undecided: return ""
+        }
     }
 
     /// Why a cluster without a step to take still does not match its spec; nil if it does.

@@ -69,6 +69,37 @@ struct RetentionChangeTests {
         }
     }
 
+    @Test("A plan lists what an unpin and an approval then remove at once", arguments: [true, false])
+    func plannedRequests(isApproved: Bool) async throws {
+        try await Self.withFourSnapshots(keepLast: isApproved ? 30 : 4) { world in
+            let oldest = try #require(try Self.report(world).snapshots.first).name
+            world.stored.cluster.metadata.annotations[PinRequest.pinAnnotation] = oldest
+            try await world.run(for: .seconds(75))
+            if isApproved { try await Self.keep(1, in: world) } else { try await world.pass(hours: 1) }
+            let before = try Self.report(world).snapshots.map(\.name)
+
+            var proposed = try #require(world.controller?.lastInput)
+            world.stored.cluster.metadata.annotations[PinRequest.pinAnnotation] = nil
+            world.stored.cluster.metadata.annotations[PinRequest.unpinAnnotation] = oldest
+            if isApproved { world.approvePendingRemovals() }
+            proposed.cluster.metadata.annotations = world.stored.cluster.metadata.annotations
+            let plan = Planner.plan(proposed)
+            #expect(plan.summary.contains("at once") && !plan.summary.contains("grace period"), "\(plan.summary)")
+            #expect(plan.steps.contains { $0.action.contains(oldest) && $0.risk == .dataLoss }, "\(plan.steps)")
+            proposed.cluster.spec.paused = true
+            #expect(Planner.plan(proposed).summary.contains("When it resumes"))
+            proposed.cluster.metadata.annotations[PendingRemoval.approvalAnnotation] = "mistyped"
+            #expect(Planner.plan(proposed).summary.contains("apply-retention is ignored"))
+
+            try await world.run(for: .seconds(150))
+            let after = try Self.report(world).snapshots.map(\.name)
+            let removed = before.filter { !after.contains($0) }
+            #expect(removed.count == (isApproved ? 3 : 1))
+            #expect(plan.pendingRemovals.map { $0.snapshots.map(\.name) } == [removed, removed])
+            #expect(try Self.counts(world) == [after.count, after.count])
+        }
+    }
+
     @Test("A step of the clock neither ends nor extends the grace period", arguments: [400, -400])
     func clockStep(days: Int) async throws {
         try await Self.withFourSnapshots { world in

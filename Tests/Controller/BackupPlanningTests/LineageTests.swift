@@ -89,6 +89,19 @@ struct LineageTests {
         return input
     }
 
+    @Test("A plan has one step for the requested removal of another name's backups")
+    func plannedRemoval() {
+        var input = Self.clone(besideProdMarked: "default/prod", takenAt: [50, 150])
+        let own = Self.snapshot("own", uid: input.cluster.metadata.uid, id: input.cluster.status.currentTimeline ?? "")
+        input.observed.snapshots?.snapshots = [own]
+        let rows = (input.observed.snapshots?.others ?? []).map(BackupRow.init)
+        let request = BackupRemovalRequest.text(for: input.cluster.metadata, removing: rows)
+        input.cluster.metadata.annotations[BackupRemovalRequest.annotation] = request
+        let plan = Planner.plan(input)
+        #expect(plan.steps.count { $0.action.hasPrefix("RemoveSnapshot prod-50") } == 1, "\(plan)")
+        #expect(!plan.summary.contains("incomplete"), "\(plan.summary)")
+    }
+
     @Test("A request does not cover the snapshots that a re-created cluster leaves later")
     func laterSnapshots() {
         func requested(_ input: DecisionInput, _ request: String) -> [String]? {

@@ -1,5 +1,6 @@
 internal import Backups
 internal import ClusterState
+internal import Domain
 package import PlanningCore
 internal import Platform
 package import Resources
@@ -123,6 +124,35 @@ extension RuleContext {
         }
     }
 
+    /// What retention removes without a grace period because the stores have recorded requests; due now.
+    /// - Parameter earlier: The same input before ``DecisionInput/recordingRetentionRequests``.
+    func removals(requestedSince earlier: Self) -> [PendingRemovalReport] {
+        self.storeNames.compactMap { copy in
+            guard self.listing(ofCopy: copy) != earlier.listing(ofCopy: copy),
+                let store = self.retentionAndCatalog(inCopy: copy)
+            else {
+                return nil
+            }
+            let approved = store.retention.record.change == nil ? earlier.pendingRemoval(inCopy: copy)?.summary : nil
+            let expired = store.retention.expired(in: store.catalog)
+            let wasPinned = expired.contains { earlier.listing(ofCopy: copy)?.pinned.contains($0.name) == true }
+            let causes = [
+                approved.map { "\($0.cause), and apply-retention ends the grace period" },
+                wasPinned ? "unpin-snapshots removes a pin" : nil,
+            ].compactMap(\.self)
+            var removal = PendingRemoval(copy: copy, cause: causes.joined(separator: ", and "))
+            removal.id = approved?.id
+            removal.deadline = self.now
+            removal.snapshotCount = expired.count
+            if approved?.walBefore != nil {
+                removal.walBefore =
+                    store.retention.verdicts(in: store.catalog).first(where: \.keepsWAL)?.snapshot.labels.takenAt
+            }
+            guard !causes.isEmpty, !expired.isEmpty || removal.walBefore != nil else { return nil }
+            return PendingRemovalReport(removal, snapshots: expired.map { BackupRow($0) })
+        }
+    }
+
     /// Whether a person may still be reading a restore's plan.
     func isRecent(_ restore: EtcdRestore) -> Bool {
         restore.metadata.creationTimestamp.map { (.zero..<OneTimeRequests.timeout).contains(self.now - $0) } ?? false
@@ -139,10 +169,43 @@ extension RuleContext {
         name == nil ? self.input.observed.snapshots : self.observation(ofCopy: name)?.snapshots
     }
 
+    private func retentionAndCatalog(inCopy name: String?) -> (retention: StoreRetention, catalog: BackupCatalog)? {
+        guard let retention = StoreRetention(self.cluster, self.status, self.listing(ofCopy: name), copy: name) else {
+            return nil
+        }
+        let copy = self.observation(ofCopy: name)
+        return (retention, copy?.catalogUnderRetention(self.cluster, self.status) ?? self.catalogUnderRetention)
+    }
+
     fileprivate func pendingRemoval(inCopy name: String?) -> PendingRemovalReport? {
         guard name != nil else { return self.retention?.pendingRemoval(in: self.catalogUnderRetention) }
         guard let copy = self.observation(ofCopy: name) else { return nil }
         return StoreRetention(self.cluster, self.status, copy.snapshots, copy: name)?
             .pendingRemoval(in: copy.catalogUnderRetention(self.cluster, self.status))
+    }
+}
+
+extension DecisionInput {
+    /// The input once the stores have recorded the requests `unpin-snapshots` and `apply-retention`. The controller does that when
+    /// it lists a store, before it decides. A plan only reads the stores, so it must anticipate the result.
+    var recordingRetentionRequests: DecisionInput {
+        let owner = ClusterPaths(self.cluster).snapshotOwner
+        func recorded(_ stored: SnapshotListing?, copy: String?) -> SnapshotListing? {
+            guard var listing = stored, owner.claimsStore, listing.conflict == nil else { return stored }
+            listing.pinned.subtract(listing.snapshots.map(\.name).filter { owner.pinChanges[$0] == false })
+            if var record = StoreRetention(self.cluster, self.cluster.status, listing, copy: copy)?.record,
+                let id = record.change?.id, owner.retentionApprovals.contains(id)
+            {
+                record.change = nil
+                listing.retentionRecords?[owner.uid] = .readable(record)
+            }
+            return listing
+        }
+        var input = self
+        input.observed.snapshots = recorded(self.observed.snapshots, copy: nil)
+        for (index, copy) in self.observed.copies.enumerated() {
+            input.observed.copies[index].snapshots = recorded(copy.snapshots, copy: copy.name)
+        }
+        return input
     }
 }
