@@ -209,7 +209,7 @@ package final class ClusterView {
         }
         return self.members.filter { member in
             guard !member.isLearner else { return false }
-            return !(member.previous?.id ?? "").isEmpty || member.process?.data == .present
+            return !(member.previous?.id ?? "").isEmpty || member.process?.data == .present && !member.isFormer
         }
     }()
 

@@ -7,6 +7,7 @@ import Testing
 @testable import ClusterModel
 @testable import ClusterState
 @testable import Planning
+@testable import PlanningCore
 @testable import PlanningTestSupport
 
 @Suite("A hibernated cluster whose nodes are replaced")
@@ -65,6 +66,19 @@ struct HibernatedVolumesTests {
             EtcdRestore(metadata: ObjectMeta(name: "preview"), spec: EtcdRestoreSpec(clusterRef: "orders")))
         play.expect { $0.status.operation?.type == .restore }
         #expect(play.requests.restores.filter(\.isAutomatic).map(\.status.phase) == [.stopping])
+    }
+
+    @Test("Members that the restore has left behind do not count as voters when the new ones stop")
+    func leftBehind() throws {
+        var play = try Self.hibernated(losing: ["a", "b"])
+        play.cluster.spec.hibernated = false
+        play.expect { $0.status.operation?.type == .restore }
+        play.expect { $0.status.operation == nil }
+        play.step()
+        var input = play.input
+        input.observed.membership = nil
+        let view = ClusterView(input)
+        #expect(view.members.count(where: \.isUnreachable) == 2 && view.voters.map(\.isUnreachable) == [false])
     }
 
     @Test("If the backups lack the last entry, the restore is left to a person")

@@ -175,6 +175,10 @@ extension DecisionBuilder {
         if case .removeMember(view.name, _, _)? = self.operation?.change { return .removing }
         // One that was stopped tells no longer of which cluster it is.
         if self.view.isForeign(view) || view.isFormer { return .removing }
+        // The list shows that a restore has left it behind. Unmarked, it would count as a voter whenever no member responds.
+        if self.view.isQuorate, view.entry == nil, view.id == nil, view.isUnreachable, view.process?.data == .present {
+            return .removing
+        }
         if view.isLost { return .unhealthy }
         if view.isAdopted { return view.isHealthy ? .removing : .unhealthy }
         if view.isHealthy { return view.isLearner ? .learner : .ready }
