@@ -23,7 +23,8 @@ extension RuleContext {
     package func unreachable(_ member: MemberView) -> String {
         if self.hasLostNode(member) { return "the node that has its volume no longer exists" }
         let cause = self.runtime.choosesNodes ? member.process?.lastOutput : nil
-        return cause.map { "its pod is not running: \($0)" } ?? self.unreachable(member.process?.place.host ?? "")
+        return cause.map { "its pod is not running: \($0.hasSuffix(".") ? String($0.dropLast()) : $0)" }
+            ?? self.unreachable(member.process?.place.host ?? "")
     }
 
     /// Whether a member's volume is local to a node that was deleted.

@@ -33,6 +33,7 @@ extension Conditions {
             guard let member = self.view[name], member.previous?.state == .ready, let start = member.process?.startedAt,
                 self.builder.now - start >= Self.readinessGracePeriod
             else { return nil }
+            if member.id == nil, let refusal = member.refusal { return "\(name) refuses the controller: \(refusal.message)" }
             return "the pod of \(name) is not ready"
         }
         guard let cause = causes.first else { return nil }

@@ -136,8 +136,8 @@ extension RuleContext {
         let fromSpec = "set spec.bootstrap.mode: Auto, or spec.bootstrap.restore.from: \(self.storePath)"
         let newAuthority = self.spec.tls == nil ? "" : " (add --new-authority if its key file is lost)"
         let recover =
-            "restart the controller once with --recover --approve --clusters \(self.namespacedName)\(newAuthority) and run "
-            + "quorate restore \(self.name); or, for a new cluster with its data, \(fromSpec)"
+            "restart the controller once with --recover --approve --clusters \(self.namespacedName)\(newAuthority), and only if "
+            + "it then has no quorum, run quorate restore \(self.name); or, for a new cluster with its data, \(fromSpec)"
         return "To restore it, \(self.runtime.usesSecrets ? fromSpec : recover). To start empty and keep its backups, set "
             + "spec.backup.supersedes: \(uid)"
     }

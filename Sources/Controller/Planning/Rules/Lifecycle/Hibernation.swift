@@ -109,7 +109,11 @@ extension MembershipRules {
         let unstopped = self.view.voters.filter(\.mayRunAgain).map(\.name)
         if hibernation.step == .stopping, unstopped.count >= ClusterView.quorum(of: self.view.voters.count) {
             let why = "\(unstopped.joined(separator: ", ")) cannot be stopped, and may still accept writes"
-            self.block("Hibernate", why, until: "their \(self.whereabouts) respond, and can record the stop on disk")
+            self.block(
+                "Hibernate", why,
+                until:
+                    "their \(self.whereabouts) respond, and can record the stop on disk; or, if they are lost, spec.hibernated is false"
+            )
             return self.wait("\(why).", for: .seconds(1))
         }
         let archives = self.spec.backup?.archive != nil && self.status.clusterID != nil && self.status.standby == nil
@@ -139,7 +143,7 @@ extension MembershipRules {
         for member in self.stranded where self.isDrained(member) && !member.isUnreachable {
             self.block(
                 "Drain \(member.host ?? "")",
-                "the volume of \(member.name) is on that node, and its backup store is not a bucket with the last writes",
+                "the volume of \(member.name) is on that node, and no WAL archive in a bucket has its last writes",
                 until: "spec.hibernated is false, so that the member moves; or, if the node keeps its disk, spec.paused is true"
             )
         }

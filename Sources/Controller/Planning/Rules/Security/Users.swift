@@ -67,6 +67,6 @@ extension RuleContext {
         let isRoot = self.spec.auth != nil || self.spec.tls != nil
         return " Authentication is enabled in this data: users and passwords revert to what they were"
             + (self.spec.auth.map { ", except that root gets the password in \($0.place)" } ?? "")
-            + (isRoot ? "." : ", and the cluster has one member until spec.auth provides the root password.")
+            + (isRoot ? "." : ", and the restore does not finish until spec.auth provides the root password.")
     }
 }
