@@ -207,7 +207,10 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
         }
         let existing = try await self.rules.find(target)
         let desired = try self.rules.read(request.document(), target)
-        let admitted = try Admission.apply(existing: existing, desired: desired, now: self.clock.now(), uid: newUID())
+        // The annotations are replaced, as by `quorate apply`: a request that the manifest no longer has is withdrawn.
+        let admitted =
+            try existing.map { try Admission.replace($0, with: desired) }
+            ?? Admission.create(desired, now: self.clock.now(), uid: newUID())
         try await self.rules.objects.checkPlaces(of: admitted, was: existing)
         if var existing {
             // What people order by annotation is planned too.

@@ -288,6 +288,12 @@ import YAML
             let planned = try await server.send(.POST, path, String(decoding: ordered.json(), as: UTF8.self))
             #expect(planned.json["summary"]?.string == "3 -> 3, restart now")
             #expect(try await server.cluster("orders").metadata.annotations[RestartRequest.annotation] == nil)
+            let stored = try await server.send(
+                .PUT, "\(Server.clusters)/orders", String(decoding: ordered.json(), as: UTF8.self))
+            #expect(stored.code == 200)
+            #expect(try await server.get(path).json["summary"]?.string == "3 -> none, restart now")
+            let withdrawn = try await server.send(.POST, path, clusterText("orders"))
+            #expect(withdrawn.json["summary"]?.string == "3 -> 3")
             #expect(try await server.get("\(Server.snapshots)/x/plan").code == 404)
         }
     }
