@@ -41,27 +41,11 @@ extension StoreAccess {
     func requireLostOwners(_ foreign: [SnapshotLabels], for cluster: EtcdCluster, among clusters: [EtcdCluster]) async throws {
         let places = ClusterPaths(cluster)
         let listing = try await self.store(places.backups).list()
-        let owners = try await blocking { try StoreOwners(reading: try self.files(of: places.backups)) }
-        let store = OtherStore(places.backups, self.disk)
-        var seen: Set<String> = []
-        for labels in foreign where seen.insert(labels.uid).inserted {
-            let entry = owners[labels.uid]
-            // A cluster that another has replaced is fenced out of the store.
-            if entry?.supersededBy != nil || entry?.cluster == places.snapshotOwner.key { continue }
-            if let obstacle = labels.removalObstacle(for: cluster, among: clusters, listing, recordedKey: entry?.cluster) {
-                throw Self.refusal(obstacle)
-            }
-            guard !labels.isReleased, entry != nil || labels.cluster != cluster.metadata.name,
-                let newest = listing.snapshots.last(where: { $0.labels.uid == labels.uid })
-            else { continue }
-            let activity = try await blocking { store.activity(after: newest) }
-            // The time of creation is rounded down to a second.
-            let createdBy = cluster.metadata.creationTimestamp.map { $0 + .seconds(1) } ?? activity.end
-            guard activity.hasOtherController || activity.end > createdBy else { continue }
-            throw Self.refusal(
-                "the backups of \(entry?.cluster ?? labels.cluster) are kept, because another controller manages it, or has "
-                    + "backed it up since this cluster was created: delete that cluster first")
+        let obstacles = try await blocking {
+            try RemovalObstacles(cluster, among: clusters, listing, disk: self.disk).find(
+                foreign, in: try self.files(of: places.backups))
         }
+        if let obstacle = obstacles.values.min() { throw Self.refusal(obstacle) }
     }
 
     private static func refusal(_ obstacle: String) -> BackupError {

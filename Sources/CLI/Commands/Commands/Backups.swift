@@ -188,6 +188,9 @@ struct BackupsCommand: ControllerCommand {
                 .unsafe, "nothing was removed: \(self.name) has no snapshot of its own; run:  quorate snapshot \(self.name)")
         }
         context.print(BackupsView.removal(of: rows))
+        if report.others.contains(where: { $0.keptBy == [BackupRow.predecessor] }) {
+            context.note("Make sure that their cluster is gone. One whose controller is only down looks the same from here.\n")
+        }
         try self.confirm(in: context)
         let text = BackupRemovalRequest.text(for: cluster.metadata, removing: rows)
         try await context.client.annotate(self.name, [(BackupRemovalRequest.annotation, text)])

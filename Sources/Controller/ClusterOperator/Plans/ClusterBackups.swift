@@ -51,7 +51,13 @@ extension ClusterPlans {
             earlier = listings?.lastListing(damaged: damaged).segments ?? []
         }
         input.observed.archives.segments += earlier
-        var report = BackupAccount.report(input, among: clusters)
+        var obstacles: [String: String] = [:]
+        if let listing = input.observed.snapshots {
+            let predecessors = SnapshotLineage(input.cluster, input.cluster.status, listing).predecessors.map(\.labels)
+            let search = RemovalObstacles(input.cluster, among: clusters, listing, disk: disk)
+            obstacles = try await blocking { try search.find(predecessors) }
+        }
+        var report = BackupAccount.report(input, among: clusters, obstacles: obstacles)
         report.recipients = BackupAccount.recipients(input, isArchiveListed: found.failures.isEmpty)
         let counted = earlier.isEmpty ? "only other copies of the WAL are counted" : "its last listing is used"
         report.notes += found.failures.map {

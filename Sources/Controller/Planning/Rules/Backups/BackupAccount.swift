@@ -12,7 +12,10 @@ package enum BackupAccount {
     /// - Parameters:
     ///   - input: What `decide` would be given now.
     ///   - clusters: The clusters in the state store, whose backups are not offered for removal.
-    package static func report(_ input: DecisionInput, among clusters: [EtcdCluster] = []) -> BackupReport {
+    ///   - obstacles: Why other clusters' snapshots must be kept, by their uid, as far as reading the store has shown.
+    package static func report(
+        _ input: DecisionInput, among clusters: [EtcdCluster] = [], obstacles: [String: String] = [:]
+    ) -> BackupReport {
         var builder = DecisionBuilder(self.withoutSpool(input))
         builder.backups { $0.measureArchive() }
         var report = BackupReport(time: input.now)
@@ -29,7 +32,7 @@ package enum BackupAccount {
         report.damaged = listing.damageByFile.sorted { $0.key < $1.key }.map { DamagedSnapshot(name: $0.key, reason: $0.value) }
         let catalog = BackupCatalog(input.observed, builder.status, includesSpool: true)
         self.addDamage(catalog, builder, to: &report)
-        self.addSnapshots(catalog, builder, among: clusters, to: &report)
+        self.addSnapshots(catalog, builder, among: clusters, obstacles, to: &report)
         self.addVerifications(builder, to: &report)
         self.addPause(builder, to: &report)
         report.pendingRemovals = builder.pendingRemovals
@@ -78,7 +81,8 @@ package enum BackupAccount {
     // MARK: What goes when
 
     private static func addSnapshots(
-        _ catalog: BackupCatalog, _ builder: DecisionBuilder, among clusters: [EtcdCluster], to report: inout BackupReport
+        _ catalog: BackupCatalog, _ builder: DecisionBuilder, among clusters: [EtcdCluster], _ obstacles: [String: String],
+        to report: inout BackupReport
     ) {
         let snapshots = catalog.intactSnapshots
         guard let retention = builder.retention else {
@@ -126,7 +130,9 @@ package enum BackupAccount {
         var removable: [SnapshotManifest] = []
         for snapshot in builder.lineage.predecessors {
             let listing = builder.input.observed.snapshots
-            if let obstacle = snapshot.labels.removalObstacle(for: builder.cluster, among: clusters, listing) {
+            if let obstacle = obstacles[snapshot.labels.uid]
+                ?? snapshot.labels.removalObstacle(for: builder.cluster, among: clusters, listing)
+            {
                 if !report.notes.contains(obstacle) { report.notes.append(obstacle) }
             } else {
                 removable.append(snapshot)
