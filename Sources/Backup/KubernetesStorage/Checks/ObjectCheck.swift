@@ -1,6 +1,6 @@
 /// An invariant that kube-apiserver's validation, its allocators or a controller maintain, and that a write to etcd bypasses.
 ///
-/// ``all`` is the only list of them. Undeletes, reverts and restores by prefix use it. `docs/guides/kubernetes-objects.md` describes each.
+/// ``all`` is the only list of them. Undeletes, reverts and restores by prefix use it. `docs/reference/kubernetes-objects.md` describes each.
 package struct ObjectCheck: Sendable {
     /// Returns why the write must be held back, as a clause that follows "because".
     typealias Conflict = @Sendable (ProposedWrite, CurrentObjects) -> String?

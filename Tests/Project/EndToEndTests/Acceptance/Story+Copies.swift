@@ -59,7 +59,7 @@ extension Story {
         try await self.apply()
     }
 
-    /// From backup-copies.md: the members, the controller and the first store are lost under the writer.
+    /// From lost-site.md: the members, the controller and the first store are lost under the writer.
     func loseSite() async throws {
         let directory = try await self.addCopy()
         let copy = try await self.waitForCopy()

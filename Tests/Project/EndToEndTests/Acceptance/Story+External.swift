@@ -141,7 +141,7 @@ extension Story {
         try self.discardWrites(after: report)
     }
 
-    /// From backup-copies.md. Afterwards, the copy restores the new cluster without a choice of timeline.
+    /// From lost-site.md. Afterwards, the copy restores the new cluster without a choice of timeline.
     private func rebuildSiteFromCopy(_ owner: ExternalDeployment) async throws {
         let directory = try await self.addCopy()
         let read = [directory, "--identity", self.workspace.identityFile]
