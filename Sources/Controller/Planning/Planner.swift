@@ -114,6 +114,9 @@ public enum Planner {
         }
         let isRestored = input.cluster.status.lastRestore != nil || input.cluster.status.operation?.type == .restore
         if start.cluster.status.clusterID == nil, isRestored { summary += self.assumption(DecisionBuilder(start)) }
+        if !start.cluster.spec.hibernated, DecisionBuilder(start).wakesByRestore {
+            summary += " The plan assumes that the backups still have the last write before the hibernation."
+        }
         guard let synced, synced.status == .false else { return Plan(steps: steps, blocked: blocked, summary: summary) }
         var plan = Plan(steps: steps, blocked: blocked, summary: "\(summary) \(self.doubt(synced.reason))")
         plan.notes = [synced.message] + input.cluster.status.conditions.filter { $0.kind == .fieldsDeferred }.map(\.message)
