@@ -55,7 +55,13 @@ extension ClusterPlans {
         if let listing = input.observed.snapshots {
             let predecessors = SnapshotLineage(input.cluster, input.cluster.status, listing).predecessors.map(\.labels)
             let search = RemovalObstacles(input.cluster, among: clusters, listing, disk: disk)
-            obstacles = try await blocking { try search.find(predecessors) }
+            do {
+                obstacles = try await blocking { try search.find(predecessors) }
+            } catch {
+                // The rest of the report is needed for a restore.
+                let obstacle = "other clusters' backups are kept, because it is not known whether they are needed: \(error)"
+                for labels in predecessors { obstacles[labels.uid] = obstacle }
+            }
         }
         var report = BackupAccount.report(input, among: clusters, obstacles: obstacles)
         report.recipients = BackupAccount.recipients(input, isArchiveListed: found.failures.isEmpty)
