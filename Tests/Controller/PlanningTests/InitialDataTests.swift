@@ -258,6 +258,20 @@ struct InitialDataTests {
         #expect(decision.status.blocked.contains { $0.action == "Bootstrap" })
     }
 
+    @Test("On hosts, a lost cluster is not restored before a host has joined: its members may still run")
+    func withoutHosts() {
+        let play = Self.recreated(Self.recovered(by: .object), retainsData: false, wasLost: true) { $0.mode = .auto }
+        var input = play.input
+        input.cluster.spec.runtime.hosts = HostsSpec()
+        input.observed.hosts = []
+        let decision = decide(input)
+        #expect(decision.action == nil && decision.status.operation == nil && decision.status.token == nil)
+        #expect(decision.status.blocked.contains { $0.action == "Bootstrap" && $0.unblockedWhen.contains("--recover") })
+
+        input.observed.hosts = [Host(name: "a")]
+        #expect(decide(input).action != nil)
+    }
+
     @Test("A leftover request waits while the store cannot tell whether it has run", arguments: [true, false])
     func unknownHistory(isListed: Bool) {
         var play = Self.recreated(Self.recovered(by: .bootstrap), retainsData: false, wasLost: true)

@@ -25,6 +25,26 @@ extension RuleContext {
     private var choosesInitialData: Bool { self.spec.bootstrap?.mode == .auto }
 
     package var initialData: InitialData {
+        let data = self.preferredData
+        switch data {
+        case .restore, .latestBackup: return self.firstHostWait ?? data
+        case .local, .undecided: return data
+        }
+    }
+
+    /// A controller that has lost its state knows no hosts, and cannot see the members that still run on them. A restore would
+    /// take their backup store, and could not place a member anyway.
+    private var firstHostWait: InitialData? {
+        guard self.spec.runtime.hosts != nil, self.input.observed.hosts.isEmpty,
+            self.predecessorSnapshots.last?.labels.isReleased == false
+        else { return nil }
+        return .undecided(
+            why: "no host has joined this controller, and the members of the earlier \(self.name) may still be running",
+            until: "you recover the controller's state with quorate run --recover, if those members run; or, if they are lost, "
+                + "a host joins")
+    }
+
+    private var preferredData: InitialData {
         let retained = self.retainedMembers
         // Members that run are no leftovers: the controller has only forgotten them.
         if retained.contains(where: \.isRunning) { return .local }
