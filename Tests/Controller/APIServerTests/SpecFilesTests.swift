@@ -260,7 +260,7 @@ struct SharedSpecFilesTests {
         )
         for replicas in [3, 1] {
             try desk.put(Array(spec("orders", "replicas: \(replicas)").utf8), to: "/a/c.yaml")
-            let deadline: Duration = clock.uptime() + .seconds(5)
+            let deadline: Duration = clock.uptime() + .seconds(12)
             await standby.catchUp(with: desk.objects.reader)
             #expect(clock.uptime() == deadline)
             await desk.look()

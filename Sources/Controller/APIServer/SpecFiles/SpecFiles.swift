@@ -31,8 +31,8 @@ public actor SpecFiles {
     /// How often files are checked for changes.
     static let interval: Duration = .milliseconds(500)
     static let reviewInterval: Duration = .seconds(10)
-    /// How long ``catchUp()`` waits for a file that goes on changing.
-    private static let timeout: Duration = .seconds(5)
+    /// How long ``catchUp()`` waits for a file that goes on changing. It outlasts the delay of one whose writer is not known.
+    private static let timeout = SpecFolder.unknownWriterDelay + .seconds(2)
     /// Records of objects that neither exist nor stand in a file are kept up to this number.
     static let orphanLimit = 1000
     private static let attempts = 10
