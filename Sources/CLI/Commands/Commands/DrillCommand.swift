@@ -14,12 +14,12 @@ internal import ServiceSupport
 struct DrillCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "drill",
-        abstract: "Run a failure drill on a copy of a cluster, and measure the recovery.",
+        abstract: "Run a failure drill on a temporary cluster, and measure the recovery.",
         discussion: """
-            The copy has the cluster's spec, and starts from its newest snapshot. While clients write, read and watch, the \
-            drill injects a failure or a change, and waits for the cluster to recover. It measures how long writes and reads \
-            were unavailable, checks that every acknowledged write survived, and writes an HTML report. The copy and its data \
-            are then removed.
+            The temporary cluster has the named cluster's spec, and starts from its newest snapshot. While clients write, read \
+            and watch, the drill injects a failure or a change, and waits for the cluster to recover. It measures how long \
+            writes and reads were unavailable, checks that every acknowledged write survived, and writes an HTML report. The \
+            temporary cluster and its data are then removed.
 
             Exits with 0 if the drill met its objectives, and with 1 otherwise. By default the cluster must recover within 30 \
             s, no write or read may wait longer than 2 s (30 s in scenarios that refuse writes until the recovery), and no \
@@ -49,13 +49,13 @@ struct DrillCommand: AsyncParsableCommand {
     @Flag(name: .long, help: "List and explain the scenarios.")
     var list = false
 
-    @Flag(name: .long, help: "Run on the cluster itself, not on a copy. Refused if data or quorum could be lost.")
+    @Flag(name: .long, help: "Run on the cluster itself, not on a temporary one. Refused if data or quorum could be lost.")
     var live = false
 
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "Where the copy runs: on the cluster's own runtime, or as processes on this host.",
+            "Where the temporary cluster runs: on the cluster's own runtime, or as processes on this host.",
             discussion: "The default is cluster for pods, and otherwise local.", valueName: "cluster|local"),
         completion: .list(["cluster", "local"]),
         transform: { text in
@@ -84,7 +84,9 @@ struct DrillCommand: AsyncParsableCommand {
     @OptionGroup var server: ServerOptions
 
     func validate() throws {
-        guard !self.live || self.runtime == nil else { throw ValidationError("--live makes no copy: remove --runtime.") }
+        guard !self.live || self.runtime == nil else {
+            throw ValidationError("--live creates no temporary cluster: remove --runtime.")
+        }
         guard !self.list, self.scheduled == nil else { return }
         guard !self.words.isEmpty || !self.files.isEmpty else {
             throw ValidationError(
