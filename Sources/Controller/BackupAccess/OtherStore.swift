@@ -42,10 +42,11 @@ struct OtherStore: Sendable {
 
     /// The signs that the cluster of a snapshot is still being backed up. Blocks.
     /// - Returns: Whether its controller is another running process of this host, the time of its latest backup, and whether
-    ///   its WAL archive could be listed. If not, that time may be too early.
-    func activity(after snapshot: SnapshotManifest) -> (hasOtherController: Bool, end: Timestamp, isArchiveListed: Bool) {
-        let file = try? RecordFile.record(of: snapshot.labels.uid, in: try self.files())
-        let controller = file.flatMap { try? ClusterRecord(file: $0.bytes) }?.controller
+    ///   its cluster record and its WAL archive could be read. If not, the first two may miss such a sign.
+    func activity(after snapshot: SnapshotManifest) -> (hasOtherController: Bool, end: Timestamp, isComplete: Bool) {
+        let record = Result { try RecordFile.record(of: snapshot.labels.uid, in: try self.files()) }
+        let controller = (try? record.get()).flatMap { try? ClusterRecord(file: $0.bytes) }?.controller
+        let isRecordRead = if case .success = record { true } else { false }
         let archives = "\(self.location.path)/archive"
         defer { self.disk.releasePieces(at: archives) }
         var source = BackupSource(snapshots: [snapshot], archiveRoots: [archives])
@@ -54,7 +55,7 @@ struct OtherStore: Sendable {
         let marks = reader.contents.segments.compactMap { $0.times?.upperBound }
         return (
             controller.map { $0 != ControllerIdentity.current && $0.isRunningHere } ?? false,
-            marks.reduce(snapshot.labels.takenAt) { max($0, $1) }, reader.unreadableRoots.isEmpty
+            marks.reduce(snapshot.labels.takenAt) { max($0, $1) }, isRecordRead && reader.unreadableRoots.isEmpty
         )
     }
 }

@@ -44,9 +44,9 @@ package struct RemovalObstacles: Sendable {
             let newest = (self.listing.others + self.listing.snapshots).last(where: { $0.labels.uid == labels.uid })
         else { return nil }
         let activity = self.store.activity(after: newest)
-        guard activity.isArchiveListed else {
-            return "the backups of \(recordedKey ?? labels.cluster) are kept until its WAL archive can be listed, which shows "
-                + "whether it is still being backed up"
+        guard activity.isComplete else {
+            return "the backups of \(recordedKey ?? labels.cluster) are kept until its cluster record and its WAL archive can "
+                + "be read, which show whether it is still being backed up"
         }
         // The time of creation is rounded down to a second.
         let createdBy = self.cluster.metadata.creationTimestamp.map { $0 + .seconds(1) } ?? activity.end

@@ -61,9 +61,19 @@ extension SnapshotLabels {
             return "the backups of \(key(owner)) are kept for as long as that cluster exists"
         }
         let isOther = ownerKey.map { $0 != key(cluster) } ?? (self.cluster != cluster.metadata.name)
-        guard isOther, !self.isReleased, listing?.hibernatedClusters.contains(self.cluster) == true else { return nil }
-        return "the backups of \(ownerKey ?? self.cluster) are kept, because that cluster is hibernated. "
-            + "If it is lost, delete the file \(HibernationRecord.prefix)\(self.cluster).json in the backup store"
+        guard isOther, !self.isReleased else { return nil }
+        let kept = "the backups of \(ownerKey ?? self.cluster) are kept, because that cluster"
+        if listing?.hibernatedClusters.contains(self.cluster) == true {
+            return "\(kept) is hibernated. If it is lost, delete the file \(HibernationRecord.prefix)\(self.cluster).json in "
+                + "the backup store"
+        }
+        // A cluster whose controller is down looks like a lost one, so its backups go only with one that has its data.
+        let all = (listing.map { $0.others + $0.snapshots } ?? []).map(\.labels)
+        let recorded = all.filter { $0.uid == cluster.metadata.uid }.flatMap(\.ancestorClusterIDs)
+        let ancestors = Set(recorded + [cluster.status.lastRestore?.sourceClusterID].compactMap(\.self))
+        if all.contains(where: { $0.uid == self.uid && ancestors.contains($0.clusterID) }) { return nil }
+        return "\(kept) was never deleted, and this one is not known to have its data. If it is lost, apply a cluster with its "
+            + "name and namespace and with spec.backup.supersedes: \(self.uid), and remove them with that one"
     }
 }
 

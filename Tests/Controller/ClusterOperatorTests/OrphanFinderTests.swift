@@ -362,9 +362,31 @@ struct OrphanFinderTests {
         let old = try await site.backUp(former)
         var new = try site.cluster("default/orders", store: Self.fixed)
         new.spec.backup?.supersedes = former.metadata.uid
+        new.status.lastRestore = LastRestore(name: "", startRevision: 1)
+        new.status.lastRestore?.sourceClusterID = old.labels.clusterID
         try await site.backUp(new)
         if isRunning { try await site.backUp(former) }
         #expect(await (site.refusal(toRemove: old, for: new) != nil) == isRunning)
+    }
+
+    @Test("Nor are those of one whose controller may only be down", arguments: ["default/other", "shop/orders"])
+    func removalWithoutData(key: String) async throws {
+        let site = Site()
+        let other = try site.cluster(key, store: Self.fixed)
+        let old = try await site.backUp(other)
+        var new = try site.cluster("default/orders", store: Self.fixed)
+        new.spec.backup?.supersedes = other.metadata.uid
+        try await site.backUp(new)
+        #expect(await site.refusal(toRemove: old, for: new)?.contains("was never deleted") == true)
+
+        // After a second restore, only the manifests of the first timeline name the source.
+        try await site.backUp(new) { $0.ancestorClusterIDs = [old.labels.clusterID] }
+        #expect(await site.refusal(toRemove: old, for: new) == nil)
+
+        var successor = other
+        successor.metadata.uid = "successor"
+        successor.spec.backup?.supersedes = other.metadata.uid
+        #expect(await site.refusal(toRemove: old, for: successor) == nil)
     }
 
     @Test("Nor are those of a cluster that exists, is hibernated, or was created again, however long ago they were written")

@@ -128,11 +128,12 @@ package enum BackupAccount {
             return row
         }
         var removable: [SnapshotManifest] = []
+        var found: [String: String?] = obstacles
         for snapshot in builder.lineage.predecessors {
-            let listing = builder.input.observed.snapshots
-            if let obstacle = obstacles[snapshot.labels.uid]
-                ?? snapshot.labels.removalObstacle(for: builder.cluster, among: clusters, listing)
-            {
+            let (labels, listing) = (snapshot.labels, builder.input.observed.snapshots)
+            let obstacle: String? = found[labels.uid] ?? labels.removalObstacle(for: builder.cluster, among: clusters, listing)
+            found.updateValue(obstacle, forKey: labels.uid)
+            if let obstacle {
                 if !report.notes.contains(obstacle) { report.notes.append(obstacle) }
             } else {
                 removable.append(snapshot)

@@ -35,9 +35,11 @@ extension RuleContext {
         let listing = self.input.observed.snapshots
         let former = (listing?.others ?? []).filter { !predecessors.contains($0.uri) }.map(\.labels).filter {
             !$0.originUID.isEmpty && ($0.isReleased || $0.clusterID == source)
-                && $0.removalObstacle(for: self.cluster, among: clusters, listing) == nil
         }
-        return Dictionary(former.map { ($0.uid, $0) }) { $1 }.sorted { $0.key < $1.key }.map { mark, labels in
+        let removable = Dictionary(former.map { ($0.uid, $0) }) { $1 }.filter {
+            $0.value.removalObstacle(for: self.cluster, among: clusters, listing) == nil
+        }
+        return removable.sorted { $0.key < $1.key }.map { mark, labels in
             "the store also has backups of \(mark.contains("/") ? mark : labels.cluster). If that cluster is gone and they are "
                 + "not needed, set spec.backup.supersedes: \(mark.contains("/") ? labels.originUID : mark), and run: quorate "
                 + "backups \(self.name) --remove-predecessors"
