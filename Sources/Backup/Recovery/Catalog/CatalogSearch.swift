@@ -327,8 +327,8 @@ final class CatalogSearch {
             period.start ?? last <= last
         else { return (ids, []) }
         let note =
-            "the history from before the cluster's restore was not read. List it with --until \(last), and select a point in "
-            + "it by time"
+            "the history from before the cluster's restore was not read. It ends at \(last). To read it, give a time up to "
+            + "then: with --until in a list of changes, and with --to-time in a restore"
         return (ids, [note])
     }
 

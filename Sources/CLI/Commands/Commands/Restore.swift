@@ -134,11 +134,8 @@ struct Restore: ControllerCommand {
             let hasTarget = self.toEnd || self.moment.target != .latest || self.moment.timeline != nil
             let hasSource = !self.from.isEmpty || hasTarget || self.keys.isGiven
             try self.takeBack.validate(hasSource: hasSource, isOrder: self.plan != nil || self.approve)
-            guard self.plan == nil || self.source == RestoreSource() && !self.keys.isGiven else {
-                throw ValidationError(
-                    "A plan includes its source and target, so it cannot be combined with --from, --prefix or a "
-                        + "target. To run that plan:  quorate restore \(self.cluster) --approve --plan \(self.plan ?? "")")
-            }
+            // The parser reports an unknown option only after this, and has taken its value for the plan.
+            if self.planArgument == nil { try self.requirePlanAlone() }
             return
         }
         guard self.name == nil, self.planOption == nil, !self.toEnd, !self.approve, !self.fenced, !self.promote,
@@ -152,6 +149,13 @@ struct Restore: ControllerCommand {
         try self.files.validate(sources: self.from)
     }
 
+    private func requirePlanAlone() throws(ValidationError) {
+        guard let plan, self.source != RestoreSource() || self.keys.isGiven else { return }
+        throw ValidationError(
+            "A plan includes its source and target, so it cannot be combined with --from, --prefix or a target. To run that "
+                + "plan:  quorate restore \(self.cluster) --approve --plan \(plan)")
+    }
+
     mutating func run() async throws {
         let command = self
         guard self.files.isGiven else {
@@ -162,6 +166,7 @@ struct Restore: ControllerCommand {
     }
 
     func run(in context: Context) async throws {
+        try self.requirePlanAlone()
         // A word is a snapshot's name, unless a file has it.
         if let name = self.from.first, !name.contains("/"), (try? RealDisk().stat(name)) == nil {
             let report = try await context.client.backups(of: self.cluster)

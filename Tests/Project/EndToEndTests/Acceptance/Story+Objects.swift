@@ -104,8 +104,8 @@ extension Story {
     /// An earlier step restored the cluster. Its previous timeline has the writer's keys, but no objects.
     private func readBeforeRestore() async throws {
         let text = try await self.objects(["objects", "changes"])
-        let flag = try #require(text.firstRange(of: "--until "), "\(text)")
-        let time = String(text[flag.upperBound...].prefix { $0 != "," })
+        let flag = try #require(text.firstRange(of: "It ends at "), "\(text)")
+        let time = String(text[flag.upperBound...].prefix { $0 != " " }.dropLast())
         let earlier = try await self.objects(["objects", "changes", "--until", time], exitCode: 1)
         try #require(earlier.contains("no Kubernetes objects") && !earlier.contains("no backup"), "\(earlier)")
     }
