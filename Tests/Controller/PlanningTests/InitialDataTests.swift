@@ -258,17 +258,24 @@ struct InitialDataTests {
         #expect(decision.status.blocked.contains { $0.action == "Bootstrap" })
     }
 
-    @Test("On hosts, a lost cluster is not restored before a host has joined: its members may still run")
-    func withoutHosts() {
+    @Test(
+        "A lost cluster is not restored while only its controller may be lost, and that is reported", arguments: [true, false])
+    func forgottenMembers(isOnHosts: Bool) {
         let play = Self.recreated(Self.recovered(by: .object), retainsData: false, wasLost: true) { $0.mode = .auto }
         var input = play.input
-        input.cluster.spec.runtime.hosts = HostsSpec()
-        input.observed.hosts = []
+        if isOnHosts {
+            input.cluster.spec.runtime.hosts = HostsSpec()
+            input.observed.hosts = []
+        } else {
+            input.observed.strangers = ["/data/orders-1 belongs to cluster default/orders"]
+        }
         let decision = decide(input)
         #expect(decision.action == nil && decision.status.operation == nil && decision.status.token == nil)
-        #expect(decision.status.blocked.contains { $0.action == "Bootstrap" && $0.unblockedWhen.contains("--recover") })
+        let finding = decision.status.backup.findings.first
+        #expect(finding?.reason == "ExistingBackups" && finding?.message.contains("quorate run --recover") == true)
 
-        input.observed.hosts = [Host(name: "a")]
+        input.observed.hosts = isOnHosts ? [Host(name: "a")] : []
+        input.observed.strangers = []
         #expect(decide(input).action != nil)
     }
 

@@ -32,6 +32,9 @@ extension RuleContext {
         }
     }
 
+    /// Whether an earlier cluster of this name may still have members, of which a controller without its state knows nothing.
+    var mayHaveForgottenMembers: Bool { !self.input.observed.strangers.isEmpty || self.firstHostWait != nil }
+
     /// A controller that has lost its state knows no hosts, and cannot see the members that still run on them. A restore would
     /// take their backup store, and could not place a member anyway.
     private var firstHostWait: InitialData? {
@@ -73,9 +76,11 @@ extension RuleContext {
             return self.unreadableStoreWait
         }
         if let stranger = observed.strangers.first {
+            let takeOver =
+                self.runtime.usesSecrets ? "" : " with quorate run --recover, as after the loss of the controller's state"
             return .undecided(
-                why: "there is member data that may be newer than the backups: \(stranger)",
-                until: "that data is taken over or moved away; or spec.bootstrap.mode is removed")
+                why: "there is member data that may be newer than the backups, and its members may be running: \(stranger)",
+                until: "that data is taken over\(takeOver); or it is moved away; or spec.bootstrap.mode is removed")
         }
         if listing.earlierBackups != nil, let wait = self.backupsElsewhere {
             return .undecided(why: wait.why, until: wait.until)

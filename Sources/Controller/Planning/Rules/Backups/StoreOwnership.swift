@@ -151,6 +151,11 @@ extension RuleContext {
             if let wait = self.emptyStartObstacle {
                 return ("ExistingBackups", "\(self.name) will not start empty: \(wait.why). It waits until \(wait.until)")
             }
+            if self.isAboutToBeCreated, self.mayHaveForgottenMembers, case .undecided(let why, let until) = self.initialData {
+                return (
+                    "ExistingBackups", "The backups in \(self.storePath) are not restored: \(why). This waits until \(until)."
+                )
+            }
             // The cluster takes the store over when it restores those backups.
             if self.spec.bootstrap?.mode != nil, self.status.clusterID == nil { return nil }
         }
