@@ -125,6 +125,13 @@ struct RestoreTargetTests {
             #expect(told.hasSuffix("the recovery window is 2027-01-15T07:43:20Z to 2027-01-15T07:58:20Z"), "\(told)")
         }
         let late = Self.restore(.time(Timestamp(seconds: 1_900_000_000)))
+        let afterRestore = message(late) { play in
+            play.cluster.spec.backup?.archive = ArchiveSpec()
+            play.cluster.status.backup.recoveryWindow = window
+            play.cluster.status.lastRestore = LastRestore(name: "", startRevision: 1)
+            play.isArchiveListed = false
+        }
+        #expect(afterRestore.contains("for earlier points, see quorate backups orders"), "\(afterRestore)")
         let withoutWindow = message(late) { $0.cluster.spec.backup?.archive = ArchiveSpec() }
         #expect(withoutWindow.contains("see quorate backups orders"))
         #expect(message(late).contains("is in the future"))

@@ -200,7 +200,10 @@ extension RuleContext {
     /// Names the times that can be restored, for the end of a sentence.
     private var windowNote: String {
         if let window = self.restorableWindow {
-            return "; the recovery window is \(window.earliest.rfc3339) to \(window.latest.rfc3339)"
+            let times = "\(window.earliest.rfc3339) to \(window.latest.rfc3339)"
+            guard self.status.lastRestore != nil else { return "; the recovery window is \(times)" }
+            return "; the recovery window since the last restore is \(times); for earlier points, "
+                + self.cluster.howTo(.readBackups, "see ")
         }
         if self.spec.backup?.archive != nil {
             return "; there is no recovery window now: \(self.cluster.howTo(.readBackups, "see "))"
