@@ -57,7 +57,8 @@ struct CredentialChain {
         let missing = paths.isEmpty ? "" : " in the profile [default] of \(paths.joined(separator: " or "))"
         throw CredentialsError(
             "no credentials\(missing): set credentialsFile in the spec, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the "
-                + "environment; for an EC2 instance profile, set AWS_EC2_METADATA_DISABLED=false")
+                + "environment; for an EC2 instance profile, set AWS_EC2_METADATA_DISABLED=false. With --spec, a file that is not "
+                + "found from the current directory is ignored: give it with --s3-credentials")
     }
 
     private static let ssoSettings = ["sso_session", "sso_start_url"]
