@@ -173,6 +173,24 @@ struct RestoreCommandTests {
         }
     }
 
+    @Test("If quorum has returned since the plan, no restore of the newest snapshot is offered instead")
+    func quorumReturned() async throws {
+        let objects = Objects { restore in
+            restore.status.basis = .init(clusterID: "a", isQuorate: false, survivors: [])
+            guard restore.spec.approved else { return Self.show(&restore) }
+            (restore.status.phase, restore.status.reason) = (.failed, "Outdated")
+        }
+        try await FakeController.run {
+            objects.answer($0)
+        } _: { _, address in
+            #expect(await Recorder().run(["restore", "orders"], at: address) == .unsafe)
+            let (recorder, plan) = (Recorder(), "orders-\(Samples.now.namePart)")
+            #expect(await recorder.run(["restore", "orders", "--approve", "--plan", plan], at: address) == .unsafe)
+            #expect(recorder.notes.contains("needs no restore") && !recorder.notes.contains("--approve"), "\(recorder.notes)")
+            #expect(objects.all.count == 1)
+        }
+    }
+
     @Test("A plan that no longer holds is not carried out: the new one is shown with its name")
     func outdated() async throws {
         let objects = Objects { restore in

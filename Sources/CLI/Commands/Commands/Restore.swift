@@ -355,6 +355,14 @@ struct Restore: ControllerCommand {
 
     /// Shows what a plan that is no longer carried out comes to now.
     private func showAnew(_ old: EtcdRestore, because reason: String, in context: Context) async throws {
+        let source = old.spec.source
+        // With quorum, the same request means the newest snapshot, and would discard the writes of a cluster that has recovered.
+        if (old.status.basis?.isQuorate ?? old.status.hadQuorum) == false, source.target == .latest, source.from == nil,
+            !source.isUndo,
+            try await context.client.get(EtcdCluster.self, self.cluster).condition(.quorate)?.status == .true
+        {
+            throw CommandError(.unsafe, "\(old.reference): \(reason)\n\(self.cluster) has quorum, and needs no restore.")
+        }
         context.note("\(old.reference): \(reason)\nThis is what the same restore would do now.\n")
         try await self.preview(old.spec.source, old.ago, in: context)
     }
