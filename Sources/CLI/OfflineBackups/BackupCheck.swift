@@ -93,7 +93,7 @@ package struct BackupCheck {
         } else if let latest = (report.stored ?? report.window)?.latest {
             let revision = report.snapshots.last?.revision ?? 0
             self.add(name, self.limits.newestPoint(of: cluster, at: latest, revision: revision, now: self.now))
-        } else if findings.contains(where: { $0.reason == "ExistingBackups" }) {
+        } else if status.currentTimeline == nil, !report.others.isEmpty {
             self.add(name, "it has no backups of its own", isGood: false)
         } else {
             let place = status.backup.copies.isEmpty ? "" : " from the first store"

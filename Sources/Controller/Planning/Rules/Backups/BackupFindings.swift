@@ -24,7 +24,7 @@ extension DecisionBuilder {
             return [BackupVerdict.finding(ofUncreated: self.name, earlierBackups: self.storePath)]
         }
         var writer = BackupWriterState(self.cluster, status, self.input.observed, now: self.now)
-        writer.ownershipProblem = self.ownershipProblem
+        writer.ownershipProblem = self.ownershipProblem ?? self.restoreWaitNotice
         writer.storeProblem = self.storeProblem
         // A snapshot is tried for ten minutes before it counts as failed: nobody should wait so long to hear why.
         let trials = self.memory.sortedFailures.filter { $0.reason == ActionError.storeAway && $0.count >= 3 }

@@ -32,9 +32,6 @@ extension RuleContext {
         }
     }
 
-    /// Whether an earlier cluster of this name may still have members, of which a controller without its state knows nothing.
-    var mayHaveForgottenMembers: Bool { !self.input.observed.strangers.isEmpty || self.firstHostWait != nil }
-
     /// A controller that has lost its state knows no hosts, and cannot see the members that still run on them. A restore would
     /// take their backup store, and could not place a member anyway.
     private var firstHostWait: InitialData? {

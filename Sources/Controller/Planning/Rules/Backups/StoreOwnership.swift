@@ -60,9 +60,20 @@ extension RuleContext {
     /// Whether snapshots may be taken and removed, as far as the last listing shows.
     package var ownsStore: Bool { self.input.observed.snapshots?.conflict == nil && !self.status.isPassive }
 
+    /// Why a new cluster has not restored the backups of the lost one that its store has. It is known once the rules have run.
+    var restoreWaitNotice: StoreNotice? {
+        guard self.isAboutToBeCreated, case .otherCluster? = self.input.observed.snapshots?.conflict,
+            let wait = self.blocked.first(where: { $0.action == "Bootstrap" && !$0.goesOnByItself })
+        else { return nil }
+        return (
+            "ExistingBackups",
+            "\(self.name) is not restored from \(self.storePath): \(wait.reason). It waits until \(wait.unblockedWhen)."
+        )
+    }
+
     /// Why a new cluster does not start, for the condition `Available`; nil while the store is only slow to respond.
     package var emptyStartNotice: StoreNotice? {
-        guard let wait = self.emptyStartObstacle else { return nil }
+        guard let wait = self.emptyStartObstacle else { return self.restoreWaitNotice }
         if let problem = self.ownershipProblem { return problem }
         if self.backupsElsewhere?.why == wait.why {
             let isPending = self.input.observed.copies.contains { $0.snapshots == nil && $0.failure == nil }
@@ -150,11 +161,6 @@ extension RuleContext {
         if case .otherCluster = conflict {
             if let wait = self.emptyStartObstacle {
                 return ("ExistingBackups", "\(self.name) will not start empty: \(wait.why). It waits until \(wait.until)")
-            }
-            if self.isAboutToBeCreated, self.mayHaveForgottenMembers, case .undecided(let why, let until) = self.initialData {
-                return (
-                    "ExistingBackups", "The backups in \(self.storePath) are not restored: \(why). This waits until \(until)."
-                )
             }
             // The cluster takes the store over when it restores those backups.
             if self.spec.bootstrap?.mode != nil, self.status.clusterID == nil { return nil }
