@@ -164,11 +164,25 @@ struct VerificationTests {
 
         #expect(play.run { Self.condition($0)?.status == .true })
         #expect(play.now - start < .seconds(60))
+        #expect(play.status.backup.findings.contains { $0.reason == "OlderSnapshotDamaged" && $0.severity == .warning })
         #expect(play.events.count { $0.reason == "SnapshotDamaged" } == 1)
         let removal = play.actions.firstIndex { $0.name == "RemoveSnapshot" } ?? play.actions.endIndex
         #expect(play.actions[..<removal].map(\.name) == ["ProveSnapshot", "TakeSnapshot", "ProveSnapshot"])
         // The damaged one is neither counted nor removed.
         #expect(play.run { $0.model.snapshots.count == 2 } && play.model.snapshots[0].name == "c")
+    }
+
+    @Test("Known damage is still reported after verification is removed from the spec")
+    func disabled() {
+        var play = Self.play()
+        play.model.damagedSnapshots = ["a"]
+        play.step()
+        play.now = play.now + .seconds(60)
+        #expect(play.run { Self.condition($0)?.reason == "SnapshotDamaged" })
+        play.cluster.spec.backup?.verification = nil
+        play.step(for: .seconds(10))
+        #expect(Self.condition(play)?.status == .false && Self.condition(play)?.reason == "VerificationDisabled")
+        #expect(play.events.count { $0.reason == "VerificationDisabled" } == 1)
     }
 
     @Test("Where the new snapshot is damaged too, not one after the other is taken")

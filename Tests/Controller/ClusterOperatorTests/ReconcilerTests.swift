@@ -164,6 +164,7 @@ struct ReconcilerTests {
         #expect(await marked(inChecks: 6) == 1)
         let stale = try await bench.cluster()
         #expect(stale.status.phase == .degraded && stale.trouble(at: bench.executor.clock.now()) == "Status is stale")
+        #expect(stale.status.conditions.first { $0.type == "Available" }?.reason == "StatusStale")
         #expect(!stale.status.conditions.contains { ["Available", "Quorate"].contains($0.type) && $0.status != .unknown })
         try await bench.turn()
         #expect(try await bench.cluster().status.phase == .running)

@@ -113,8 +113,41 @@ struct ConditionTests {
             let cluster = Self.cluster(play, decide(play.input).status)
             let available = Self.condition("Available", cluster.status)
             #expect(available?.status == .false && available?.reason == reason)
+            let active = Self.condition("AlarmsActive", cluster.status)
+            #expect(active?.status == .true && active?.message == "\(reason.uppercased()) of orders-1")
             #expect(cluster.troubles.first?.what == (alarm == .noSpace ? "Database full" : "Data differs between members"))
         }
+    }
+
+    @Test("Members without a leader are not available, before quorum counts as lost")
+    func noLeader() {
+        var play = Self.settled(3)
+        for name in ["orders-2", "orders-3"] { play.model.change(name) { $0.pid = nil } }
+        play.failing = [.start]
+        #expect(play.run { Self.condition("Available", $0.status)?.status == .false })
+        #expect(Self.condition("Available", play.status)?.reason == "NoLeader" && play.status.phase == .degraded)
+    }
+
+    @Test("The phase shows scaling and deletion while they are in progress")
+    func phases() {
+        var play = Self.settled(1)
+        play.cluster.spec.replicas = 3
+        #expect(play.run { $0.status.phase == .scaling })
+        #expect(play.run { $0.isSettled })
+        play.cluster.metadata.deletionTimestamp = play.now
+        play.step()
+        #expect(play.status.phase == .deleting)
+    }
+
+    @Test("A new flag needs a restart, or an upgrade of an agent that ignores flags", arguments: [false, true])
+    func newFlag(isAgentOutdated: Bool) {
+        var input = Self.settled(3) { $0.engine.type = .etcd }.input
+        input.cluster.spec.options.extraArgs = ["--log-level=debug"]
+        if isAgentOutdated {
+            for index in input.observed.processes.indices { input.observed.processes[index].tuning?.flags = nil }
+        }
+        let updated = Self.condition("AllMembersUpdated", decide(input).status)
+        #expect(updated?.status == .false && updated?.reason == (isAgentOutdated ? "AgentOutdated" : "NotAllMembersUpdated"))
     }
 
     private static func cluster(_ play: Play, _ status: EtcdClusterStatus) -> EtcdCluster {

@@ -205,6 +205,8 @@ struct DecideTests {
         restore.spec.approved = true
         play.requests.restores = [restore]
         play.actions = []
+        #expect(play.run { $0.status.phase == .recovering })
+        #expect(play.holds("Recovering") && play.status.conditions[.quorate]?.reason == "Restoring")
         #expect(play.run { $0.status.operation == nil && $0.status.clusterID != nil && $0.status.clusterID != old })
         // Nothing that is written now could be brought back: this is said, and changed before anything else is done.
         let ready = play.status.conditions.first { $0.type == "BackupReady" }

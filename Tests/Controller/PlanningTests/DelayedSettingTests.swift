@@ -40,6 +40,7 @@ struct DelayedSettingTests {
         Self.pass(hours: 12, &play)
         #expect(
             play.actions.isEmpty && play.events.count { $0.reason == "ChangeDelayed" } == 1 && play.cluster.troubles.isEmpty)
+        #expect(play.holds("FieldsDeferred"))
         Self.pass(hours: 1, &play)
         #expect(play.actionNames == ["Compact"] && !play.status.conditions.contains { $0.type == "FieldsDeferred" })
     }

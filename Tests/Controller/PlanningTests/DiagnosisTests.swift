@@ -119,6 +119,30 @@ struct DiagnosisTests {
         #expect(decision.action == nil && decision.status.conditions.first { $0.type == "Standby" }?.reason == "WriterActive")
     }
 
+    @Test("A standby says whether it has seen the writer, and whether it can take over", arguments: [true, false])
+    func unseenWriter(supportsFailover: Bool) {
+        let decision = self.decision {
+            var lease = ElectionObservation.Lease(BackupWriter(uid: "u", term: 1, host: "cp-2", isPassive: true))
+            (lease.liveness, lease.supportsFailover) = (.notSeen, supportsFailover)
+            $0.observed.external?.election = .elected(lease)
+        }
+        #expect(decision.status.conditions[.standby]?.reason == (supportsFailover ? "WriterNotSeen" : "NoConditionalWrites"))
+    }
+
+    @Test("The writer reports a standby that has stopped")
+    func stoppedStandby() {
+        let decision = self.decision {
+            var writer = BackupWriter(uid: "u", term: 1, host: "cp-1", isPassive: false)
+            $0.cluster.spec.backup = BackupSpec()
+            $0.cluster.status.backup.writer = writer
+            $0.cluster.status.backup.writer?.standbyHosts = ["cp-2"]
+            writer.stoppedHosts = ["cp-2"]
+            $0.observed.external?.election = .elected(.init(writer))
+        }
+        #expect(decision.events.count { $0.reason == "StandbyStopped" } == 1)
+        #expect(decision.status.backup.findings.contains { $0.reason == "StandbyStopped" && $0.message.hasPrefix("cp-2") })
+    }
+
     /// Makes every member's file 64 MiB, half of it free, and raises NOSPACE.
     private mutating func fill() {
         self.observed.alarms = [AlarmMember(memberID: 1, alarm: .noSpace)]

@@ -51,6 +51,19 @@ import WALArchive
             return waking.isSettled
         }
         #expect(play.status.clusterID == id && play.status.hibernation == nil && !play.actionNames.contains("Retire"))
+        #expect(play.status.conditions[.hibernated]?.reason == "NotHibernated")
+    }
+
+    @Test func aHibernatedClusterIsNotKnownToBeReadyWhileAHostIsUnreachable() {
+        var play = self.hibernated()
+        play.model.hosts = ["a", "b", "c"].map { Host(name: $0) }
+        for index in play.model.nodes.indices { play.model.nodes[index].place.host = play.model.hosts[index].name }
+        play.model.cut("a")
+        play.step(for: .seconds(5))
+        let ready = play.status.conditions[.ready]
+        #expect(ready?.status == .unknown && ready?.reason == "DataUnreachable")
+        play.model.cut("a", isCut: false)
+        play.expect { $0.holds("Ready") }
     }
 
     @Test func aStoreThatLosesTheLastWriteIsReported() {
@@ -70,6 +83,7 @@ import WALArchive
         play.now = play.now + .seconds(180)
         play.step()
         #expect(!play.holds("Hibernated") && play.holds("Stalled"))
+        #expect(play.status.phase == .hibernating)
         play.cluster.spec.hibernated = false
         play.expect { $0.isSettled }
     }

@@ -97,6 +97,16 @@ struct TakeOverTests {
         #expect(play.status.blocked.contains { $0.action == "Restart orders-1" })
     }
 
+    @Test("The only member keeps its engine until a restart is requested")
+    func restartRequired() {
+        var play = Self.play(1)
+        play.cluster.spec.engine.type = .native
+        play.expect { $0.status.adoption?.completedAt != nil && $0.isSettled }
+        let updated = play.step().status.conditions[.allMembersUpdated]
+        #expect(updated?.status == .false && updated?.reason == "RestartRequired")
+        #expect(updated?.message.hasSuffix("quorate restart orders") == true)
+    }
+
     @Test("What would be started again by others is left alone, and the way out is named")
     func obstacle() {
         var play = Self.play(3) { process in

@@ -21,6 +21,31 @@ struct VolumeTests {
         return input
     }
 
+    @Test("Refused labels are reported with their cause, and nothing is restarted")
+    func refusedMetadata() {
+        let decision = decide(Self.input { $0.metadataFailure = "denied by policy" })
+        let updated = decision.status.conditions[.allMembersUpdated]
+        #expect(updated?.status == .false && updated?.reason == "MetadataRefused")
+        #expect(updated?.message.hasSuffix("denied by policy") == true && decision.action == nil)
+    }
+
+    @Test("Healthy members are unavailable only if no pod is ready after the grace period", arguments: [2, 3], [5, 60])
+    func unreadyPods(count: Int, age: Int) {
+        var input = Self.input { $0.membersOutOfService = (1...count).map { "orders-\($0)" } }
+        let start = input.now - .seconds(age)
+        for index in input.observed.processes.indices { input.observed.processes[index].startedAt = start }
+        let available = decide(input).status.conditions[.available]
+        #expect(available?.reason == (count == 3 && age == 60 ? "PodsNotReady" : "QuorumAvailable"))
+    }
+
+    @Test("Voters on one node are named", arguments: [["a", "b", "c"], ["a", "a", "c"]])
+    func sharedNode(nodes: [String]) {
+        var input = Self.input { _ in }
+        for (index, node) in nodes.enumerated() { input.observed.processes[index].place.host = node }
+        let condition = decide(input).status.conditions.first { $0.type == "MembersShareNode" }
+        #expect(condition?.message.hasPrefix("orders-1 and orders-2 are on a") == (nodes[0] == nodes[1] ? true : nil))
+    }
+
     @Test("A claim that cannot grow is a condition and a blocked action with the remedy, and nothing is restarted")
     func refusedSize() throws {
         var input = Self.input { volumes in

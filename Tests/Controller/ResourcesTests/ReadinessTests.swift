@@ -41,6 +41,19 @@ import YAML
         #expect(verdict() == "Reconciling NotScheduled")
     }
 
+    @Test func aHostIsReadyWhileItsAgentRespondsAndNoDrainIsPending() {
+        var host = EtcdHost(metadata: ObjectMeta(name: "b"), spec: EtcdHostSpec(address: "b.example:7302"))
+        func verdict() -> String { "\(host.readiness.state.kind) \(host.readiness.reason)" }
+        #expect(verdict() == "Reconciling AgentUnreachable")
+        host.status.ready = true
+        host.status.members = 1
+        #expect(verdict() == "Ready AgentReady")
+        host.spec.drain = true
+        #expect(verdict() == "Reconciling Draining")
+        host.status.members = 0
+        #expect(verdict() == "Ready AgentReady")
+    }
+
     @Test func messagesNameFieldsOnKubernetes() {
         var cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())
         #expect(cluster.howTo(.resume, "run: ") == "run: quorate resume orders")
