@@ -182,6 +182,42 @@ struct HostRestoreTests {
         #expect(message.contains("cp-2, cp-3 would keep their quorum"))
     }
 
+    @Test("A recovery from quorum loss is not repeated on the cluster that it has restored", arguments: [60, 7200])
+    func repeatedRecovery(secondsLater: Int) throws {
+        let model = try RestoreModel(1, self.files)
+        model.responding = ["cp-1"]
+        try model.restore { $0.members = ["cp-1"] }
+        let id = try #require(model.data)
+        try self.completeRestore(to: id)
+        model.now = model.now + .seconds(secondsLater)
+        model.liveRevision = .max
+        let result = Result { try model.restore { $0.members = ["cp-1"] } }
+        #expect(try model.data == id && self.restores().map(\.clusterID) == [id])
+        if case .failure(let error) = result { #expect("\(error)".contains("has quorum")) }
+        #expect(model.output.contains("has been restored to cluster \(id) already") == (secondsLater == 60))
+
+        try model.restore { ($0.members, $0.beginsNewRestore) = (["cp-1"], true) }
+        #expect(model.data != id)
+    }
+
+    @Test("The command that a recovery's preview prints has no point, to which it could roll back a cluster that has recovered")
+    func recoveryPreview() throws {
+        let model = try RestoreModel(1, self.files)
+        model.responding = ["cp-1", "cp-2"]
+        let preview = try self.refusal(on: model) { ($0.members, $0.isApproved) = (["cp-1", "cp-2"], false) }
+        #expect(preview.hasSuffix("restore-host --members cp-1,cp-2 --approve"), "\(preview)")
+        model.liveRevision = .max
+        #expect(try self.refusal(on: model) { $0.members = ["cp-1", "cp-2"] }.contains("has quorum"))
+    }
+
+    @Test("A host whose own member is down does not recover a cluster that the others serve")
+    func recoveryBesideServingPeer() throws {
+        let (model, peer) = (try RestoreModel(1, self.files), try RestoreModel(2, self.files))
+        (model.responding, peer.responding) = ([], ["cp-2", "cp-3"])
+        (model.peers, peer.liveRevision) = ([peer], .max)
+        #expect(try self.refusal(on: model) { $0.members = ["cp-1", "cp-2"] }.contains("has quorum"))
+    }
+
     @Test("A spare host replaces a running cluster only on request", arguments: [false, true])
     func livingWriter(isNew: Bool) throws {
         let spare = try RestoreModel(2, self.files, isNew: isNew)

@@ -33,6 +33,7 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
     var destination: LineageStore?
     var liveUID = RestoreModel.uid
     var responding = ["cp-1", "cp-2", "cp-3"]
+    var liveRevision: Int64 = 0
     var voters = RestoreModel.members
     var unstartedPeerURLs: [String] = []
     /// Runs before the control plane is stopped.
@@ -121,6 +122,7 @@ final class RestoreModel: HostRestoreIO, HostRestoreSource {
         guard endpoints.hasPrefix("127."), let data else { return live }
         live.fingerprint = ClusterFingerprint(clusterID: data, kubeSystem: Array(self.liveUID.utf8))
         live.hasQuorum = true
+        live.revision = self.liveRevision
         live.voters = self.voters
         live.unstartedPeerURLs = self.unstartedPeerURLs
         live.responding = self.responding

@@ -89,6 +89,7 @@ extension HostRestore {
                     + "host's. Nothing was changed. \(MissedRestore.restart)")
         }
         if situation.clusterID == data.clusterID { return .alreadyRestored(situation, clusterID: data.clusterID) }
+        if joined == nil { try self.requireQuorumLoss(of: members, before: data, situation) }
         // A member that has voted must never start again from the restored data.
         if let kept = try self.keptData(of: data.clusterID, on: host) {
             throw CommandError(
@@ -275,11 +276,14 @@ extension HostRestore {
         self.io.print([""])
         let given = self.options.selection
         var flags: [String] = []
-        if given.token != nil || plan.situation.lineage.isFallback {
+        let recoversAlone = self.options.recoversQuorum && plan.members.names.count == 1
+        if given.token != nil || plan.situation.lineage.isFallback && !recoversAlone {
             // Hosts that share no record form one cluster only if the command has every value.
             flags = self.completeFlags(plan)
         } else if !plan.isJoining {
-            flags = plan.selection.flags(for: plan.data) + optionalFlag("--bump-revision", given.bump.map { "\($0)" })
+            // With its point, the command would roll the cluster back if quorum returned in the meantime.
+            flags = self.options.recoversQuorum ? given.recovery.flags : plan.selection.flags(for: plan.data)
+            flags += optionalFlag("--bump-revision", given.bump.map { "\($0)" })
             flags += optionalFlag("--initial-cluster", given.initialCluster)
             flags += optionalFlag("--members", self.options.members?.joined(separator: ","))
         }
@@ -415,7 +419,7 @@ extension HostRestore {
 }
 
 extension KubeadmHost {
-    fileprivate var clientURLs: String { self.etcd.flag("advertise-client-urls") ?? "127.0.0.1:2379" }
+    var clientURLs: String { self.etcd.flag("advertise-client-urls") ?? "127.0.0.1:2379" }
 }
 
 extension StoreRecord {

@@ -39,9 +39,10 @@ extension HostRestore {
         }
         if situation.clusterID == last.clusterID {
             let isWaiting = last.state == .pending && (own.target != .latest || names.count > 1 && !situation.live.hasQuorum)
-            // Repeating "10m" would roll this host back alone. Only "latest" means a new point once the cluster serves.
-            let isStarting = names.count > 1 && !situation.live.hasQuorum
-            let isRepeated = last.target == self.options.targetText && (isStarting || own.target != .latest)
+            // Repeating "10m" would roll this host back alone, and repeating "latest" would lose the last writes. Only a restore
+            // to one member, which has lost its quorum since, needs the latest point again.
+            let isLostAgain = own.target == .latest && names.count == 1 && !situation.live.hasQuorum
+            let isRepeated = last.target == self.options.targetText && !isLostAgain
             return agrees && (own.snapshot != nil || isRecent && (isWaiting || isRepeated || self.options.hasFixedTarget))
                 ? .alreadyRestored(clusterID: last.clusterID) : .begin
         }
@@ -115,6 +116,23 @@ extension HostRestore {
         throw CommandError(
             .unsafe,
             "cluster \(clusterID) serves, and the member \(name) \(why). Nothing was changed. \(MissedRestore.replacement)")
+    }
+
+    /// Refuses to recover from a loss of quorum if the cluster serves, with all the data that would be restored. It may have
+    /// recovered since the preview, or the command may be an old one from the shell's history.
+    func requireQuorumLoss(
+        of members: InitialCluster, before data: RestoredMember, _ situation: Situation
+    ) throws(CommandError) {
+        guard self.options.recoversQuorum, !self.options.beginsNewRestore, !self.options.allowsOtherCluster else { return }
+        // The backups were read after the first observation, and may have grown since.
+        let own = self.io.observe(situation.host.clientURLs)
+        // This host's member may be the only one that is down.
+        let peers = members.names.filter { $0 != situation.host.name }.map { self.io.observe(members.clientURLs(of: $0)) }
+        guard ([own] + peers).contains(where: { $0.hasQuorum && $0.revision >= data.revision }) else { return }
+        throw CommandError(
+            .unsafe,
+            "the cluster has quorum, and needs no recovery. Nothing was changed. To replace it with its latest backup anyway, "
+                + "which loses the last writes, add --new-restore")
     }
 
     /// Refuses to begin a second cluster while hosts other than this one are being restored.

@@ -43,6 +43,12 @@ package struct HostRestoreOptions: Sendable {
         }
     }
 
+    /// Whether these are the flags of a recovery from quorum loss: the survivors, and no point to go back to.
+    var recoversQuorum: Bool {
+        let own = self.selection
+        return self.members != nil && own.target == .latest && own.snapshot == nil && own.recovery.timeline == nil
+    }
+
     /// The overrides that every host of a restore needs.
     var sharedFlags: [String] {
         (self.replacesRunningCluster ? ["--replace-running"] : []) + (self.allowsOtherCluster ? ["--allow-other-cluster"] : [])
