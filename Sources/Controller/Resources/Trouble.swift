@@ -127,6 +127,7 @@ extension EtcdCluster {
 
     fileprivate var isNew: Bool { self.spec.external == nil && [.pending, .creating].contains(self.status.phase) }
     fileprivate var isChanging: Bool { self.status.operation != nil || self.isNew }
+    fileprivate var hasRivalSite: Bool { self.status.backup.findings.contains { $0.reason == "SplitBrain" } }
     fileprivate var isRestoring: Bool { self.status.operation?.type == .restore }
 
     /// Blocked actions that go on by themselves, and those that somebody has asked to wait.
@@ -209,7 +210,11 @@ private struct Alarm: Sendable {
             remedy: { name, _ in "Let the controller start the members that it can: quorate resume \(name)" }),
         Alarm(
             .quorate, .false, reasons: ["QuorumLost"], "No quorum",
-            when: { cluster, _ in !cluster.isRestoring && !cluster.spec.paused },
+            when: { cluster, _ in !cluster.isRestoring && !cluster.spec.paused && cluster.hasRivalSite },
+            remedy: { _, _ in "Do not start or restore its members while the other site may be active." }),
+        Alarm(
+            .quorate, .false, reasons: ["QuorumLost"], "No quorum",
+            when: { cluster, _ in !cluster.isRestoring && !cluster.spec.paused && !cluster.hasRivalSite },
             remedy: { name, _ in
                 "Bring the missing members' hosts back, or see what can be restored: quorate restore \(name)"
             }),

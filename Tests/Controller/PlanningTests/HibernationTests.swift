@@ -110,6 +110,21 @@ import WALArchive
         play.expect { $0.status.standby != nil }
     }
 
+    @Test(arguments: [false, true]) func aLostSiteIsNotRestoredOnRequestAfterAPromotion(isApproved: Bool) throws {
+        var play = self.play()
+        try play.runOtherSite(from: play.status.clusterID ?? "")
+        play.loseSite(keepsData: true)
+        play.expect { $0.status.blocked.contains { $0.action == "Start" } }
+        play.expect { $0.status.conditions[.quorate]?.reason == "QuorumLost" && $0.reportsSplitBrain }
+        let remedies = play.cluster.troubles(at: play.now).map(\.remedy)
+        #expect(remedies.contains { $0.hasPrefix("Do not start") } && !remedies.contains { $0.contains("quorate restore") })
+        play.promote(isApproved: isApproved)
+        play.requests.restores[0].spec.source = RestoreSource()
+        #expect(play.step().restores.first?.status.message.contains("the other site was promoted") == true)
+        play.step(for: .seconds(20))
+        #expect(play.actions.isEmpty && play.requests.restores.isEmpty)
+    }
+
     @Test(arguments: [false, true]) func anUnreadableSiteHoldsUpOnlyARestore(keepsData: Bool) {
         var play = self.play()
         play.nameOtherSite()

@@ -10,6 +10,16 @@ extension RuleContext {
             + "serves; or, if you know that the other site does not run, spec.standby is removed"
     }
 
+    /// Why a request may not restore this site; nil if it may. A site that serves has nothing more to lose by it.
+    var supersededSiteRefusal: String? {
+        guard self.spec.standby != nil, self.status.standby == nil, self.restoration == nil, !self.view.isQuorate,
+            let cause = self.laterPromotion
+        else { return nil }
+        return "Nothing was restored: \(cause), so both sites would accept writes. To make this site its standby, set "
+            + "spec.hibernated: true. A restore is possible once spec.standby is removed: do that only if the other site does "
+            + "not run."
+    }
+
     /// Why this site must not start by itself; nil unless the other site is known to have been promoted after it.
     var laterPromotion: String? {
         guard let other = self.otherSite, other.role != .standby else { return nil }

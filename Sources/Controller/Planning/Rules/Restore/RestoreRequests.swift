@@ -105,6 +105,7 @@ extension RestoreRules {
             }
             return (.hibernated, "\(self.name) is hibernated, so nothing is restored. Set spec.hibernated: false first.")
         }
+        if let message = self.supersededSiteRefusal { return (.outdated, message) }
         if restore.isAutomatic {
             return self.view.isQuorate ? (.outdated, "\(self.name) has quorum again, so nothing is restored.") : nil
         }
