@@ -272,11 +272,18 @@ struct SimulatedDiskState: Sendable {
             case .write(let offset, let bytes): max(before, offset + bytes.count)
             case .resize(let size): size
             }
-        if after > before {
-            guard self.usedBytes + Int64(after - before) <= self.capacity else {
-                throw DiskError(operation, path, code: ENOSPC)
-            }
+        guard after > before, self.usedBytes + Int64(after - before) > self.capacity else {
+            return self.apply(change, to: node)
         }
+        // As on a real file system, the sectors that still fit are written.
+        let end = (before + Int(max(0, self.capacity - self.usedBytes))) / Self.sectorBytes * Self.sectorBytes
+        if case .write(let offset, let bytes) = change, end > offset {
+            self.apply(.write(offset: offset, bytes: Array(bytes.prefix(end - offset))), to: node)
+        }
+        throw DiskError(operation, path, code: ENOSPC)
+    }
+
+    private mutating func apply(_ change: Change, to node: Int) {
         change.apply(to: &self.files[node]!.current)
         self.files[node]!.modified = self.operationCount
         self.unsynced.append(.data(node: node, change.wholeSectors(of: self.files[node]!.current)))

@@ -52,6 +52,8 @@ public struct LogCursor: Sendable {
     private var failure: WALError?
     /// How the log ends, once ``next()`` has returned nil.
     public private(set) var end: LogEnd?
+    /// Whether the log is torn because its file ends inside a record. A reader cannot tell a full disk from a truncation.
+    package private(set) var isCutOff = false
 
     /// The segment being read, and where in it the last good record ends.
     var place: (file: String, offset: Int64) { (self.window?.path ?? self.directory, Int64(self.offset)) }
@@ -172,6 +174,7 @@ public struct LogCursor: Sendable {
             of: bytes, at: self.offset, crc: self.crc, lastIndex: self.lastIndex,
             commitIsDurable: self.configuration.commitIsDurable)
         if case .rotten(let message) = tail { throw self.fail(.corrupt, self.offset, message) }
+        self.isCutOff = tail == .cutOff
         self.end = .torn(file: window.path, offset: Int64(self.offset))
     }
 

@@ -4,6 +4,8 @@ internal import EtcdWire
 /// or damage to what was durable, which must not be: it would lose acknowledged writes.
 enum Tail: Equatable {
     case torn
+    /// The file ends inside the record. An append that fills the disk leaves that, and so does a truncation of the file.
+    case cutOff
     case rotten(String)
 
     /// - Parameters:
@@ -22,6 +24,8 @@ enum Tail: Equatable {
             self = .rotten("the record is damaged, and was durable: a later batch follows it")
         } else if Self.hasLostSector(bytes, at: offset, before: later.first) {
             self = .torn
+        } else if later.count == 0, Self.endsInRecord(bytes, at: offset) {
+            self = .cutOff
         } else if later.count == 0 {
             self = .rotten("the record is damaged, and not as an interrupted write would leave it (crc mismatch)")
         } else {
@@ -36,6 +40,14 @@ enum Tail: Equatable {
             let field = Frame.lengthField(ofRecordAt: offset + Frame.headerBytes, in: bytes)
         else { return false }
         return Frame.validRecord(field, bytes, at: offset, continuing: crc) != nil
+    }
+
+    /// Whether the file ends with a whole sector, before the record does.
+    private static func endsInRecord(_ bytes: [UInt8], at offset: Int) -> Bool {
+        guard bytes.count.isMultiple(of: Frame.sectorBytes), offset + Frame.headerBytes <= bytes.count,
+            let length = Frame.frameLength(Frame.lengthField(bytes, at: offset))
+        else { return false }
+        return length > bytes.count - offset
     }
 
     /// Whether a sector of the record is all zeros, as one that was never written is (etcd's own rule).

@@ -165,6 +165,10 @@ public final class WriteAheadLog {
         guard let window = cursor.window, let last = locked.last?.name, last.sequence < .max, contents.lastIndex < .max else {
             throw WALError(.corrupt, directory, "the log has run out of numbers")
         }
+        // A full disk cannot shorten a preallocated segment.
+        if cursor.isCutOff, configuration.preallocates, window.size < configuration.segmentBytes {
+            throw WALError(.corrupt, window.path, at: Int64(cursor.offset), "the segment is truncated inside a record")
+        }
         let log = WriteAheadLog(
             directory, disk, configuration, contents, locked, offset: Int64(cursor.offset), crc: cursor.crc ?? 0)
         try log.settle(window, from: unsettled.offset, to: cursor.offset)

@@ -272,6 +272,41 @@ extension LogWorkload {
         }
     }
 
+    /// The WAL archive's segments are not preallocated, so a full disk ends one in the middle of a record.
+    @Test(arguments: 8..<24) func appendThatFillsTheDisk(sectors: Int) throws {
+        let disk = SimulatedDisk(seed: 1, capacity: Int64(sectors * Frame.sectorBytes))
+        let configuration = WALConfiguration(segmentBytes: .max, commitIsDurable: true, preallocates: false)
+        let log = try WriteAheadLog.create("/wal", metadata: [1], disk: disk, configuration: configuration)
+        var acknowledged: [RaftEntry] = []
+        #expect(throws: WALError.self) {
+            for index: UInt64 in 1...100 {
+                let entry = RaftEntry(term: 1, index: index, data: [UInt8](repeating: 7, count: 900))
+                try log.append([entry], HardState(term: 1, vote: 0, commit: index - 1))
+                acknowledged.append(entry)
+            }
+        }
+        try #require(try disk.contents(of: "/wal/\(log.segment)").count == sectors * Frame.sectorBytes)
+        let found = try LogReader.read("/wal", after: WALSnapshot(), disk: disk, configuration: configuration)
+        #expect(found.entries.starts(with: acknowledged) && found.entries.count <= acknowledged.count + 1)
+    }
+
+    /// Without its preallocated space, a segment that ends inside a record has lost what was acknowledged.
+    @Test(arguments: [false, true]) func truncatedSegment(preallocates: Bool) throws {
+        let disk = SimulatedDisk(seed: 1)
+        let configuration = WALConfiguration(segmentBytes: 1 << 16, preallocates: preallocates)
+        let log = try WriteAheadLog.create("/wal", metadata: [1], disk: disk, configuration: configuration)
+        let entry = RaftEntry(term: 1, index: 1, data: [UInt8](repeating: 7, count: 4000))
+        try log.append([entry], HardState(term: 1, vote: 0, commit: 0))
+        let path = "/wal/\(log.segment)"
+        try log.close()
+        try disk.open(path, .readWrite).truncate(to: 2048)
+        let result = Result { try WriteAheadLog.repair("/wal", disk: disk, configuration: configuration) }
+        switch result {
+        case .success(let end): #expect(!preallocates && end != .clean)
+        case .failure(let error): #expect(preallocates && (error as? WALError)?.code == .corrupt)
+        }
+    }
+
     /// Bytes of no log at all never do worse than be refused.
     @Test func noise() throws {
         var random = SeededRandom(seed: 8)

@@ -55,6 +55,10 @@ public struct LogTarget: MutationTarget {
             }
             let opened = self.verdict(
                 bytes, specimen, Result { try WriteAheadLog.open(directory, after: WALSnapshot(), disk: disk).1 })
+            // Only a writer knows that it preallocates, and so that a full disk has not shortened the segment.
+            if read == .torn || read == .same, bytes.count < self.specimens[specimen].bytes.count, case .refused = opened {
+                return read
+            }
             guard opened.kind == read.kind else { return .wrong("read: \(read), opened: \(opened)") }
             if case .refused = read { return isSound ? .wrong("read: \(read), verified: sound") : read }
             // What may be a torn write may look like damage to who knows more.

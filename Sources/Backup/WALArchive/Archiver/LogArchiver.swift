@@ -312,7 +312,7 @@ public final class LogArchiver {
         var handover = try elsewhere.handover(of: metadata.clusterID)
         if let last, last.base >= handover?.location.base ?? 0 {
             guard try self.archives.directory(last).isMirrored() else {
-                return try OpenArchive(resuming: last, of: self.cluster, in: self.root, self.disk, self.settings, now)
+                return try self.resume(last, now)
             }
             handover = try self.archives.handOver(last)
         }
@@ -327,6 +327,16 @@ public final class LogArchiver {
             metadata, of: self.cluster, in: self.root, self.disk, self.settings, now)
         try archive.inheritMark(of: handover, now)
         return archive
+    }
+
+    private func resume(_ location: ArchiveLocation, _ now: Timestamp) throws -> OpenArchive {
+        do {
+            return try OpenArchive(resuming: location, of: self.cluster, in: self.root, self.disk, self.settings, now)
+        } catch let error as WALError where error.code == .corrupt {
+            throw ArchiveError(
+                "\(error). To continue from the backup store, stop the controller, move \(self.root)/\(location.name) out of "
+                    + "that directory, and start it again")
+        }
     }
 
     /// The term of an entry in a member's log; nil if it was purged.

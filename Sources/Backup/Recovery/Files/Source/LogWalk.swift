@@ -160,9 +160,11 @@ package struct LogWalk {
             self.facts.end = end
             self.endStretch(nil)
             if case .torn(let file, let offset) = end {
-                self.findings.add(
-                    file, at: offset, "torn tail, recoverable: the last write was interrupted, and never acknowledged",
-                    isDamage: false)
+                let cause =
+                    cursor.isCutOff
+                    ? "the file ends inside a record, as after a full disk. If it was truncated instead, writes are missing"
+                    : "the last write was interrupted, and never acknowledged"
+                self.findings.add(file, at: offset, "torn tail, recoverable: \(cause)", isDamage: false)
             }
         }
         return stop
