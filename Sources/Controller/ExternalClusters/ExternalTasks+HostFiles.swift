@@ -20,8 +20,8 @@ struct HostFileState: Sendable {
     var stored: Stored?
     /// The files as they were last read, and since when they are like that. The store may accept them much later.
     var seen: (files: HostFiles, since: Timestamp)?
-    /// The newest snapshot when that version was last seen in the store.
-    var confirmedAt: String?
+    /// The newest snapshot and the uptime when that version was last seen in the store.
+    var confirmed: (snapshot: String?, at: Duration)?
     var failure: String?
     /// What the store was last told, with its destination and newest snapshot at that time.
     var recorded: (record: HostFilesRecord, store: [String])?
@@ -39,6 +39,8 @@ struct HostFileState: Sendable {
 extension ExternalTasks {
     /// How often the files are compared with what was stored.
     private static let hostFileInterval = Duration.seconds(15)
+    /// How often the store is listed, to find out whether it has lost the newest version.
+    private static let confirmationInterval = Duration.seconds(60)
     private static let sampleInterval = Duration.seconds(600)
 
     /// Stores `spec.external.hostFiles` when they have changed, and checks that they have the keys for encryption at rest.
@@ -148,7 +150,9 @@ extension ExternalTasks {
             let current = state.stored.flatMap {
                 $0.files == files && $0.recipients == recipients && $0.destination == destination ? $0.version : nil
             }
-            if current != nil, state.confirmedAt == snapshots.last?.name { return state }
+            let uptime = self.stores.clock.uptime()
+            let confirmed = state.confirmed.flatMap { current != nil && $0.snapshot == snapshots.last?.name ? $0 : nil }
+            if let confirmed, uptime - confirmed.at < Self.confirmationInterval { return state }
             if try store.versions().last != current || current == nil {
                 guard cluster.hasTrustedHostFiles else {
                     throw BackupError(.refused, "no valid spec file names them together with the present recipients")
@@ -157,11 +161,11 @@ extension ExternalTasks {
                     files, for: recipients, at: state.stored?.files == files ? self.stores.clock.now() : since)
                 state.stored = .init(files: files, recipients: recipients, destination: destination, version: version)
             }
-            state.confirmedAt = snapshots.last?.name
+            state.confirmed = (snapshots.last?.name, uptime)
             // Old versions only take a little space, and the next snapshot tries again.
             let kept = snapshots + listing.others.filter { $0.labels.cluster == cluster.metadata.name }
             // While the newest lacks a file, an older one may have the only copy of a key.
-            if lacking.isEmpty, let oldest = kept.map(\.labels.takenAt).min() {
+            if confirmed == nil, lacking.isEmpty, let oldest = kept.map(\.labels.takenAt).min() {
                 try? store.removeVersions(replacedBefore: oldest)
             }
         } catch {

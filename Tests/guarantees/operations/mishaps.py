@@ -245,7 +245,7 @@ def _lose_files(store: Store, names: list[str] | None) -> None:
         store.remove(name)
 
 
-@mishap("lose-backups", anywhere(1.5), {"which": ["all", "all", "newest", ".snapshot", ".manifest.json", "any"]})
+@mishap("lose-backups", anywhere(1.5), {"which": ["all", "all", "newest", ".snapshot", ".manifest.json", ".json.age", "any"]})
 def lose_backups(attempt: Attempt) -> None:
     """A store is emptied, comes back from a replica that lacks its newest files, or a lifecycle rule takes one file."""
     which = attempt.arguments["which"]
