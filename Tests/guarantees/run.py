@@ -60,9 +60,11 @@ def run(plan: Plan, options: Options, logs: Path) -> None:
     began, outcome, world = time.monotonic(), Outcome(), None
     prepare_namespaces(options.programs, logs)
     try:
-        install_release("previous" if any(step.operation == "upgrade" for step in plan.steps) else "current")
+        upgrades = any(step.operation == "upgrade" for step in plan.steps)
+        install_release("previous" if upgrades else "current")
         jumps = [round(step.arguments["days"] * DAY) for step in plan.steps if step.operation == "jump"]
         world = World(plan.layout, Clock(-sum(jumps)), options.known_faults)
+        world.runs_previous_release = upgrades and options.programs.previous != options.programs.quorate
         provisioning.build(world)
         oracles = Oracles(world, plan.seed)
         oracles.audit()

@@ -70,6 +70,10 @@ class World:
         #: Whether anything has happened that may raise an alarm: a mishap, or a step that stops service or backups.
         self.is_disturbed = False
         self.violations: list[Violation] = []
+        #: Whether another release than the one under test runs, until the plan's upgrade.
+        self.runs_previous_release = False
+        #: The rules that it has broken. The damage may outlast the upgrade.
+        self._excused: set[tuple[int, str]] = set()
         #: The conditions, reasons, findings and refusals that were seen.
         self.seen: set[str] = set()
         #: Checks of what commands have done, by subject. Each returns what was undone. A later step may replace or remove it.
@@ -128,16 +132,22 @@ class World:
     # Violations
 
     def report(self, promise: int, rule: str, detail: str) -> None:
-        if not self.has_reported(promise, rule):
+        if self.has_reported(promise, rule):
+            return
+        if self.runs_previous_release:
+            self._excused.add((promise, rule))
+            self.log(f"the previous release breaks {promise}:{rule}: {detail}")
+        else:
             self.violations.append(Violation(promise, rule, detail, self.step))
             self.log(f"VIOLATION {promise}:{rule}: {detail}")
 
     def has_reported(self, promise: int, rule: str) -> bool:
-        return any((other.promise, other.rule) == (promise, rule) for other in self.violations)
+        return (promise, rule) in self._excused | {(other.promise, other.rule) for other in self.violations}
 
     def is_news(self, promise: int, rule: str) -> bool:
         """Whether a violation is worth waiting for. One that a saved plan has already would only slow the run down."""
-        return not self.has_reported(promise, rule) and f"{promise}:{rule}" not in self._known_faults
+        is_known = self.runs_previous_release or f"{promise}:{rule}" in self._known_faults
+        return not is_known and not self.has_reported(promise, rule)
 
     def insist(self, promise: int, find: Callable[[], tuple[str, str] | None]) -> None:
         """Reports the rule and the detail that `find` returns, if it still returns that rule at the deadline."""

@@ -292,3 +292,4 @@ def jump(attempt: Attempt) -> None:
 def upgrade(attempt: Attempt) -> None:
     """The package is upgraded from the previous release, with which a plan that has this step begins."""
     _restart_services(attempt.world, lambda: install_release("current"))
+    attempt.world.runs_previous_release = False
