@@ -277,6 +277,11 @@ struct InitialDataTests {
         input.observed.hosts = isOnHosts ? [Host(name: "a")] : []
         input.observed.strangers = []
         #expect(decide(input).action != nil)
+
+        guard isOnHosts else { return }
+        input.observed.hosts.append(Host(name: "b"))
+        input.observed.hosts[1].isReady = false
+        #expect(decide(input).action == nil)
     }
 
     @Test("A leftover request waits while the store cannot tell whether it has run", arguments: [true, false])

@@ -27,21 +27,26 @@ extension RuleContext {
     package var initialData: InitialData {
         let data = self.preferredData
         switch data {
-        case .restore, .latestBackup: return self.firstHostWait ?? data
+        case .restore, .latestBackup: return self.unseenHostsWait ?? data
         case .local, .undecided: return data
         }
     }
 
-    /// A controller that has lost its state knows no hosts, and cannot see the members that still run on them. A restore would
-    /// take their backup store, and could not place a member anyway.
-    private var firstHostWait: InitialData? {
-        guard self.spec.runtime.hosts != nil, self.input.observed.hosts.isEmpty,
+    /// A controller that has lost its state knows no hosts, and cannot see the members that still run on them. Nor can it see
+    /// those of a host that has joined again, until its agent is restarted. A restore would take their backup store.
+    private var unseenHostsWait: InitialData? {
+        let hosts = self.input.observed.hosts
+        let silent = hosts.filter { !$0.isReady }.map(\.name)
+        guard self.spec.runtime.hosts != nil, hosts.isEmpty || !silent.isEmpty,
             self.predecessorSnapshots.last?.labels.isReleased == false
         else { return nil }
+        let place =
+            hosts.isEmpty
+            ? "hosts that this controller does not know" : "hosts that do not respond: \(silent.joined(separator: ", "))"
         return .undecided(
-            why: "no host has joined this controller, and the members of the earlier \(self.name) may still be running",
-            until: "you recover the controller's state with quorate run --recover, if those members run; or, if they are lost, "
-                + "a host joins")
+            why: "the members of the earlier \(self.name) may still be running, on \(place)",
+            until: "you recover the controller's state with quorate run --recover, if they run. Only if they are lost: until "
+                + "\(hosts.isEmpty ? "a host joins" : "those hosts respond or are removed"), which starts the restore")
     }
 
     private var preferredData: InitialData {
