@@ -40,10 +40,20 @@ package struct BackupWriterState {
         let single = [
             self.firstStore, self.missedRestore, self.rollback, self.verification, self.observed.heartbeatFinding,
             self.election, self.olderSnapshotDamage, self.retentionDiffers,
-            self.policyDiffers, self.replayMismatch, self.replicaFailure,
+            self.policyDiffers, self.replayMismatch, self.replicaFailure, self.unreadableIdentity,
         ]
         return single.compactMap(\.self) + self.copies + self.retention
             + self.status.backup.copies.compactMap(self.verificationFailure)
+    }
+
+    /// It is no failure, because an identity may be kept offline on purpose.
+    private var unreadableIdentity: BackupFinding? {
+        guard ClusterPaths(self.cluster).identity != nil, self.observed.identityIDs == nil, !self.status.isPassive,
+            self.status.backup.lastSnapshot != nil
+        else { return nil }
+        return BackupFinding(
+            .info, "IdentityMissing",
+            "The identity that spec.backup.encryption names cannot be read. Put it there before a restore.")
     }
 
     // MARK: The first store
