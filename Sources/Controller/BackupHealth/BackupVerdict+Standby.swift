@@ -14,7 +14,13 @@ extension BackupVerdict {
         ofStandby spec: StandbySpec?, _ observed: ObservedCluster, ownTimeline: String? = nil, now: Timestamp
     ) -> [BackupFinding] {
         let readiness = self.readiness(ofStandby: spec, observed, ownTimeline: ownTimeline, now: now)
-        return self.sorted(readiness + [observed.heartbeatFinding].compactMap(\.self))
+        let ownStore = observed.site?.stored?.failure.map { failure in
+            let message =
+                "This site's own backup store cannot be used: \(failure). After a promotion it would take no backups, and the "
+                + "other site would not learn of the promotion."
+            return BackupFinding(.critical, "StoreUnavailable", message, condition: .standbyReady)
+        }
+        return self.sorted(readiness + [ownStore, observed.heartbeatFinding].compactMap(\.self))
     }
 
     /// Why a standby cluster could not be promoted with recent data.

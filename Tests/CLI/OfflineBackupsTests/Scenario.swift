@@ -328,6 +328,10 @@ struct Scenario {
             changed("NoSource") { $0.cluster.spec.standby = nil },
             changed("SourceUnknown") { $0.observed.site?.source = nil },
             changed("SourceUnreadable") { $0.observed.site?.source?.failure = "timeout" },
+            changed("StoreUnavailable") {
+                let path = $0.observed.site?.stored?.paths.first ?? ""
+                $0.observed.site?.stored?.failures[path] = "timeout"
+            },
             changed("RestoreRefused") { $0.observed.site?.source?.refusal = "it has no snapshot" },
             changed("SourceBehind") { $0.observed.site?.source?.time = now - Self.day },
             changed("UnknownMember") { $0.observed.strangers = ["/data/orders-1 belongs to another cluster"] },

@@ -82,6 +82,14 @@ extension HibernationTests {
         play.expect { $0.isSettled }
     }
 
+    @Test func aStandbyIsNotReadyWhileItsOwnStoreFails() {
+        var play = self.play(isStandby: true)
+        play.expect { $0.holds("StandbyReady") }
+        play.sites?.storeFailure = "500"
+        play.step(for: .seconds(2))
+        #expect(!play.holds("StandbyReady") && play.status.backup.findings.map(\.reason) == ["StoreUnavailable"])
+    }
+
     @Test func noEditPromotesAStandby() {
         var play = self.play(isStandby: true)
         play.cluster.spec.standby = nil
