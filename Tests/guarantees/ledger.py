@@ -63,6 +63,8 @@ class Transition:
     #: The etcd cluster ID with which it was found.
     cluster_id: int
     permit: Permit | None = None
+    #: The other permits that were open and accepted it when it was explained.
+    alternatives: list[Permit] = field(default_factory=list)
 
     @property
     def is_lossless(self) -> bool:
@@ -160,10 +162,20 @@ class Ledger:
             self.permits = [other for other in self.permits if other is not permit]
 
     def explain(self, transition: Transition) -> list[Permit]:
-        """Uses up the newest permit that accepts the transition. If none does, returns the cluster's open permits."""
+        """Uses up the newest permit that accepts the transition. If none does, returns the cluster's open permits.
+
+        Requests that wait together run oldest first, so an earlier transition may have used the permit of this one. It gives
+        that back if a permit that accepted it then is still open.
+        """
         candidates = [permit for permit in self.permits if permit.cluster == transition.cluster]
-        transition.permit = next((permit for permit in reversed(candidates) if permit.accepts(transition)), None)
-        if transition.permit:
-            self.withdraw(transition.permit)
+        if accepting := [permit for permit in reversed(candidates) if permit.accepts(transition)]:
+            transition.permit, *transition.alternatives = accepting
+            self.withdraw(accepting[0])
             return []
+        for earlier in self.transitions:
+            spare = next((permit for permit in earlier.alternatives if permit in candidates), None)
+            if spare and earlier.permit and earlier.permit.accepts(transition):
+                transition.permit, earlier.permit = earlier.permit, spare
+                self.withdraw(spare)
+                return []
         return candidates

@@ -84,6 +84,16 @@ class LedgerTests(unittest.TestCase):
             self.ledger.explain(change)
         self.assertEqual([change.permit is not None for change in changes], [False, False, True, False])
 
+    def test_a_restore_and_its_undo_may_both_be_approved_before_either_runs(self) -> None:
+        restore = self.ledger.permit("a", "restore", "the first write", lambda change: change.found is self.first)
+        undo = self.ledger.permit("a", "restore", "anything", lambda change: True)
+        self.ledger.transitions += [
+            Transition("a", 150, self.third, found, 2) for found in (self.first, self.third, self.first)
+        ]
+        for change in self.ledger.transitions:
+            self.ledger.explain(change)
+        self.assertEqual([change.permit for change in self.ledger.transitions], [restore, undo, None])
+
 
 class PolicyTests(unittest.TestCase):
     def test_each_rule_keeps_what_the_manual_says(self) -> None:
