@@ -11,6 +11,12 @@ public struct Host: Sendable, Hashable, Codable {
     public var isDraining = false
     /// The members of other clusters that are there.
     public var others = 0
+    /// Whether it was deleted. A host that does not respond stays listed after its deletion.
+    package var isDeleted = false
+
+    private enum CodingKeys: String, CodingKey {
+        case name, labels, isReady, isSchedulable, isDraining, others
+    }
 
     public init(name: String, labels: [String: String] = [:]) {
         self.name = name

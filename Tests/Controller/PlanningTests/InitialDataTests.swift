@@ -282,6 +282,8 @@ struct InitialDataTests {
         input.observed.hosts.append(Host(name: "b"))
         input.observed.hosts[1].isReady = false
         #expect(decide(input).action == nil)
+        input.observed.hosts[1].isDeleted = true
+        #expect(decide(input).action != nil)
     }
 
     @Test("A leftover request waits while the store cannot tell whether it has run", arguments: [true, false])

@@ -104,8 +104,8 @@ public final class Hosts: Runtime {
                     state.places.values.first { $0.host == name && $0.cluster == cluster.directoryName }?.members.count ?? 0
                 var host = Host(name: name, labels: machine.host.metadata.labels)
                 host.isReady = machine.failure == nil
-                let isDeleted = machine.host.metadata.deletionTimestamp != nil
-                host.isDraining = machine.host.spec.drain || isDeleted
+                host.isDeleted = machine.host.metadata.deletionTimestamp != nil
+                host.isDraining = machine.host.spec.drain || host.isDeleted
                 host.isSchedulable = !machine.host.spec.unschedulable && !host.isDraining
                 host.others = max(0, (machine.state?.members ?? 0) - own)
                 return host

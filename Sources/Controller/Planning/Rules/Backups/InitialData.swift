@@ -24,6 +24,9 @@ extension RuleContext {
 
     private var choosesInitialData: Bool { self.spec.bootstrap?.mode == .auto }
 
+    /// The names of the hosts whose data is unknown, except those that the user has given up.
+    private var unresponsiveHosts: [String] { self.input.observed.hosts.filter { !$0.isReady && !$0.isDeleted }.map(\.name) }
+
     package var initialData: InitialData {
         let data = self.preferredData
         switch data {
@@ -35,8 +38,7 @@ extension RuleContext {
     /// A controller that has lost its state knows no hosts, and cannot see the members that still run on them. Nor can it see
     /// those of a host that has joined again, until its agent is restarted. A restore would take their backup store.
     private var unseenHostsWait: InitialData? {
-        let hosts = self.input.observed.hosts
-        let silent = hosts.filter { !$0.isReady }.map(\.name)
+        let (hosts, silent) = (self.input.observed.hosts, self.unresponsiveHosts)
         guard self.spec.runtime.hosts != nil, hosts.isEmpty || !silent.isEmpty,
             self.predecessorSnapshots.last?.labels.isReleased == false
         else { return nil }
@@ -46,7 +48,7 @@ extension RuleContext {
         return .undecided(
             why: "the members of the earlier \(self.name) may still be running, on \(place)",
             until: "you recover the controller's state with quorate run --recover, if they run. Only if they are lost: until "
-                + "\(hosts.isEmpty ? "a host joins" : "those hosts respond or are removed"), which starts the restore")
+                + "\(hosts.isEmpty ? "a host joins" : "those hosts respond or are deleted"), which starts the restore")
     }
 
     private var preferredData: InitialData {
@@ -101,14 +103,14 @@ extension RuleContext {
         }
         let snapshots = self.predecessorSnapshots
         guard !snapshots.isEmpty, !planted(.autoStartsEmpty) else { return .local }
-        // Of a lost cluster, hosts are expected to be missing.
+        // A lost cluster has left no retained data; `unseenHostsWait` covers its members.
         return (listing.conflict == nil ? self.silentHostsWait : nil) ?? self.copiesWait(before: snapshots)
             ?? .latestBackup(snapshots)
     }
 
     /// For the successor of a deleted cluster, which may have left its data on a host that does not respond.
     private var silentHostsWait: InitialData? {
-        let silent = self.input.observed.hosts.filter { !$0.isReady }.map(\.name)
+        let silent = self.unresponsiveHosts
         guard !silent.isEmpty else { return nil }
         return .undecided(
             why: "retained data may be on hosts that do not respond: \(silent.joined(separator: ", "))",
