@@ -96,11 +96,17 @@ struct LiveTests {
             // A mark, not a wall: bytes that are just being handed over are counted late, and a message more may pass.
             #expect(limit < 2 * (256 << 10), "\(limit) bytes")
             #expect(written > 50 && written < 5_000, "\(written) messages")
+            // A stream that has been finished is told nothing more, so everything is read first.
+            var unread = written * (5 + 8 + 4_000)
+            var frames = client.frames { frame in
+                if frame.stream == 1, frame.type == 0 { unread -= frame.payload.count }
+                return unread <= 0
+            }.filter { $0.stream == 1 }
+            _ = try await poll("the writer is told to go on") { live.journal.all.first { $0 == "writable" } }
             live.send { $0.finish(call.id, .ok) }
-            let frames = client.answer(1)
+            frames += client.answer(1)
             #expect(frames.status == "0")
             #expect(frames.messages.map { $0.prefix(8).reduce(0) { $0 << 8 | Int($1) } } == Array(0..<written))
-            #expect(live.journal.all.contains("writable"))
         }
     }
 
