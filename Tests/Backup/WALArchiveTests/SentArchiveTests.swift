@@ -236,18 +236,20 @@ struct SentArchiveTests {
             disk: BackupDisk(machine.disk, stores: bucket, scratch: "/scratch"), clock: clock, buckets: bucket
         ) { news in told.withLock { $0.append(news) } }
         archives.begin()
-        func wait(_ isDone: (ArchiveObservation) -> Bool) async throws {
+        // The clock ends every time-out at once, so a single observation may be missing.
+        @discardableResult
+        func wait(_ isDone: (ArchiveObservation) -> Bool) async throws -> ArchiveObservation {
             while true {
                 let source = Machine.source(.init(index: machine.last, at: clock.now()))
-                if let seen = await archives.follow("orders", source, FakeConnector()), isDone(seen) { return }
+                if let seen = await archives.follow("orders", source, FakeConnector()), isDone(seen) { return seen }
                 try await Task.sleep(for: .milliseconds(2))
             }
         }
         try await wait { $0.position.index == 3 }
         bucket.isAway(isAway)
         try machine.write(through: 9)
-        try await wait { $0.spool?.position.index == 9 }
-        #expect(await archives.observation(of: "orders")?.position.index == 3, "nothing is due while no time passes")
+        let spooled = try await wait { $0.spool?.position.index == 9 }
+        #expect(spooled.position.index == 3, "nothing is due while no time passes")
         // As a rule the task was cancelled that ends them.
         let limit: Duration = isAway ? .milliseconds(50) : .seconds(600)
         let end = Task<Void, Never> {
