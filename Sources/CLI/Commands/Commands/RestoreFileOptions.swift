@@ -248,16 +248,50 @@ struct RestoreFileOptions: ParsableArguments {
     private func unpackHostFiles(
         of report: RestoreReport, into directory: String, _ identities: [AgeIdentity], _ output: Output
     ) throws(CommandError) {
-        guard let files = try Self.hostFiles(of: report, identities)
+        guard let (files, decryption) = try Self.hostFiles(decrypting: report, identities, output)
         else { throw CommandError(.failed, "the data was restored, but the sources have no host files for --host-files") }
         try inStore { () throws(BackupError) in try files.unpack(into: absolutePath(directory), on: RealDisk()) }
         output.note("Unpacked \(Human.count(files.contents.count, "file")) of \(files.host) into \(directory).\n")
+        guard !decryption.missing.isEmpty else { return }
+        output.note(
+            "warning: no version of the host files has all the keys for the restored data:\n"
+                + decryption.problems.map { "  \($0)\n" }.joined()
+                + "Add the keys to kube-apiserver's encryption configuration before you start it, or choose another target.\n")
     }
 
-    private static func hostFiles(of report: RestoreReport, _ identities: [AgeIdentity]) throws(CommandError) -> HostFiles? {
+    /// Of the versions that leave the fewest restored values unreadable, the one nearest to the recovery point. Time alone
+    /// does not decide, because a version that replaced the keys just after that point also counts as in use at it.
+    private static func hostFiles(
+        decrypting report: RestoreReport, _ identities: [AgeIdentity], _ output: Output
+    ) throws(CommandError) -> (HostFiles, SecretDecryption)? {
+        func unreadable(_ result: SecretDecryption) -> Int { result.missing.values.reduce(0) { $0 + $1.count } }
+        var best: (files: HostFiles, decryption: SecretDecryption)?
+        var tried: Set<EncryptionConfiguration> = []
+        var failure: CommandError?
+        _ = try self.hostFiles(of: report, identities) { files in
+            let configuration = files.encryptionConfiguration ?? EncryptionConfiguration()
+            guard tried.insert(configuration).inserted else { return false }
+            do throws(CommandError) {
+                let result = try output.run { _ throws(RecoveryError) in
+                    try SecretDecryption(database: report.dataDirectory, disk: RealDisk(), configuration: configuration)
+                }
+                if unreadable(result) < best.map({ unreadable($0.decryption) }) ?? .max { best = (files, result) }
+                return result.missing.isEmpty
+            } catch {
+                failure = error
+                return true
+            }
+        }
+        if let failure { throw failure }
+        return best
+    }
+
+    private static func hostFiles(
+        of report: RestoreReport, _ identities: [AgeIdentity], where isAcceptable: (HostFiles) -> Bool = { _ in true }
+    ) throws(CommandError) -> HostFiles? {
         guard let snapshot = report.snapshot else { return nil }
         return try OfflineStore(String(FileName(try Files.local(snapshot.uri)).folder.dropLast()), BackupStoreCache.shared)
-            .hostFiles(of: snapshot.labels.cluster, at: report.writtenBy, identities)
+            .hostFiles(of: snapshot.labels.cluster, at: report.writtenBy, identities, isComplete: isAcceptable)
     }
 
     private func nextSteps(after report: RestoreReport, _ identities: [AgeIdentity], on disk: any Disk) -> [String] {
