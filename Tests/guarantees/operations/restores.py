@@ -97,8 +97,8 @@ def delete_by_accident(attempt: Attempt, key: str, value: bytes) -> Write | None
 def _latest(world: World, cluster: Cluster) -> Target:
     """No target: the newest snapshot while there is quorum, and otherwise all that remains."""
     store = world.store_of(cluster.stored_object(), "spec.backup.store")
-    if not cluster.writer.serves(2) or condition(cluster.status(), "Quorate").get("status") != "True":
-        return replace(at_least(world.latest_write(cluster, store), target={"latest": True}), is_open_ended=True)
+    last_write = cluster.ledger.last_acknowledged(cluster.label)
+    has_quorum = cluster.writer.serves(2) and condition(cluster.status(), "Quorate").get("status") == "True"
     rows = cluster.document("backups", cluster.name).get("snapshots", [])
     revisions = {row["revision"] for row in rows[-1:]}
 
@@ -109,7 +109,15 @@ def _latest(world: World, cluster: Cluster) -> Target:
         earlier = {revision for revision in later if revision <= change.previous.revision + 1}
         return any(cluster.ledger.ends_at_revision(change.found, revision) for revision in revisions | earlier)
 
-    return Target(f"the newest snapshot, at revision {revisions}", accepts, [], {"target": {"latest": True}})
+    if has_quorum:
+        return Target(f"the newest snapshot, at revision {revisions}", accepts, [], {"target": {"latest": True}})
+    remains = at_least(world.latest_write(cluster, store), target={"latest": True})
+    # A later acknowledged write shows that quorum returned before the restore began.
+    return replace(
+        remains,
+        accepts=lambda change: remains.accepts(change) or (change.previous is not last_write and accepts(change)),
+        is_open_ended=True,
+    )
 
 
 def _promotion(world: World, cluster: Cluster, flag: str | None) -> Target:
