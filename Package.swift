@@ -282,7 +282,7 @@ let tests: KeyValuePairs<String, [Module]> = [
             "Domain EmbeddedStore EtcdAPI EtcdWire ExternalBackups KubernetesStorage ObjectRecovery Platform Recovery",
             "Resources TestSupport WriteAheadLog YAML"),
         Module("FieldSchemaTests", "FieldSchema YAML"),
-        Module("ClusterStateTests", "ClusterState Platform Resources TestSupport"),
+        Module("ClusterStateTests", "Backups ClusterState Platform Resources TestSupport"),
         Module("DetectorsTests", "ClusterState Detectors Platform Resources"),
         Module("PlanningTestSupport", "Backups ClusterState EtcdWire Planning Platform Resources Runtimes"),
         Module(

@@ -55,9 +55,10 @@ extension SiteWorker {
             if cluster.status.standby != nil, let maxLag = cluster.spec.standby?.maxLag {
                 listed = try await blocking { try self.stores.files(of: store).entries("").filter(Self.affectsPlan) }
                 if !isAwaited, let last, last.files == listed,
-                    let followed = last.following(observed.replica, at: now, maxLag: maxLag)
+                    var followed = last.following(observed.replica, at: now, maxLag: maxLag)
                 {
-                    return followed
+                    followed.archive = try? await self.updated(last.archive, in: store, at: now)
+                    if followed.archive?.names == last.archive?.names { return followed }
                 }
             }
             found = try await blocking {
@@ -82,12 +83,24 @@ extension SiteWorker {
             (head.siteFile, head.site) = found
         }
         (head.plannedAt, head.files) = (now, listed)
+        // If this listing fails, the next round makes it, and then plans again.
+        if cluster.status.standby != nil, let archive = try? await self.updated(head.archive, in: store, at: now) {
+            head.archive = archive
+        }
         head.ownClusterID = cluster.status.standby == nil ? cluster.status.clusterID : nil
         if let last, head.ownClusterID != nil, last.ownClusterID == head.ownClusterID {
             let hasAdvanced = last.time.flatMap { before in head.time.map { $0 > before } } ?? false
             head.advancedAt = hasAdvanced ? self.stores.clock.now() : last.advancedAt
         }
         return head
+    }
+
+    /// Lists the WAL files again if the last listing is a minute old.
+    private func updated(
+        _ last: SourceWALListing?, in store: BackupLocation, at now: Timestamp
+    ) async throws -> SourceWALListing? {
+        guard let last, last.listedAt.map({ now - $0 >= .seconds(60) }) ?? true else { return last }
+        return try await blocking { try last.updated(from: self.stores.files(of: store), at: now) }
     }
 
     private static func affectsPlan(_ file: BackupFile) -> Bool {
@@ -102,8 +115,9 @@ extension StoreHead {
     fileprivate func following(_ replica: ReplicaStatus?, at now: Timestamp, maxLag: Duration) -> StoreHead? {
         guard let plannedAt, plannedAt <= now, self.failure == nil, self.missingIdentities.isEmpty else { return nil }
         var head = self
-        if let replica, replica.timelineID == self.snapshots.last?.labels.clusterID, let time = replica.sourceTime,
-            time > self.time ?? time
+        // The replica may have read a piece before the store lost it.
+        if !self.isCutShort, let replica, replica.timelineID == self.snapshots.last?.labels.clusterID,
+            let time = replica.sourceTime, time > self.time ?? time
         {
             (head.time, head.idleAllowance) = (time, .zero)
         }

@@ -200,6 +200,16 @@ package struct SiteWorker: Sendable {
         }
     }
 
+    /// Covers the path's segments and all later ones, or every archive of the cluster while the path has none.
+    private static func archive(of path: RecoveryPath, clusterID: String) -> SourceWALListing {
+        let starts = path.segments.map { segment in
+            let folder = "archive/\(FileName(segment.directory).leaf)/"
+            return (folder, folder + segment.name.prefix { $0 != "." })
+        }
+        let all = "archive/\(String(repeating: "0", count: max(0, 16 - clusterID.count)))\(clusterID)"
+        return SourceWALListing(starts: starts.isEmpty ? [all: all] : Dictionary(starts, uniquingKeysWith: min))
+    }
+
     /// See ``StoreHead/newTimelineID``. Blocks.
     private func newTimeline(
         in store: BackupLocation, _ listing: SnapshotListing, after end: Timestamp?, _ paths: ClusterPaths
@@ -239,6 +249,7 @@ package struct SiteWorker: Sendable {
             do { try source.requireOneNamespace(disk: disk) } catch { head.refusal = error.description }
         }
         guard let path = plan.path else { return (head, nil) }
+        if store == paths.standbySource { head.archive = Self.archive(of: path, clusterID: newest.labels.clusterID) }
         head.isCutShort = path.gap?.cause == .damagedArchive && head.refusal == path.gap?.refusal.message
         let marked = path.segments.last { $0.times != nil }
         head.time = [path.snapshot?.labels.takenAt, marked?.runs.last?.last.time].compactMap(\.self).max()

@@ -77,6 +77,8 @@ package struct StoreHead: Sendable, Hashable {
     /// replica moves ``time`` on.
     package var plannedAt: Timestamp?
     package var files: [BackupFile] = []
+    /// The WAL files of that plan. Nil for any store but a standby's source.
+    package var archive: SourceWALListing?
     /// Whether the refusal is for a file of the WAL archive after ``time``, which in a replicated bucket may only be late.
     package var isCutShort = false
 
