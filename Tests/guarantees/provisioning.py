@@ -71,6 +71,9 @@ def start_controller(world: World, host: Host, *once: str) -> bool:
     flags = ["--key-file", str(SHARED / f"secrets/{host.name}.key")]
     flags += ["--join-listen", f"{host.address}:7301"] * world.layout.agents
     host.require("systemctl", "enable", "quorate")
+    if once:
+        # A controller that is still exiting would make the first start do nothing.
+        host.require("systemctl", "stop", "quorate")
     for words in ([*flags, *once], flags):
         host.write("/etc/default/quorate", "".join(f"{word}\n" for word in words))
         host.require("systemctl", "start", "quorate")
