@@ -209,8 +209,18 @@ def fail_store(attempt: Attempt) -> None:
         _fail_store(attempt, store)
 
 
+def _awaits_creation(world: World, store: Store) -> bool:
+    """Whether a cluster that writes to the store was applied, and has not started yet."""
+    users = [cluster for cluster in world.clusters.values() if store in world.stores_of(cluster.spec).values()]
+    statuses = [cluster.status() for cluster in users if not isinstance(cluster, ControlPlane)]
+    return any(status and not status.get("clusterID") and "standby" not in status for status in statuses)
+
+
 def _fail_store(attempt: Attempt, store: Store) -> None:
     world, how = attempt.world, attempt.arguments["how"]
+    # The guarantees assume that a cluster's stores are mounted until it is created.
+    if how in ("unmounted", "mounted twice") and _awaits_creation(world, store):
+        how = "down"
     others = [other for other in world.stores.values() if isinstance(other, Directory) and other is not store and other.files()]
     # A store and its mirror have the same ID and contents, so either works in the place of the other.
     others = [other for other in others if {other.name, store.name} != {"a", "mirror"}]
