@@ -22,12 +22,10 @@ spec:
   backup:
     store:
       s3: {bucket: etcd-backups, endpoint: "https://s3.example.com"}
-    schedule: "0 */6 * * *"
-    archive: {}
     # Fast restores and continuous verification, from a plaintext database on the controller's disk.
     replica: {}
-    verification: {schedule: "30 3 * * *"}
-    retention: {keepLast: 8, daily: 3}
-    # encryption: {recipients: [AGE_PUBLIC_KEY]}
+    encryption:
+      # Replace this placeholder with your public key (age-keygen -y FILE). No backup is taken with it.
+      recipients: [age1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq5cu47z]
   # maintenance:
   #   defragmentation: {schedule: "0 4 * * 0"}

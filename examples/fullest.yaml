@@ -78,6 +78,8 @@ spec:
       #   addressing: Path
       #   caFile: ./certs/s3-ca.crt              # on Kubernetes: caSecret: {name: fullest-s3-ca}
       #   credentialsFile: ./s3-credentials      # on Kubernetes: credentialsSecret: {name: fullest-s3}
+    # Turns defaults off: schedule, archive, compression, verification, window, or the requirement of encryption.
+    disable: [window]
     compression: zstd
     encryption:
       # Replace this placeholder with your public key (age-keygen -y FILE). No backup is taken with it.
@@ -87,7 +89,7 @@ spec:
     # The UID of a lost cluster of this name. Lets this cluster start empty although the store has that cluster's backups.
     supersedes: 7c1e2a90-55b1-4c0e-9d53-2f6a8b1c4e77
     # Five fields: minute, hour, day of month, month, day of week. Lists, ranges, steps, names and @hourly work.
-    # Default: snapshots on demand only.
+    # Default: every six hours.
     schedule: "*/30 * * * *"
     timeZone: Europe/Berlin          # default: UTC
     suspend: false                   # true skips the schedule
@@ -100,7 +102,7 @@ spec:
       history: 2h                    # how far back restores can use it; default: 1h
     # Verifies snapshots: by default, each is restored into a scratch directory, and its hash is compared.
     verification:
-      schedule: "0 5 * * *"          # in the time zone above
+      schedule: "0 5 * * *"          # in the time zone above; default: "30 3 * * *"
       level: Restore                 # Checksum checks the files without restoring
     # A snapshot is kept if any rule keeps it. The newest usable one is always kept.
     retention:
@@ -110,7 +112,7 @@ spec:
       weekly: 5                      # by ISO weeks
       monthly: 12                    # by months
       yearly: 3                      # by years, all in UTC
-      window: 14d                    # what restores every point of the last 14 days; off by default
+      window: 14d                    # what restores every point of the last 14 days
       walOnlyInWindow: true          # older snapshots are kept without their WAL; off by default
     # Further stores that the backups are copied to.
     copies:

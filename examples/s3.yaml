@@ -20,14 +20,9 @@ spec:
         # caSecret: {name: s3-ca}                # on Kubernetes, instead of caFile: a Secret with ca.crt
         serverSideEncryption: aws:kms            # or AES256; default: the bucket's setting
         kmsKeyId: alias/etcd-backups             # default: the account's key for S3
-    compression: zstd
     encryption:
       # Replace this placeholder with your public key (age-keygen -y FILE). No backup is taken with it.
       recipients: [age1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq5cu47z]
       identityFile: ./backup-identity.txt        # for restores, verification and the replica
-    schedule: "*/30 * * * *"
-    # Archive the WAL continuously, for point-in-time recovery.
-    archive: {}
     # Fast restores and continuous verification, from a plaintext database on the controller's disk.
     replica: {}
-    retention: {keepLast: 10, hourly: 24, daily: 7}

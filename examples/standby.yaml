@@ -13,5 +13,4 @@ spec:
   backup:
     store:                           # written after the promotion
       s3: {bucket: backups-west}
-    archive: {}
     replica: {}

@@ -68,6 +68,7 @@ extension SnapshotManifest {
         if let id = self.labels.acceptedRollbackID { object["acceptedRollbackID"] = .string(id) }
         if !self.labels.divergences.isEmpty { object["divergences"] = .sequence(self.labels.divergences.map(\.node)) }
         if self.labels.isCheckpoint { object["checkpoint"] = .bool(true) }
+        if self.labels.isByDefaultSchedule { object["defaultSchedule"] = .bool(true) }
         if let memberHash = self.labels.memberHash { object["memberHash"] = memberHash.node }
         if let version = self.labels.etcdVersion { object["etcdVersion"] = .string(version) }
         if let isAuthEnabled = self.contents.isAuthEnabled { object["authEnabled"] = .bool(isAuthEnabled) }
@@ -104,6 +105,7 @@ extension SnapshotManifest {
             self.labels.divergences.append(try Divergence(FieldReader(object: node, path: path)))
         }
         self.labels.isCheckpoint = reader.object["checkpoint"]?.bool ?? false
+        self.labels.isByDefaultSchedule = reader.object["defaultSchedule"]?.bool ?? false
         self.labels.memberHash = MemberHash(reader.object["memberHash"])
         self.labels.etcdVersion = reader.object["etcdVersion"]?.string
         if let stored = reader.object["stored"] { self.stored = try StoredForm(stored, of: path) }

@@ -26,7 +26,7 @@ extension Retention {
         public var reasons: [Reason]
         /// Whether it and the WAL after it stay only until the grace period of a ``RetentionChange`` ends.
         package var isInGracePeriod = false
-        /// Whether it is older than the window to which the WAL is limited.
+        /// Whether it is older than the period for which the WAL is kept.
         package var isBeforeWAL = false
 
         public var isKept: Bool { self.isInGracePeriod || !self.reasons.isEmpty }
@@ -56,10 +56,26 @@ extension Retention {
     /// - Parameter pinned: The names of the snapshots that stay in any case.
     package func verdicts(on snapshots: [SnapshotManifest], pinned: Set<String>) -> [Verdict] {
         var verdicts = self.ruleVerdicts(on: snapshots)
+        self.keepRequested(in: &verdicts)
         for place in verdicts.indices where pinned.contains(verdicts[place].snapshot.name) && !planted(.retentionIgnoresPins) {
             verdicts[place].reasons.append(.pinned)
         }
         return verdicts
+    }
+
+    /// Counts the other snapshots once more without those of the default schedule. With `keepLast: 10` and a pipeline that takes
+    /// one snapshot a week, ten weeks thus stay. The WAL is not kept for them: one old snapshot would keep it forever.
+    private func keepRequested(in verdicts: inout [Verdict]) {
+        let others = verdicts.map(\.snapshot).filter { !$0.labels.isByDefaultSchedule && !$0.labels.isCheckpoint }
+        guard verdicts.contains(where: \.snapshot.labels.isByDefaultSchedule) else { return }
+        var counts = self
+        counts.window = nil
+        let reasons = Dictionary(counts.ruleVerdicts(on: others).map { ($0.snapshot.name, $0.reasons) }) { first, _ in first }
+        let firstWithWAL = verdicts.firstIndex(where: \.keepsWAL) ?? 0
+        for place in verdicts.indices where !verdicts[place].isKept {
+            verdicts[place].reasons = reasons[verdicts[place].snapshot.name]?.filter { $0 != .newest } ?? []
+            if place < firstWithWAL, verdicts[place].isKept { verdicts[place].isBeforeWAL = true }
+        }
     }
 
     /// When the window begins. It is counted back from the second-newest snapshot, and not from the clock: nothing expires

@@ -25,8 +25,13 @@ package struct RetentionForecast {
     /// When each snapshot is removed, in the order of the verdicts; nil where that cannot be said.
     package mutating func ends(of verdicts: [Retention.Verdict]) -> [Timestamp?] {
         var counted = self.ends(ofCounted: verdicts.filter { !$0.snapshot.labels.isCheckpoint }).makeIterator()
-        // The end of a checkpoint depends on the write rate.
-        return verdicts.map { $0.snapshot.labels.isCheckpoint ? nil : counted.next() ?? nil }
+        let isByDefault = verdicts.contains(where: \.snapshot.labels.isByDefaultSchedule)
+        return verdicts.map { verdict in
+            // The end of a checkpoint depends on the write rate, and beside the default schedule, that of a requested snapshot
+            // depends on later requests.
+            let end = verdict.snapshot.labels.isCheckpoint ? nil : counted.next() ?? nil
+            return isByDefault && verdict.isKept && !verdict.snapshot.labels.isByDefaultSchedule ? nil : end
+        }
     }
 
     private mutating func ends(ofCounted verdicts: [Retention.Verdict]) -> [Timestamp?] {

@@ -20,15 +20,6 @@ package struct ProtectionPlan: Sendable {
         var hasPolicyKey: Bool
     }
 
-    /// The schedules and the retention of a generated spec, indented for `spec.backup`.
-    package static let defaultPolicy = """
-            schedule: "0 */6 * * *"
-            archive: {}
-            verification: {schedule: "30 3 * * *"}
-            retention: {keepLast: 8, daily: 3}
-
-        """
-
     private let request: ProtectionRequest
     /// Whether it is made before the store is locked, when another host may have a lease but no policy yet. Never installed.
     private let isProvisional: Bool
@@ -79,7 +70,7 @@ package struct ProtectionPlan: Sendable {
             }
             return spec.cluster
         }
-        var cluster = try SpecText.cluster(in: SpecText.text(of: request.cluster, fields: ["store"]) + self.defaultPolicy)
+        var cluster = try SpecText.cluster(in: SpecText.text(of: request.cluster, fields: ["store"]))
         cluster.spec.backup?.supersedes = request.supersedes
         if !request.recipients.isEmpty {
             cluster.spec.backup?.encryption = BackupEncryptionSpec(recipients: request.recipients)
@@ -335,7 +326,7 @@ package struct ProtectionPlan: Sendable {
             let text =
                 self.inheritsPolicy
                 ? SpecText.text(of: self.cluster, fields: nil)
-                : SpecText.text(of: self.cluster, fields: ["store", "encryption", "supersedes"]) + Self.defaultPolicy
+                : SpecText.text(of: self.cluster, fields: ["store", "encryption", "supersedes"])
             _ = try SpecText.cluster(in: text)
             self.files.append(
                 .init(Self.path("yaml", of: self.cluster), Array(text.utf8), purpose: "the spec", isSecret: false))

@@ -97,12 +97,12 @@ package enum DiagnosisView {
             "spec": .mapping(["external": fields]),
         ]
         return Node.mapping(document).yaml() + """
-              backup:
+              backup: {}
                 # Backups go to ./backups on the controller's host. To survive its loss, use a bucket, and encrypt them:
                 # store: {s3: {bucket: BUCKET}}
                 # encryption: {recipients: [AGE_PUBLIC_KEY]}
                 # New hosts need the control plane's CAs and encryption keys too: see quorate protect.
 
-            """ + ProtectionPlan.defaultPolicy
+            """
     }
 }

@@ -22,7 +22,7 @@ extension EtcdDrillSpec {
             throw DrillError(
                 .failed,
                 "\(cluster.metadata.name) cannot be restored to a point in time, because it has no WAL archive: set "
-                    + "spec.backup.archive"
+                    + "spec.backup, and do not disable its archive"
                     + (cluster.isOperatedWithKubectl ? "" : ". To test a restore from snapshots alone, run quorate rehearse"))
         }
         if self.steps.contains(.promotion), self.needsController(for: cluster, isLive: false) {

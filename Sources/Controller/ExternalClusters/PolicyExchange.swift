@@ -93,10 +93,11 @@ struct PolicyExchange: Sendable {
         }
         var spec = self.cluster.spec
         if isMigrating, let own = spec.backup, let shared = spec.setting(policy.values).backup {
-            spec.backup?.retention = shared.retention.union(own.retention)
-            spec.backup?.schedule = shared.schedule ?? own.schedule
-            spec.backup?.timeZone = shared.schedule == nil ? own.timeZone : shared.timeZone
-            spec.backup?.verification = shared.verification ?? own.verification
+            spec.backup?.statedRetention = shared.statedRetention.union(own.statedRetention)
+            spec.backup?.statedSchedule = shared.statedSchedule ?? own.statedSchedule
+            spec.backup?.timeZone = shared.statedSchedule == nil ? own.timeZone : shared.timeZone
+            spec.backup?.statedVerification = shared.statedVerification ?? own.statedVerification
+            spec.backup?.disabled = shared.disabled.intersection(own.disabled)
             spec.backup?.suspend = shared.suspend && own.suspend
         }
         for (field, value) in spec.policyValues where isFromFile || !field.isRestricted {

@@ -42,6 +42,16 @@ package struct Format<Value> {
         }
     }
 
+    /// For a field that is on by default: `false`, `off` and `none` are refused with the way to turn it off.
+    package func refusingOff(_ remedy: String) -> Format {
+        Format(compound: self.schema) { node, reading in
+            let isOff = node.yaml11Bool == false || ["off", "none"].contains(node.string?.lowercased())
+            return isOff ? reading.refuse(node, remedy) : self.read(node, &reading)
+        } write: {
+            self.write($0)
+        }
+    }
+
     package static func list<Element>(of element: Format<Element>) -> Format<[Element]> where Value == [Element] {
         Format(compound: { ["type": "array", "items": .mapping(element.schema($0))] }) { node, reading in
             guard let nodes = node.sequence else { return reading.refuse(node, "must be a list") }

@@ -149,7 +149,8 @@ private struct ObjectWork: Sendable {
 
     private func reindex(_ files: HistoryInput, _ scratch: String) async throws {
         guard let writer = try self.sources.running.archives.keyListWriter(of: self.sources.running.key) else {
-            throw RecoveryError(.refused, "", "this controller does not archive the cluster's WAL; see spec.backup.archive")
+            throw RecoveryError(
+                .refused, "", "this controller does not archive the cluster's WAL; see spec.backup and its field disable")
         }
         let (disk, progress) = (self.sources.backupDisk, self.sources.makeProgressReport())
         let count = try await blocking {

@@ -8,22 +8,21 @@ public struct BackupSpec: Sendable, Hashable, DefaultFielded {
     public var supersedes: String?
     /// On Kubernetes: the other namespaces that may restore from this store.
     public var sharedWith: [String] = []
-    /// Cron, five fields.
-    public var schedule: String?
     /// An IANA zone name; UTC when nil.
     public var timeZone: String?
     public var suspend = false
-    /// The continuous archive of the log; nil for none.
-    public var archive: ArchiveSpec?
-    /// How snapshots are proven; nil for not at all.
-    public var verification: VerificationSpec?
-    public var retention = Retention()
-    /// Nil for none.
-    public var compression: BackupCompression?
     public var encryption: BackupEncryptionSpec?
     package var copies: [BackupCopySpec] = []
     package var heartbeat: HeartbeatSpec?
     package var replica: ReplicaSpec?
+    package var disabled: Set<BackupPart> = []
+
+    // As the spec has them. BackupDefaults.swift has the values in force.
+    package var statedSchedule: String?
+    package var statedArchive: ArchiveSpec?
+    package var statedVerification: VerificationSpec?
+    package var statedRetention = Retention()
+    package var statedCompression: BackupCompression?
 
     public init() {}
 
@@ -32,21 +31,29 @@ public struct BackupSpec: Sendable, Hashable, DefaultFielded {
         list.field(
             "supersedes", &self.supersedes, .text,
             "The uid of an earlier cluster whose backups are in the way. This cluster may then start empty and take over the "
-                + "store; the earlier backups are kept. For an external cluster, the value that BackupReady names.")
+                + "store; the earlier backups are kept. It takes effect once that cluster's sign of life has expired. For an "
+                + "external cluster, the value that BackupReady names.")
         list.field(
             "sharedWith", &self.sharedWith, .list(of: .objectName),
             "On Kubernetes, other namespaces that may restore these backups.", isOmitted: self.sharedWith.isEmpty)
         list.field(
-            "schedule", &self.schedule, .cron,
+            "schedule", &self.statedSchedule, .cron.disabled(by: .schedule),
             "The snapshot schedule, as five cron fields. Runs start after a fixed delay of under 5 minutes, which differs "
-                + "between clusters. If omitted, snapshots are taken only on request.")
+                + "between clusters. The default is every six hours.")
         list.field("timeZone", &self.timeZone, .timeZone, "The IANA time zone of the schedule. The default is UTC.")
         list.field("suspend", &self.suspend, .bool, "While true, no scheduled snapshots are taken.")
-        list.field("archive", &self.archive, .object, "Enables the WAL archive, for point-in-time recovery.")
         list.field(
-            "verification", &self.verification, .object, "Enables scheduled verification of snapshots, by restoring them.")
-        list.field("retention", &self.retention, .object, "Which snapshots are kept. The last intact one is always kept.")
-        list.field("compression", &self.compression, .choice, "Compresses new snapshots and WAL segments. Off if omitted.")
+            "archive", &self.statedArchive, .object.disabled(by: .archive),
+            "Settings of the WAL archive, for point-in-time recovery. It is on by default.")
+        list.field(
+            "verification", &self.statedVerification, .object.disabled(by: .verification),
+            "When snapshots are verified, by restoring them. The default is daily.")
+        list.field(
+            "retention", &self.statedRetention, .object,
+            "Which backups are kept. The default is every point of the last seven days, and the ten newest snapshots.")
+        list.field(
+            "compression", &self.statedCompression, .choice.disabled(by: .compression),
+            "How new snapshots and WAL segments are compressed. The default is zstd.")
         list.field("encryption", &self.encryption, .object, "Encrypts new snapshots and WAL segments with age.")
         list.field(
             "copies", &self.copies, .list(of: .object), "Further stores that the backups are copied to.",
@@ -57,8 +64,31 @@ public struct BackupSpec: Sendable, Hashable, DefaultFielded {
             "Keeps a warm replica in plaintext on the controller's disk, for fast restores and continuous verification.")
         list.warning("replica", message: self.replica != nil && self.archive == nil ? "has no effect without archive" : nil)
         list.field("heartbeat", &self.heartbeat, .object, "A URL that is requested only while backups are good.")
+        self.disabledField(&list)
         let isScheduled = self.schedule != nil || self.verification != nil
         list.warning("timeZone", message: self.timeZone != nil && !isScheduled ? "has no effect without schedule" : nil)
+    }
+
+    private mutating func disabledField(_ list: inout Fields) {
+        var parts = BackupPart.allCases.filter(self.disabled.contains)
+        list.field(
+            "disable", &parts, .list(of: .choice),
+            "The defaults to turn off: schedule, archive, compression, verification, the retention's window, or the "
+                + "requirement of encryption.", isOmitted: self.disabled.isEmpty)
+        self.disabled = Set(parts)
+        let stated: [(BackupPart, Bool)] = [
+            (.schedule, self.statedSchedule != nil), (.archive, self.statedArchive != nil),
+            (.compression, self.statedCompression != nil), (.verification, self.statedVerification != nil),
+        ]
+        for (part, isStated) in stated where isStated && self.disabled.contains(part) {
+            list.warning(part.rawValue, message: "has no effect while disable lists it")
+        }
+    }
+}
+
+extension Format {
+    fileprivate func disabled(by part: BackupPart) -> Format {
+        self.refusingOff("to turn it off, write disable: [\(part.rawValue)] in spec.backup")
     }
 }
 
@@ -115,7 +145,9 @@ public struct DirectoryStoreSpec: Sendable, Hashable, Fielded {
 
     package mutating func fields(_ list: inout Fields) {
         list.field(
-            "path", &self.path, .path, "The directory. A relative path is resolved against the controller's working directory.",
+            "path", &self.path, .path,
+            "The directory. A relative path is resolved against the controller's working directory. Outside ./backups, it "
+                + "must exist.",
             .required)
     }
 }
@@ -142,7 +174,8 @@ extension Retention: Fielded {
             "Keep the newest snapshot of this many years. Years without a snapshot do not count.")
         list.field(
             "window", &self.window, .days(.seconds(60)...longest),
-            "Keep the snapshots and the WAL that restore every point of this last period, such as 14d.")
+            "Keep the snapshots and the WAL that restore every point of this last period. In the first store, the default is "
+                + "7d unless keepLast, hourly or daily is changed.")
         list.field(
             "walOnlyInWindow", &self.walOnlyInWindow, .bool,
             "Remove the WAL before the window. Older snapshots then have no point-in-time recovery.",

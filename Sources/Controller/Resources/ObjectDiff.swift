@@ -100,6 +100,11 @@ extension EtcdClusterSpec {
         if let kept = self.recovery.keepRemoved, old.recovery.keepRemoved.map({ kept < $0 }) ?? true {
             risks.append("spec.recovery.keepRemoved is lowered, so the data of former members is deleted sooner")
         }
+        if let before = old.backup, let after = self.backup {
+            risks += BackupPart.allCases.filter(after.disabled.subtracting(before.disabled).contains).compactMap { part in
+                part.riskOfDisabling.map { "spec.backup.disable turns \(part.rawValue) off: \($0)" }
+            }
+        }
         if let before = old.backup?.retention, let after = self.backup?.retention {
             if after.window ?? .zero < before.window ?? .zero {
                 risks.append("spec.backup.retention.window is lowered, so backups are removed sooner")
@@ -116,14 +121,26 @@ extension EtcdClusterSpec {
     }
 }
 
+extension BackupPart {
+    /// Nil if there is none, or if the change of the value in force reports it.
+    fileprivate var riskOfDisabling: String? {
+        switch self {
+        case .schedule: "no snapshots are scheduled any more"
+        case .archive: "new writes have no point-in-time recovery, and a revert may leave a gap"
+        case .verification: "damaged backups are found only by a restore"
+        case .compression, .window, .encryption: nil
+        }
+    }
+}
+
 extension ObjectDiff.Field {
+    /// The fields whose removal brings a safe default back.
+    private static let defaulted = ["schedule", "archive", "compression", "verification", "disable"].map { "spec.backup.\($0)" }
     /// The fields of a cluster whose parts protect its data, so that none may go unnoticed.
     private static let protections = ["spec.backup", "spec.standby", "spec.tls", "spec.auth", "spec.external.hostFiles"]
     /// The consequences of a removal that its path does not tell.
     private static let removals = [
         "spec.backup": "no backups are taken any more, and no alert says so",
-        "spec.backup.schedule": "no snapshots are scheduled any more",
-        "spec.backup.archive": "new writes have no point-in-time recovery, and a revert may leave a gap",
         "spec.backup.encryption": "new backups are stored in plaintext, and a revert does not encrypt them",
         "spec.auth":
             "authentication stays enabled, and the controller keeps its access as root, until you run etcdctl auth disable",
@@ -131,7 +148,7 @@ extension ObjectDiff.Field {
 
     /// How this change of a cluster can lose data or protection; nil if it cannot.
     fileprivate var risk: String? {
-        if Self.protections.contains(where: self.isWithin) {
+        if Self.protections.contains(where: self.isWithin), !Self.defaulted.contains(self.path) {
             if self.new == nil, !self.isWithin("spec.backup.retention") {
                 return "\(self.path) is removed\(Self.removals[self.path].map { ": \($0)" } ?? "")"
             }

@@ -5,6 +5,9 @@ extension EtcdSnapshot: ReadinessReporting {
 
     package var readiness: Readiness {
         let status = self.status
+        if status.phase == .succeeded, status.artifact == nil {
+            return Readiness(.stalled, "SnapshotRemoved", status.message, since: status.completedAt)
+        }
         let state: Readiness.State =
             switch status.phase {
             case .succeeded: .ready

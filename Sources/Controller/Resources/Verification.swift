@@ -18,13 +18,12 @@ public struct VerificationSpec: Sendable, Hashable, Fielded {
         self.schedule = schedule
     }
 
-    package static var blank: VerificationSpec { VerificationSpec(schedule: "") }
+    package static var blank: VerificationSpec { VerificationSpec(schedule: "30 3 * * *") }
 
     package mutating func fields(_ list: inout Fields) {
         list.field(
             "schedule", &self.schedule, .cron,
-            "The verification schedule, as five cron fields, in the time zone of the backups.",
-            .required)
+            "The verification schedule, as five cron fields, in the time zone of the backups.")
         list.field(
             "level", &self.level, .choice,
             "Restore builds a data directory from the snapshot and compares its keys. Checksum only reads the file.")
@@ -53,7 +52,7 @@ public struct VerificationStatus: Sendable, Hashable, DefaultFielded {
     /// Proofs that the schedule has begun.
     public var runs: Int64 = 0
     public var underWay: Order?
-    /// When `spec.backup.verification` was removed, while the damage that it found is still remembered.
+    /// When verification was disabled, while the damage that it found is still remembered.
     package var disabledAt: Timestamp?
     /// When the first scheduled verification since the last success began. It outlasts the results, which are forgotten with
     /// their snapshots.
@@ -83,8 +82,8 @@ public struct VerificationStatus: Sendable, Hashable, DefaultFielded {
     /// When the damage is forgotten, as sentences; nil while the spec has verification.
     package var disabledNotice: String? {
         self.disabledAt.map {
-            "spec.backup.verification was removed, so from \($0 + PendingRemoval.gracePeriod) retention counts damaged backups "
-                + "as intact, and may remove the older ones. To prevent that, set the field again."
+            "Verification is disabled, so from \($0 + PendingRemoval.gracePeriod) retention counts damaged backups "
+                + "as intact, and may remove the older ones. To prevent that, take it out of spec.backup.disable."
         }
     }
 
@@ -105,7 +104,7 @@ public struct VerificationStatus: Sendable, Hashable, DefaultFielded {
         list.field("lastScheduledTime", &self.lastScheduledTime, .timestamp, "When the last scheduled verification started.")
         list.field("nextScheduledTime", &self.nextScheduledTime, .timestamp, "When the next verification is due.")
         list.field("runs", &self.runs, .integer, "The number of scheduled verifications that have started.")
-        list.field("disabledAt", &self.disabledAt, .timestamp, "When verification was removed from the spec.")
+        list.field("disabledAt", &self.disabledAt, .timestamp, "When verification was disabled in the spec.")
         list.field(
             "pendingSince", &self.pendingSince, .timestamp,
             "When the first scheduled verification after the last success started.")

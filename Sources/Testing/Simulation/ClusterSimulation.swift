@@ -64,7 +64,7 @@ public struct ClusterSimulation {
         steps[(first == 1 ? 1 : 0)...].shuffle(using: &random)
         steps += [.snapshot("first"), .write(5), random.chance(0.7) ? .loseQuorum : .loseEverything, .restore(), .write(5)]
         return Scenario("seed", replicas: first, steps: steps) {
-            $0.backup = BackupSpec()
+            $0.backup = BackupSpec.onRequest
             $0.storage.quota = 2 << 20
         }
     }

@@ -80,7 +80,7 @@ public struct Scenario: Sendable, CustomStringConvertible {
         Scenario("restart on order", replicas: 3, steps: [.write(3), .restart, .write(2)]),
         Scenario("snapshot", replicas: 3, steps: [.write(7), .snapshot("first"), .write(5), .snapshot("second")]),
         Scenario("restore", replicas: 3, steps: [.write(7), .snapshot("first"), .write(5), .loseEverything, .restore()]) {
-            $0.backup = BackupSpec()
+            $0.backup = BackupSpec.onRequest
         },
         Scenario("roll back", replicas: 3, steps: [.write(7), .snapshot("first"), .write(5), .restore()]),
         Scenario(

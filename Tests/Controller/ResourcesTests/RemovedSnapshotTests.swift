@@ -12,6 +12,7 @@ import Testing
         var snapshot = EtcdSnapshot(metadata: ObjectMeta(name: name), spec: EtcdSnapshotSpec(clusterRef: "orders"))
         snapshot.status.phase = .succeeded
         #expect(snapshot.afterRemoval?.status.phase == (isKept ? .succeeded : nil))
+        #expect(snapshot.afterRemoval?.readiness.state == (isKept ? .stalled : nil))
         snapshot.metadata.labels[EtcdSnapshot.scheduleLabel] = "true"
         #expect(snapshot.afterRemoval == nil)
     }

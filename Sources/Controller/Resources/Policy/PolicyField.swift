@@ -15,6 +15,7 @@ package enum PolicyField: String, Sendable, CaseIterable {
     case timeZone = "backup.timeZone"
     case suspend = "backup.suspend"
     case verification = "backup.verification"
+    case disable = "backup.disable"
     case recipients = "backup.encryption.recipients"
     case copies = "backup.copies"
     case hostFiles = "external.hostFiles"

@@ -55,7 +55,7 @@ public struct LivenessSimulation {
             return ["the cluster was never created"]
         }
         await self.runner.change(Self.name) { cluster in
-            cluster.spec.backup = BackupSpec()
+            cluster.spec.backup = BackupSpec.onRequest
             cluster.spec.backup?.schedule = "* * * * *"
             cluster.spec.backup?.retention.keepLast = 2
             cluster.spec.recovery.memberLossReplaceAfter = .seconds(30)

@@ -80,17 +80,17 @@ struct RepeatStory: Sendable {
     ) { $0.tls = TLSSpec() }
 
     private static let firstSnapshot = Self("first snapshot") { spec in
-        spec.backup = BackupSpec()
+        spec.backup = BackupSpec.onRequest
         spec.backup?.archive = ArchiveSpec()
     }
 
     private static let checkpoint = Self("checkpoint", [.wait(.seconds(120)), .changeModel { $0.walBytes = 1 << 30 }]) { spec in
-        spec.backup = BackupSpec()
+        spec.backup = BackupSpec.onRequest
         spec.backup?.archive = ArchiveSpec()
     }
 
     private static let verification = Self("verification", [.snapshot("a"), .wait(.seconds(86_400))]) { spec in
-        spec.backup = BackupSpec()
+        spec.backup = BackupSpec.onRequest
         spec.backup?.verification = VerificationSpec(schedule: "30 3 * * *")
     }
 
@@ -99,7 +99,7 @@ struct RepeatStory: Sendable {
     }
 
     private static let retention = Self("retention", [.snapshot("a"), .snapshot("b")]) { spec in
-        spec.backup = BackupSpec()
+        spec.backup = BackupSpec.onRequest
         spec.backup?.retention.keepLast = 1
     }
 

@@ -283,11 +283,11 @@ package enum BackupAccount {
         } else if backup.suspend {
             report.notes.append("spec.backup.suspend is true: no scheduled snapshots are taken")
         } else if backup.schedule == nil {
-            report.notes.append("spec.backup.schedule is missing: snapshots are taken only on request")
+            report.notes.append("spec.backup.disable lists schedule: snapshots are taken only on request")
         }
         if backup.archive == nil {
             report.notes.append(
-                "spec.backup.archive is missing: writes after a snapshot cannot be restored until the next snapshot")
+                "spec.backup.disable lists archive: writes after a snapshot cannot be restored until the next snapshot")
         } else if let problem = builder.archiveProblem, builder.coldStorageProblem(in: builder.catalog) == nil {
             report.notes.append(problem.message)
         }

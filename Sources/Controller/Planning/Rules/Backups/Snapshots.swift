@@ -108,6 +108,8 @@ extension BackupRules {
         }
         var labels = self.snapshotLabels(member: source.name)
         labels.isCheckpoint = pending.isCheckpoint
+        labels.isByDefaultSchedule =
+            pending.isScheduled && !pending.isCheckpoint && self.spec.backup?.hasDefaultSchedule == true
         let action = Action.takeSnapshot(name: pending.metadata.name, labels: labels, endpoint: endpoint)
         if let failure = self.memory.failures[action.retryID], failure.isFinal(at: self.now) {
             pending.status.phase = .failed

@@ -65,7 +65,7 @@ extension MembershipRules {
         }
         guard self.spec.backup?.archive != nil else { return nil }
         if self.input.observed.snapshots == nil || self.input.observed.storeTrouble != nil || !self.ownsStore {
-            return ("the backup store cannot take the last writes", "it can, or spec.backup.archive is removed")
+            return ("the backup store cannot take the last writes", "it can, or spec.backup.disable lists archive")
         }
         guard self.lacksBase || self.archiveDamage != nil else { return nil }
         return ("the latest writes cannot be restored from the backup store", "a snapshot is taken")

@@ -176,7 +176,7 @@ extension RuleContext {
         }
         if let other, other.role == .handedOver, self.status.site?.offer(from: other) != nil {
             return other.handover?.end == nil
-                ? "its source does not know whether its backups have its last write, as without spec.backup.archive."
+                ? "its source does not know whether its backups have its last write, as without a WAL archive."
                 : "the store in spec.standby does not have the last write of its source yet. Repeat this when it has."
         }
         if other?.role == .standby { return "its source is a standby too, so a third site may accept writes." }

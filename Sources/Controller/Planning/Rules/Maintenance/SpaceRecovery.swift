@@ -128,7 +128,7 @@ extension MaintenanceRules {
         guard let revision = self.recoveryCompactionTarget else {
             self.block(
                 Self.disarming, "the WAL archive lacks revisions that must be compacted",
-                until: "it has caught up or has failed, or spec.backup.archive is removed", isTransient: true)
+                until: "it has caught up or has failed, or spec.backup.disable lists archive", isTransient: true)
             return self.wait("Waiting for the archive to have the revisions that will be compacted.", for: .milliseconds(500))
         }
         return self.act(
