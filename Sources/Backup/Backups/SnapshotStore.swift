@@ -144,6 +144,8 @@ public struct SnapshotLabels: Sendable, Hashable {
     /// Whether it was taken only because the WAL since the previous snapshot had outgrown the database. It shortens a restore
     /// and adds no recovery point, so the retention rules do not count it.
     package var isCheckpoint = false
+    /// Whether it was scheduled although the spec names no schedule. It never pushes a requested snapshot out of retention.
+    package var isByDefaultSchedule = false
     /// The name of the copy to write the snapshot to; nil for the first store. Only an action has it, and no manifest.
     package var destinationCopy: String?
     /// The manifest's own `clusterUID`, if a mark overrides it.

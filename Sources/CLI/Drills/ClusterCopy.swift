@@ -71,7 +71,7 @@ extension EtcdCluster {
             bootstrap.restore = RestoreSource(from: snapshot)
             copy.spec.bootstrap = bootstrap
         }
-        var backup = self.spec.backup ?? BackupSpec()
+        var backup = self.spec.backup ?? BackupSpec.onRequest
         // Never the cluster's own store: the copy writes and removes snapshots.
         backup.store = BackupStoreSpec()
         backup.store.directory = DirectoryStoreSpec(path: store)

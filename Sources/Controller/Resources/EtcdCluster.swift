@@ -86,7 +86,7 @@ public struct EtcdClusterSpec: Sendable, Hashable, DefaultFielded {
         )
         list.field(
             "backup", &self.backup, .object,
-            "The snapshot schedule, WAL archive and backup store. Without it, no snapshots are scheduled.")
+            "Backups: with a store alone, snapshots, the WAL archive and daily verification. Without it, there are none.")
         list.field("maintenance", &self.maintenance, .object, "When to compact and defragment.")
         list.field("recovery", &self.recovery, .object, "What to do when a member or quorum is lost.")
         list.field(

@@ -10,10 +10,10 @@ public struct MaintenanceSpec: Sendable, Hashable, DefaultFielded {
     package mutating func fields(_ list: inout Fields) {
         list.field(
             "compaction", &self.compaction, .compaction,
-            "How much history to keep. If omitted, the history is never compacted.")
+            "How much history to keep. If omitted, a managed cluster's oldest history is compacted when it nears its quota.")
         list.field(
             "defragmentation", &self.defragmentation, .object,
-            "When to defragment members. If omitted, they are defragmented only after a NOSPACE alarm.")
+            "When to defragment members. If omitted, a managed cluster's are defragmented when they near their quota.")
     }
 }
 

@@ -31,6 +31,10 @@ extension DrillStep {
     func fillDisk() async throws -> Course {
         let largest = self.cluster.status.members.map(\.dbSize).max() ?? 0
         let quota = (largest * 2 / (1 << 20) + 16) * (1 << 20)
+        if self.cluster.spec.maintenance.compaction == nil {
+            // Otherwise the controller may compact in time, and the alarm that this step tests is never raised.
+            try await self.stage.change { $0.maintenance.compaction = .revision(retention: Int64(Int32.max)) }
+        }
         if self.cluster.spec.storage.quota > quota {
             let text = "The quota is lowered to \(quota >> 20) MiB, so that it is reached quickly."
             let done = try await self.disturb(.note, text) {

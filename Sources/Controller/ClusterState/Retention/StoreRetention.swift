@@ -78,7 +78,10 @@ package struct StoreRetention: Sendable {
     /// The snapshots whose WAL is kept, oldest first; nil while no WAL may be removed. The oldest ones are left out if only
     /// their pins keep them, or if the rules limit the WAL: a snapshot from last year need not keep a year of WAL.
     package func walBases(in catalog: BackupCatalog) -> [SnapshotManifest]? {
-        guard !self.listing.pinned.isEmpty || self.record.policy.rules.walOnlyInWindow else { return catalog.usableSnapshots }
+        let hasExtra = self.listing.snapshots.contains(where: \.labels.isByDefaultSchedule)
+        guard hasExtra || !self.listing.pinned.isEmpty || self.record.policy.rules.walOnlyInWindow else {
+            return catalog.usableSnapshots
+        }
         let verdicts = self.verdicts(in: catalog)
         let bare = verdicts.prefix { !$0.keepsWAL && ($0.isBeforeWAL || self.listing.pinned.contains($0.snapshot.name)) }
         return bare.contains { self.inUse.contains($0.snapshot.name) }
@@ -112,7 +115,7 @@ package struct StoreRetention: Sendable {
         let others = RetentionChange.Cause.allCases.filter(change.causes.contains).map { cause in
             switch cause {
             case .policyUnknown: "the store had no readable record of the retention before \(rules.summary)"
-            case .archiveDisabled: "spec.backup.archive was removed"
+            case .archiveDisabled: "the WAL archive was disabled"
             case .scheduleShortened: "spec.backup.schedule was made more frequent"
             }
         }

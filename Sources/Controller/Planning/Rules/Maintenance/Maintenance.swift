@@ -19,7 +19,9 @@ extension MaintenanceRules {
             return self.act(
                 .compact(revision: revision, via: self.view.endpoints), why: "A compaction was requested.", yielding: true)
         }
-        guard let wanted = self.spec.maintenance.compaction else { return nil }
+        guard let wanted = self.spec.maintenance.compaction else {
+            return self.spec.external == nil ? self.compactBeforeQuota() : nil
+        }
         // While a change is delayed, only what both values discard is compacted.
         guard let rule = self.status.maintenance.compaction.inForce else { return nil }
         if let retention = rule.period ?? wanted.period { self.sampleRevision(for: retention) }
@@ -78,7 +80,7 @@ extension MaintenanceRules {
         if let rule { self.openDefragmentationCycle(rule) }
         let waiting = self.followersFirst.filter { member in
             if self.status.maintenance.request?.defragment.contains(member.name) == true { return true }
-            if self.mayShrinkToQuota(member) { return true }
+            if self.mayShrinkToQuota(member) || self.needsDefragmentationBeforeQuota(member) { return true }
             guard let rule, let cycle = self.status.maintenance.defragmentationCycle else { return false }
             return (self.status.maintenance.lastDefragmentation[member.name] ?? Timestamp(seconds: 0)) < cycle
                 && Self.isFragmented(member, rule)

@@ -1,0 +1,56 @@
+internal import Backups
+internal import ClusterState
+internal import EtcdWire
+internal import Resources
+
+// Keeps a managed cluster below its quota where `spec.maintenance` does not. History is kept for as long as there is room for it.
+//
+// For example, at a quota of 2 GiB the older half of the history is compacted at 1.4 GiB in use. If 0.8 GiB remain, the next
+// compaction is at 1.4 GiB again. If 1.4 GiB remain, because current keys take that much, nothing more is compacted until an
+// eighth of the remaining room is used up. Watchers thus lose no history to a database that is large but does not grow.
+
+extension MemberView {
+    /// The share of the quota in use from which history is compacted.
+    fileprivate static let reclaimShare = 0.7
+    /// The share of the quota at which the alarm is near.
+    fileprivate static let urgentShare = 0.85
+}
+
+extension MaintenanceRules {
+    mutating func compactBeforeQuota() -> RuleResult? {
+        let crowded = self.view.voters.filter { self.shareInUse(of: $0) >= MemberView.reclaimShare }
+        guard !crowded.isEmpty, self.areCompactedRowsGone(), crowded.contains(where: self.hasGrownSinceCompaction) else {
+            return nil
+        }
+        let (oldest, newest) = (self.oldestKnownRevision, self.view.revision)
+        let isUrgent = crowded.contains { self.shareInUse(of: $0) >= MemberView.urgentShare }
+        let target = newest - (newest - oldest) / (isUrgent ? 8 : 2)
+        guard target > max(oldest, 1) else { return nil }
+        return self.act(
+            .compact(revision: target, via: self.view.endpoints),
+            why: "A database is close to its quota, so the oldest history is compacted.", yielding: true)
+    }
+
+    /// Whether free pages have taken a member's file close to the quota, which counts them too.
+    func needsDefragmentationBeforeQuota(_ member: MemberView) -> Bool {
+        guard self.spec.external == nil, self.spec.maintenance.defragmentation == nil, let quota = self.runningQuota(of: member)
+        else { return false }
+        return member.fills(MemberView.urgentShare, of: quota) && self.shareInUse(of: member) < MemberView.reclaimShare
+    }
+
+    /// History starts here or later: a client may have compacted more.
+    private var oldestKnownRevision: Int64 {
+        let seen = self.input.observed.snapshots?.snapshots.last { $0.labels.clusterID == self.status.currentTimeline }
+        let known = [self.status.lastRestore?.startRevision, seen?.contents.compactRevision].compactMap(\.self)
+        return known.reduce(self.status.maintenance.lastCompactedRevision, max)
+    }
+
+    private func shareInUse(of member: MemberView) -> Double {
+        Double(member.response?.dbSizeInUse ?? 0) / Double(self.runningQuota(of: member) ?? .max)
+    }
+
+    private func hasGrownSinceCompaction(_ member: MemberView) -> Bool {
+        guard let low = self.memory.shrinkage?.sizes[member.name], let size = member.response?.dbSizeInUse else { return true }
+        return Double(size) - Double(low) >= max(Double(self.runningQuota(of: member) ?? .max) - Double(low), 8) / 8
+    }
+}
