@@ -46,7 +46,7 @@ public struct FileSnapshotStore: SnapshotStore {
 
     func ownership(
         of owner: SnapshotOwner, among snapshots: [SnapshotManifest], claiming: Bool
-    ) async throws(BackupError) -> (conflict: OwnershipConflict?, storeID: String?) {
+    ) async throws(BackupError) -> StoreOwners.Ownership {
         let directory = self.directory
         return try await self.threads.store.run { () throws(BackupError) in
             let found = try StoreOwners.ownership(of: owner, in: directory.files, among: snapshots, claiming: claiming)
@@ -80,6 +80,7 @@ public struct FileSnapshotStore: SnapshotStore {
         try await self.threads.store.run { () throws(BackupError) in
             try RecordFile.remove(of: uid, from: files)
             try StoreOwners.remove(uid, from: files)
+            try files.remove([SignOfLife.fileName(of: uid)])
         }
     }
 

@@ -28,11 +28,15 @@ extension Retention {
         package var isInGracePeriod = false
         /// Whether it is older than the period for which the WAL is kept.
         package var isBeforeWAL = false
+        /// Whether it is inherited from a cluster that was never deleted, and whose own policy still keeps it.
+        package var isKeptByAncestor = false
 
-        public var isKept: Bool { self.isInGracePeriod || !self.reasons.isEmpty }
+        public var isKept: Bool { self.isInGracePeriod || self.isKeptByAncestor || !self.reasons.isEmpty }
 
         /// Whether the WAL after it is kept too.
-        package var keepsWAL: Bool { self.isInGracePeriod || !self.isBeforeWAL && self.reasons.contains { $0 != .pinned } }
+        package var keepsWAL: Bool {
+            self.isInGracePeriod || !self.isBeforeWAL && (self.isKeptByAncestor || self.reasons.contains { $0 != .pinned })
+        }
     }
 
     /// The rules that keep the newest of each span of time, and of how many spans.

@@ -19,6 +19,10 @@ public struct SnapshotOwner: Sendable, Hashable {
     public var claimsStore = false
     /// The uid of a lost cluster whose latest backup this one was created from, and whose snapshots it takes over.
     package var predecessorUID: String?
+    /// `spec.backup.supersedes`, whatever the ``succession`` is.
+    package var supersededUID: String?
+    /// For a copy: the clusters that the first store shows as deleted. A deletion releases only that store.
+    package var deletedUIDs: Set<String> = []
     /// Whether its last snapshot was written to this store, so that an empty one is not a new one.
     package var hasUsedStore = false
     /// The ID that the store had then; nil if it is not known.
@@ -90,7 +94,9 @@ extension SnapshotStore {
     private func addOwnership(of owner: SnapshotOwner, to all: inout SnapshotListing, claiming: Bool) async throws(BackupError)
     {
         if let store = self as? FileSnapshotStore {
-            (all.conflict, all.storeID) = try await store.ownership(of: owner, among: all.snapshots, claiming: claiming)
+            let found = try await store.ownership(of: owner, among: all.snapshots, claiming: claiming)
+            (all.conflict, all.storeID) = (found.conflict, found.storeID)
+            if !claiming { all.otherClusters = found.others }
         } else {
             all.conflict = try await self.conflict(of: owner, among: all.snapshots, claiming: claiming)
         }

@@ -78,6 +78,8 @@ public struct SnapshotListing: Sendable, Hashable {
     public var conflict: OwnershipConflict?
     /// The ID in the store's `.owners.json`; nil if it has none, or no cluster was asked for.
     package var storeID: String?
+    /// Empty if no cluster was asked for.
+    package var otherClusters = OtherClusters()
     /// See ``BackupFiles/limitation``.
     public var limitation: String?
     /// The names of the snapshots that the store has a pin for.

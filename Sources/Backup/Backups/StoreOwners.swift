@@ -55,6 +55,7 @@ public enum OwnershipConflict: Sendable, Hashable, CustomStringConvertible {
 /// Ownership is per cluster name, so clusters with different names can share a store. For example, `orders` with uid A is lost,
 /// and a new `orders` with uid B takes over its store. The file then lists A as superseded by B. If A's controller comes back,
 /// it reads that and stops writing. If A is recovered later, its higher term takes the store back and supersedes B.
+/// No cluster is superseded while its ``SignOfLife`` is fresh.
 public struct StoreOwners: Sendable, Hashable {
     public struct Entry: Sendable, Hashable {
         /// `default/orders`
@@ -72,6 +73,9 @@ public struct StoreOwners: Sendable, Hashable {
         case claim(StoreOwners)
         case conflict(OwnershipConflict)
     }
+
+    /// The other clusters' snapshots are looked at only when nothing is claimed.
+    typealias Ownership = (conflict: OwnershipConflict?, storeID: String?, others: OtherClusters)
 
     static let fileName = ".owners.json"
 
@@ -269,13 +273,21 @@ extension StoreOwners {
     /// - Returns: No conflict if it may write.
     static func ownership(
         of owner: SnapshotOwner, in files: any BackupFiles, among snapshots: [SnapshotManifest], claiming: Bool
-    ) throws(BackupError) -> (conflict: OwnershipConflict?, storeID: String?) {
-        var (verdict, storeID) = (Verdict?.none, String?.none)
+    ) throws(BackupError) -> Ownership {
+        var (verdict, storeID, others) = (Verdict?.none, String?.none, OtherClusters())
         do throws(BackupError) {
             try self.update(in: files) { (owners) throws(BackupError) in
-                verdict = try owners.verdict(for: owner, in: files, among: snapshots)
-                storeID = owners.storeID
-                guard claiming else { return false }
+                let found = try owners.verdict(for: owner, in: files, among: snapshots)
+                (verdict, storeID, others) = (found, owners.storeID, OtherClusters())
+                others.holder = owners.holder(against: owner, found, in: files)
+                if let holder = others.holder, case .claim = found {
+                    others.isTaking = true
+                    if claiming || owner.claimsStore { verdict = .conflict(.otherCluster(uid: holder.uid)) }
+                }
+                guard claiming else {
+                    owners.addAncestors(of: owner, among: snapshots, in: files, to: &others)
+                    return false
+                }
                 if case .claim(let claimed)? = verdict {
                     owners = claimed
                 } else if verdict != .owned || storeID != nil {
@@ -288,10 +300,10 @@ extension StoreOwners {
         } catch {
             // A store that is too full to get its ID must still be pruned.
             guard verdict == .owned else { throw error }
-            return (nil, nil)
+            return (nil, nil, others)
         }
-        if case .conflict(let conflict)? = verdict { return (conflict, storeID) }
-        return (nil, storeID)
+        if case .conflict(let conflict)? = verdict { return (conflict, storeID, others) }
+        return (nil, storeID, others)
     }
 
     private func verdict(

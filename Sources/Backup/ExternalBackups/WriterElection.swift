@@ -85,7 +85,7 @@ package struct WriterElection: Sendable {
         case successor
         /// The same, even while a writer serves the current one.
         case approvedSuccessor
-        /// `spec.backup.supersedes` has the lease's token.
+        /// `spec.backup.supersedes` has the lease's token. It replaces the current cluster once no other host serves that.
         case forced
         case refused
     }
@@ -251,6 +251,10 @@ package struct WriterElection: Sendable {
             let isRenewed = last.map { $0.holder == lease.holder && $0.renewals < lease.renewals } ?? false
             if !isRenewed, own.owner.uid == lease.owner.uid { followed.owner.term = max(lease.owner.term, own.owner.term) }
             self.outcome = .passive(followed, liveness)
+            let isServed = self.renewedAt.map { uptime - $0 < Self.leaseDuration } == true && lease.access == .quorum
+            if admission == .forced, isServed, let current = record.current {
+                self.outcome = .excluded(followed, current: current)
+            }
             self.servesCurrentCluster = admission == .member && self.seen != nil
             // An earlier version's writer renews without a request, and any writer replaces a lease that is missing.
             let isIntact = !stored.isLegacy && stored.lease == lease
@@ -343,8 +347,10 @@ package struct WriterElection: Sendable {
         if admission != .member, access < .quorum { access = .unreachable }
         let watch = Self.follow(rival, after: last, access: access, at: uptime)
         let silence = self.renewedAt.map { uptime - $0 } ?? Self.maxSilence
+        let mayBeServed =
+            lease.holder != candidate.lease.holder && lease.access == .quorum && !planted(.replacedClusterReclaimsStore)
         // A writer that has shut down may only be restarting.
-        let isFree = admission == .forced || lease.isReleased && admission != .successor
+        let isFree = admission == .forced && !mayBeServed || lease.isReleased && admission != .successor
         let isExpired =
             access > .unreachable && candidate.cluster != nil && (isFree || uptime - watch.eligibleSince >= Self.leaseDuration)
         guard isExpired, lease.supportsFailover || candidate.supersedes == lease.holder || admission == .forced else {

@@ -160,7 +160,7 @@ package struct ProtectionPlan: Sendable {
             "\(self.store) has the backups of another etcd cluster\(owner). This host has \(self.host.fingerprint)\(relation). "
             + "Give it its own store or prefix, as in --store s3://BUCKET/PREFIX"
         if standing != .foreign, let token = record.lease?.takeoverToken {
-            message += "\nIf it is to replace the other cluster, whose backups then stop, add: --supersedes \(token)"
+            message += "\nIf it is to replace the other cluster, stop that one and add: --supersedes \(token)"
         }
         return CommandError(.unsafe, message)
     }

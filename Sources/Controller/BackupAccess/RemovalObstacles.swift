@@ -26,15 +26,20 @@ package struct RemovalObstacles: Sendable {
         var seen: Set<String> = ["", owner.uid, owner.key]
         let foreign = snapshots.filter { seen.insert($0.uid).inserted }
         guard !foreign.isEmpty else { return [:] }
-        let owners = try StoreOwners(reading: try files ?? self.store.files())
+        let files = try files ?? self.store.files()
+        let owners = try StoreOwners(reading: files)
         var obstacles: [String: String] = [:]
         for labels in foreign {
             let entry = owners[labels.uid]
-            // A cluster that another has replaced is fenced out of the store.
-            if entry?.supersededBy != nil || entry?.cluster == owner.key { continue }
-            obstacles[labels.uid] =
-                labels.removalObstacle(for: self.cluster, among: self.clusters, self.listing, recordedKey: entry?.cluster)
-                ?? self.activity(of: labels, recordedKey: entry?.cluster)
+            // A cluster that another has replaced is fenced out of the store, but may still run.
+            if entry?.supersededBy == nil, entry?.cluster != owner.key {
+                obstacles[labels.uid] =
+                    labels.removalObstacle(for: self.cluster, among: self.clusters, self.listing, recordedKey: entry?.cluster)
+                    ?? self.activity(of: labels, recordedKey: entry?.cluster)
+            }
+            if obstacles[labels.uid] == nil, !labels.isReleased {
+                obstacles[labels.uid] = SignOfLife.fresh(of: labels.uid, in: files)?.removalObstacle
+            }
         }
         return obstacles
     }

@@ -11,6 +11,7 @@ internal import WALArchive
 extension StoreAccess {
     package func removeSnapshots(_ old: [SnapshotManifest], of cluster: EtcdCluster, _ places: ClusterPaths) async throws {
         try await self.requireMatchingIdentity(places)
+        try await self.requireNoSignOfLife(behind: old, places)
         try await self.removeRequestedArchives(of: old, cluster)
         defer { self.noteChange(places.backups) }
         let store = try await self.store(places.backups).claimed(by: places.snapshotOwner)
@@ -46,6 +47,14 @@ extension StoreAccess {
                 foreign, in: try self.files(of: places.backups))
         }
         if let obstacle = obstacles.values.min() { throw Self.refusal(obstacle) }
+    }
+
+    /// The listing that chose the snapshots may be a minute old, and a request can name any inherited one.
+    private func requireNoSignOfLife(behind snapshots: [SnapshotManifest], _ places: ClusterPaths) async throws {
+        let origins = Set(snapshots.map(\.labels.originUID)).subtracting(["", places.snapshotOwner.uid]).sorted()
+        guard !origins.isEmpty, let files = (self.store(places.backups) as? FileSnapshotStore)?.files else { return }
+        let signs = try await blocking { origins.compactMap { SignOfLife.fresh(of: $0, in: files) } }
+        if let sign = signs.first { throw BackupError(.refused, sign.removalObstacle) }
     }
 
     private static func refusal(_ obstacle: String) -> BackupError {

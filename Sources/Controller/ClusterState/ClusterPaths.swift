@@ -215,6 +215,7 @@ extension SnapshotOwner {
             spec.bootstrap?.restore != nil && spec.bootstrap?.mode == nil || spec.bootstrap?.adopt != nil
             || status.operation?.type == .restore || status.lastRestore != nil
         self.succession = hasChosenData ? .supersedesAny : .supersedes(backup.supersedes)
+        self.supersededUID = backup.supersedes
         self.predecessorUID = status.lastRestore?.predecessorUID
         // A cluster that is still waiting to be created takes nothing from another, and one that is deleted or released does
         // not take back what it has given up.

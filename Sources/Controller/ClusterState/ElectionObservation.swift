@@ -67,7 +67,8 @@ package enum ElectionObservation: Sendable, Hashable {
             let host = self.writer.host.isEmpty ? "" : ", last written from \(self.writer.host)"
             return "This cluster is not backed up: its store has the backups of another cluster, "
                 + "\(exclusion.currentCluster)\(host). Restore those, or give this cluster its own store in spec.backup.store; "
-                + "or, to end that cluster's backups and take the store over, set spec.backup.supersedes: \(exclusion.token)"
+                + "or, to take the store over once no controller backs that cluster up, set spec.backup.supersedes: "
+                + exclusion.token
                 + (missed.map { "\n\($0.advice)" } ?? "")
         }
 

@@ -24,8 +24,12 @@ package struct SnapshotLineage: Sendable {
         var links = Links(
             uids: [status.backup.writer?.uid ?? cluster.metadata.uid], clusterIDs: [status.currentTimeline ?? "", source])
         links.connect(snapshots)
-        self.own = snapshots.filter { links.contains($0) }
-        let ids = Set(self.own.map(\.labels.clusterID) + [source])
+        let connected = snapshots.filter { links.contains($0) }
+        // An ancestor's policy keeps its snapshots. Naming it is how the user gets to remove them sooner.
+        let named = cluster.spec.backup?.supersedes.flatMap { listing?.otherClusters.undeleted.contains($0) == true ? $0 : nil }
+        let count = status.currentTimeline == nil ? nil : connected.lastIndex { $0.labels.originUID == named }.map { $0 + 1 }
+        self.own = Array(connected.dropFirst(count ?? 0))
+        let ids = Set(connected.map(\.labels.clusterID) + [source])
         self.ancestorClusterIDs = ids.subtracting(["", status.currentTimeline ?? ""]).sorted()
         guard let backup = cluster.spec.backup, status.currentTimeline != nil else {
             self.predecessors = []
@@ -35,7 +39,7 @@ package struct SnapshotLineage: Sendable {
         let deleted = others.map(\.labels).filter(\.isReleased)
         let key = deleted.last { $0.originUID == backup.supersedes || !source.isEmpty && $0.clusterID == source }?.uid
         let superseded = others.filter { $0.labels.uid == backup.supersedes || $0.labels.uid == key }
-        self.predecessors = superseded + snapshots.filter { !links.contains($0) }
+        self.predecessors = superseded + snapshots.filter { !links.contains($0) } + connected.prefix(count ?? 0)
     }
 }
 

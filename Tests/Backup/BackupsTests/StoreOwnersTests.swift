@@ -103,6 +103,45 @@ struct StoreOwnersTests {
         #expect(try await self.store.list(of: next).snapshots.map(\.name) == ["s1", "s2"])
     }
 
+    @Test(
+        "No cluster is superseded before its sign of life has expired",
+        arguments: [SnapshotOwner.Succession.supersedesAny, .supersedes("u1")])
+    func signOfLife(succession: SnapshotOwner.Succession) async throws {
+        let (first, second) = (Self.owner("u1"), Self.owner("u2", succession))
+        try await self.take(1, as: first)
+        var sign = SignOfLife(uid: "u1")
+        for state in [SignOfLife.State.alive, .asked] {
+            sign.state = state
+            try sign.write(to: self.store.files)
+            let listing = try await self.store.tend(second)
+            #expect(listing.conflict == .otherCluster(uid: "u1") && listing.otherClusters.holder == sign)
+            await #expect(throws: BackupError.self) { try await self.take(2, as: second) }
+            #expect(try await self.conflict(first) == nil)
+        }
+        #expect(try await self.conflict(Self.owner("u3", name: "bills", succession)) == nil)
+
+        sign.state = .expired
+        try sign.write(to: self.store.files)
+        #expect(try await self.conflict(second) == nil)
+        #expect(try await self.conflict(first) == .superseded(by: "u2"))
+        #expect(try await self.store.tend(second).otherClusters.undeleted == ["u1"])
+        sign.renew(at: Timestamp(seconds: 5))
+        try sign.write(to: self.store.files)
+        let listing = try await self.store.tend(second)
+        #expect(listing.conflict == nil && listing.otherClusters.freshSigns == ["u1": sign])
+    }
+
+    @Test("A deleted cluster leaves no sign of life, and is no ancestor whose policy still applies")
+    func signOfDeletedCluster() async throws {
+        let first = Self.owner("u1")
+        try await self.take(1, as: first)
+        try SignOfLife(uid: "u1").write(to: self.store.files)
+        try await self.store.release(first)
+        #expect(try SignOfLife.read(of: "u1", in: self.store.files) == nil)
+        let listing = try await self.store.tend(Self.owner("u2"))
+        #expect(listing.conflict == nil && listing.snapshots.count == 1 && listing.otherClusters == OtherClusters())
+    }
+
     @Test("A new cluster takes a lost one's store only by naming it", arguments: [true, false], [true, false])
     func lost(hasRecord: Bool, isLegacy: Bool) async throws {
         let lost = Self.owner("u1")

@@ -369,6 +369,19 @@ extension WriterElectionTests {
         }
     }
 
+    @Test("Another cluster that has the token takes the store only once the current one's writer has stopped")
+    mutating func supersedesRunningCluster() throws {
+        self.run([0], seconds: 20)
+        self.all[1].candidate.cluster?.kubeSystemUID = "staging"
+        let token = try self.record.lease?.takeoverToken
+        self.all[1].candidate.supersedes = token
+        self.run([0, 1], seconds: 300)
+        guard case .excluded? = self.all[1].election.outcome else { throw BackupError(.refused, "it is not excluded") }
+        #expect(try self.record.current?.kubeSystemUID == "production" && self.all[0].term == 0)
+        self.run([1], seconds: 35)
+        #expect(try self.record.current?.kubeSystemUID == "staging" && self.all[1].term == 1)
+    }
+
     @Test("Plain etcd is told apart by its CAs, and survives their rotation")
     mutating func authorities() {
         func cluster(_ body: String) -> ClusterFingerprint {

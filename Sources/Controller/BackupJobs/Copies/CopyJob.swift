@@ -57,6 +57,7 @@ struct CopyJob: Sendable {
 
         var owner = paths.snapshotOwner(in: location)
         owner.claimsStore = owner.claimsStore && self.mayCopy
+        owner.deletedUIDs = self.earlierOwners.subtracting(listing?.otherClusters.undeleted ?? []).subtracting([owner.uid])
         owner.retentionPolicy = cluster.spec.backup.map { RetentionPolicy($0, status, copy: location.name) }
         // A pin follows its snapshot. An unpin applies to the copy only by the annotation, like any other removal.
         for name in listing?.pinned ?? [] where owner.pinChanges[name] == nil { owner.pinChanges[name] = true }

@@ -374,8 +374,10 @@ final class CopyWorker: Sendable {
                 return self.failure(error, after: last)
             }
             let copy = self.state.withLock { $0.observation }
-            // A missing volume may be mounted again at any time.
-            let interval = copy.snapshots?.conflict == .missing ? .seconds(10) : RemoteListings.lifetime
+            // A missing volume may be mounted again at any time, and a sign of life that was never renewed is about to expire.
+            let others = copy.snapshots?.otherClusters
+            let isExpiring = others?.isTaking == true && others?.holder?.answered.contains(input.owner.uid) == false
+            let interval = copy.snapshots?.conflict == .missing || isExpiring ? .seconds(10) : RemoteListings.lifetime
             return (LaneResult(), .after(copy.archives.isCurrent ? interval : Self.busyInterval))
         }
     }

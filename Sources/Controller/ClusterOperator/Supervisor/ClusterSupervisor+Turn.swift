@@ -138,7 +138,9 @@ extension ClusterSupervisor {
         let elected = self.role(in: cluster, seeing: fingerprint)?.applied(to: cluster)
         let paths = elected.map { ClusterPaths($0) } ?? paths
         self.state.withLock { $0.hasClaimedStore = paths.snapshotOwner.claimsStore }
-        return await self.stores.claimStore(of: cluster, paths)
+        var listing = await self.stores.claimStore(of: cluster, paths)
+        listing.snapshots?.otherClusters.askFailure = self.life.askFailure(in: paths.backups)
+        return listing
     }
 
     private func elect(_ cluster: EtcdCluster, _ observed: ObservedCluster) async {
@@ -177,6 +179,7 @@ extension ClusterSupervisor {
         observed.archive = await self.archive.run(
             archive, for: cluster, paths, observed, continuesArchive: role?.continuesArchive ?? false)
         if let target = work.record { await self.records.run(target, for: cluster, paths) }
+        await self.life.run(for: cluster, paths, observed, hasClaimedStore: self.state.withLock { $0.hasClaimedStore })
         await self.copies.run(work.copies, for: cluster, paths, observed)
         if let sites = work.sites { await self.sites.run(sites, for: cluster, paths, observed) }
         observed.site = self.sites.observation(of: cluster, paths)

@@ -57,6 +57,7 @@ final class ClusterSupervisor: Sendable {
     let replica: ReplicaKeeper
     let sites: SiteWorker
     let records: RecordKeeper
+    let life: LifeKeeper
     let monitor: MemberMonitor
     let hasher: SnapshotHasher
     let comparesData: Bool
@@ -85,6 +86,7 @@ final class ClusterSupervisor: Sendable {
         self.replica = ReplicaKeeper(stores: stores)
         self.sites = SiteWorker(stores: stores, runtime: runtime as? any RemoteRuntime)
         self.records = RecordKeeper(runtime: runtime, authorities: authorities, stores: stores)
+        self.life = LifeKeeper(stores: stores)
         self.monitor = MemberMonitor(
             members: members, metrics: environment.metrics, workers: workers, comparesData: environment.comparesData,
             refreshesSizes: service != nil, budget: stores.disk.ioBudget)

@@ -10,6 +10,7 @@ package struct StoreRetention: Sendable {
     package let record: RetentionRecord
     private let copy: String?
     private let listing: SnapshotListing
+    private let ancestors: AncestorRetention
     private let pins: Set<String>
     private let request: BackupRemovalRequest
     /// The names of the snapshots that a restore or a verification needs.
@@ -28,6 +29,8 @@ package struct StoreRetention: Sendable {
         }
         self.copy = copy
         self.listing = listing
+        self.ancestors = AncestorRetention(
+            listing: listing, ownPolicy: self.record.policy, createdAt: cluster.metadata.creationTimestamp)
         var current = cluster
         current.status = status
         self.pins = listing.pins(of: current)
@@ -50,6 +53,7 @@ package struct StoreRetention: Sendable {
     /// - Parameter catalog: Of the snapshots that retention applies to.
     package func verdicts(in catalog: BackupCatalog) -> [Retention.Verdict] {
         var verdicts = catalog.verdicts(of: self.record.policy.rules, pinned: self.pins)
+        self.ancestors.apply(to: &verdicts)
         guard self.record.change != nil else { return verdicts }
         for (index, earlier) in catalog.verdicts(of: self.effectiveRules).enumerated() where !verdicts[index].keepsWAL {
             verdicts[index].isInGracePeriod =

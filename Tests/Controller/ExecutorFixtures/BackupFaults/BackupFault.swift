@@ -76,7 +76,7 @@ extension BackupFaultWorld {
     private func chooseFile() throws -> String? {
         let kinds = Dictionary(grouping: try self.store.names(), by: Self.kind).filter {
             ![".wal.keys", ".wal.jump"].contains($0.key) && !$0.key.hasPrefix(".verification.") && !$0.key.hasSuffix(".pin")
-                && !$0.key.hasPrefix(".retention.")
+                && !$0.key.hasPrefix(".retention.") && !$0.key.hasPrefix(".life.")
         }
         guard let kind = kinds.keys.sorted().randomElement(using: &self.random) else { return nil }
         return self.random.chance(0.4) ? kinds[kind]?.last : kinds[kind]?.randomElement(using: &self.random)

@@ -147,8 +147,25 @@ extension Story {
         try #require(try await self.backups().snapshots.map(\.uri) == snapshots)
     }
 
+    /// They are kept by that cluster's policy, whatever this one's is.
+    private func removeBackupsOfLostCluster() async throws {
+        guard let uid = try await self.cluster().status.lastRestore?.predecessorUID else { return }
+        try #require(try await self.backups().snapshots.first?.keptBy.contains("ancestor") == true)
+        self.supersedes = uid
+        try await self.apply()
+        try await poll(every: .seconds(1), "they count as a predecessor's") {
+            try await self.backups().snapshots.first?.keptBy == ["predecessor"] ? () : nil
+        }
+        try await self.quorate("backups", Workspace.cluster, "--remove-predecessors", "--approve")
+        try await poll(every: .seconds(1), "they are removed") {
+            try await self.backups().snapshots.contains { $0.keptBy == ["predecessor"] } ? nil : ()
+        }
+        self.supersedes = nil
+    }
+
     func shortenRetention() async throws {
         try await self.readStore(["verify"])
+        try await self.removeBackupsOfLostCluster()
         let before = try await self.backups().snapshots.filter { $0.keptBy.contains("keepLast") }.map(\.uri)
         self.keepLast = 1
         try await self.apply()

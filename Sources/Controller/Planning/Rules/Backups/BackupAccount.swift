@@ -117,6 +117,10 @@ package enum BackupAccount {
         report.snapshots = zip(verdicts, ends).map { verdict, end in
             var row = BackupRow(verdict.snapshot)
             row.keptBy = verdict.reasons.map(\.field) + (verdict.isInGracePeriod ? [PendingRemoval.keptBy] : [])
+            if verdict.isKeptByAncestor {
+                row.keptBy.append("ancestor")
+                return row
+            }
             if !verdict.isKept, builder.status.backup.restoreSnapshots.contains(row.name) {
                 row.keptBy = ["restore"]
                 return row

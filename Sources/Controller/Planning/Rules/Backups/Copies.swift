@@ -90,6 +90,10 @@ extension BackupRules {
                     + "give the copy another name to fill it again."
             )
         case let conflict?:
+            if let wait = self.holderWait(in: copy.snapshots, field: "spec.backup.copies") {
+                let status: Condition.Status = wait.isTransient ? .unknown : .false
+                return (status, "StoreNotOwned", "Nothing is copied, because \(wait.why). It waits until \(wait.until).")
+            }
             let remedy = if case .otherCluster(let uid) = conflict { ", or set spec.backup.supersedes: \(uid)" } else { "" }
             return (.false, "StoreNotOwned", "Nothing is copied, because \(conflict). Give it its own store\(remedy).")
         }

@@ -12,6 +12,10 @@ extension BackupRules {
     /// same name, or with `mode: Auto` of a similar one. Clients would take the empty cluster for their data, as they would
     /// the older data of a `spec.bootstrap.restore` that is left over from that similar cluster.
     package mutating func waitForBackupStore() -> RuleResult? {
+        if let wait = self.holderWaitBeforeStart {
+            self.block("Bootstrap", wait.why, until: wait.until, isTransient: wait.isTransient)
+            return self.wait("\(self.name) is not created yet: \(wait.why). It waits until \(wait.until).", for: .seconds(1))
+        }
         guard let wait = self.emptyStartObstacle else { return nil }
         let isSearching = self.input.observed.orphanSearch == .pending && self.orphanWait?.why == wait.why
         self.block("Bootstrap", wait.why, until: wait.until, isTransient: isSearching)
@@ -73,6 +77,7 @@ extension RuleContext {
 
     /// Why a new cluster does not start, for the condition `Available`; nil while the store is only slow to respond.
     package var emptyStartNotice: StoreNotice? {
+        if self.holderWaitBeforeStart != nil { return self.ownershipProblem }
         guard let wait = self.emptyStartObstacle else { return self.restoreWaitNotice }
         if let problem = self.ownershipProblem { return problem }
         if self.backupsElsewhere?.why == wait.why {
@@ -84,7 +89,7 @@ extension RuleContext {
         return ("BackupStoreUnreadable", "\(self.startRefusal): \(wait.why). It starts when \(wait.until).")
     }
 
-    private var isAboutToBeCreated: Bool {
+    var isAboutToBeCreated: Bool {
         self.status.clusterID == nil && self.operation == nil && self.spec.bootstrap?.adopt == nil && self.spec.external == nil
             && self.status.standby == nil
     }
@@ -110,6 +115,7 @@ extension RuleContext {
 
     package var emptyStartObstacle: (why: String, until: String)? {
         guard self.spec.backup != nil else { return nil }
+        if let wait = self.holderWaitBeforeStart { return (wait.why, wait.until) }
         guard self.wouldStartEmpty else { return self.dueBootstrapRestore == nil ? nil : self.orphanWait }
         if planted(.autoStartsEmpty), self.spec.bootstrap?.mode == .auto { return nil }
         let observed = self.input.observed
@@ -157,6 +163,10 @@ extension RuleContext {
 
     /// Why nothing is written to the backup store; nil if the cluster may write there, and does not wait beside others' backups.
     package var ownershipProblem: StoreNotice? {
+        if let wait = self.holderWaitBeforeStart {
+            return wait.isTransient
+                ? nil : ("ExistingBackups", "\(self.name) is not created: \(wait.why). It waits until \(wait.until).")
+        }
         guard let conflict = self.input.observed.snapshots?.conflict, !self.status.isPassive else { return self.orphanNotice }
         if case .otherCluster = conflict {
             if let wait = self.emptyStartObstacle {
@@ -182,7 +192,11 @@ extension RuleContext {
                 "; or, to reclaim this store, stop the other controller and restart this one once with --recover "
                 + "--approve --clusters \(self.cluster.metadata.uid)"
             return ("StoreOwnershipLost", "\(stopped) \(elsewhere)\(self.runtime.usesSecrets ? "." : takeBack)")
-        case .otherCluster(let uid): return ("StoreNotOwned", supersede(uid))
+        case .otherCluster(let uid):
+            guard let wait = self.holderWait(in: self.input.observed.snapshots) else {
+                return ("StoreNotOwned", supersede(uid))
+            }
+            return ("StoreNotOwned", "No backups are written to \(self.storePath): \(wait.why). They begin when \(wait.until).")
         case .original: return ("StoreNotOwned", supersede(self.cluster.metadata.uid))
         case .unknown: return ("StoreOwnerUnknown", stopped)
         case .missing:

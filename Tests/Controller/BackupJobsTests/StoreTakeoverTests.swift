@@ -1,0 +1,43 @@
+import Backups
+import FakeBackupStore
+import Platform
+import Resources
+import Testing
+
+@testable import ClusterState
+@testable internal import ExecutorFixtures
+
+@Suite("A controller beside another cluster's sign of life")
+struct StoreTakeoverTests {
+    @Test("It takes neither the store nor the copy while the other cluster answers, and both once that has stopped")
+    func takeover() async throws {
+        let world = try BackupFaultWorld(seed: 6)
+        defer { world.killController() }
+        world.addCopy()
+        world.startController()
+        try await world.run(for: .seconds(60))
+        world.killController()
+        let first = ClusterPaths(world.stored.cluster).snapshotOwner.uid
+        func owners() throws -> [String?] {
+            try [world.bucket, world.copy].map { try StoreOwners(reading: $0)[first]?.supersededBy }
+        }
+
+        world.stored.cluster.metadata.uid = "successor"
+        world.stored.cluster.status.backup = .init()
+        world.stored.cluster.spec.backup?.supersedes = first
+        world.startController()
+        for _ in 0..<12 {
+            try await world.run(for: .seconds(10))
+            for files in [world.bucket, world.copy] {
+                var sign = try #require(try SignOfLife.read(of: first, in: files))
+                sign.renew(at: Timestamp(seconds: 0))
+                try sign.write(to: files)
+            }
+        }
+        #expect(try owners() == [nil, nil])
+        #expect(world.backupReady?.reason == "StoreNotOwned" && world.backupReady?.message.contains("is running") == true)
+
+        try await world.run(for: .seconds(180))
+        #expect(try owners() == ["successor", "successor"])
+    }
+}
