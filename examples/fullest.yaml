@@ -118,7 +118,7 @@ spec:
     copies:
       - name: offsite
         store:                       # the fields of the store above
-          directory: {path: /mnt/offsite/fullest}
+          directory: {path: /mnt/offsite/fullest}    # must exist, like any directory outside ./backups
         retention: {keepLast: 10, daily: 30}     # default: the rules above
         maxLag: 30s                  # behind the first store
     # Requested only while backups are good, for a dead man's switch.

@@ -120,6 +120,7 @@ class Environment:
     def backup_spec(self, **backup: object) -> dict[str, object]:
         backup["store"] = {"s3": {"bucket": "backups", "endpoint": self.bucket.url}}
         if self.uses_directory:
+            (self.root / "store").mkdir(exist_ok=True)
             backup["store"] = {"directory": {"path": f"{self.root}/store"}}
         if self.recipient:
             backup["encryption"] = {"recipients": [self.recipient], "identityFile": f"{self.root}/key.txt"}

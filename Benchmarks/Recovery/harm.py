@@ -84,6 +84,7 @@ class Harm:
             "Loading the replica, and a page check", partial(wait_for, "a check", (replica / "checked").exists, TIMEOUT)
         )
         self.during("Verification", self.verify)
+        (environment.root / "copy").mkdir(exist_ok=True)
         copy = {"name": "second", "store": {"directory": {"path": f"{environment.root}/copy"}}}
         self.during("Copy", partial(self.add, {"copies": [copy]}, lambda backup: backup["copies"][0]["lastSnapshotTime"]))
         if not self.is_external:

@@ -166,6 +166,7 @@ def backup_failed(stage):
     volume = stage.directory / "volume"
     volume.mkdir()
     stage.run("mount", "-t", "tmpfs", "-o", "size=16m", "tmpfs", volume)
+    (volume / "orders").mkdir()
     stage.start(stage.spec(backup=backup(stage, "* * * * *", volume / "orders")))
     stage.write_keys()
     await_condition(stage, "BackupReady", "True")

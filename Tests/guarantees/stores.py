@@ -120,6 +120,7 @@ class Directory(Store):
 
     def mount(self, other: Directory) -> None:
         """Mounts a store's volume at this store's path."""
+        self.mount_point.mkdir(exist_ok=True)
         system("mount", "-n", "--bind", other.volume, self.mount_point)
 
     def unmount(self) -> None:
@@ -127,9 +128,15 @@ class Directory(Store):
         while subprocess.run(["umount", "-n", "--lazy", self.mount_point], capture_output=True, check=False).returncode == 0:
             pass
 
+    def remove_path(self) -> None:
+        """Leaves nothing at the path, as if the store were below the mount point of a volume that is not mounted."""
+        self.unmount()
+        shutil.rmtree(self.mount_point, ignore_errors=True)
+
     def take_down(self) -> None:
         # Like a network file system without its server, a FUSE mount without a daemon fails every call.
         self.unmount()
+        self.mount_point.mkdir(exist_ok=True)
         self.is_down = True
         with open("/dev/fuse", "r+b", buffering=0) as device:
             options = f"fd={device.fileno()},rootmode=40000,user_id=0,group_id=0,allow_other"

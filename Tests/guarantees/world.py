@@ -185,11 +185,11 @@ class World:
         self.log(f"ends: {fault.description}")
         fault.end()
 
-    def mount_stores(self, cluster: Cluster) -> None:
-        """The guarantees assume that a cluster's stores are mounted before it is created. They may still be down or full."""
+    def clear_mount_points(self, cluster: Cluster) -> None:
+        """Nothing tells a new cluster that an existing directory is not its store, so an unmounted store loses its path."""
         for store in self.stores_of(cluster.spec).values():
             if isinstance(store, Directory) and store.is_away and not store.is_down:
-                self._end(next(fault for fault in self.faults if fault.description == f"the store {store.name} has failed"))
+                store.remove_path()
 
     def permit_loss(self, cluster: Cluster, cause: str) -> None:
         """Allows a cluster to come back with no more than its backup store has now."""

@@ -51,7 +51,7 @@ enum ArchiveBenchmark: Benchmark {
     ) async throws -> Measured {
         let directory = absolute(settings.directory) + "/archive-\(replicas)-\(archives)"
         try? FileManager.default.removeItem(atPath: directory)
-        try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
+        try FileManager.default.createDirectory(atPath: directory + "/backups", withIntermediateDirectories: true)
         let spec = """
             apiVersion: quorate.dev/v1alpha1
             kind: EtcdCluster

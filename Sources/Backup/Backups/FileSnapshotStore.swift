@@ -9,8 +9,6 @@ public typealias SnapshotInspection = @Sendable (_ path: String, _ disk: any Dis
 ///
 /// Several stores, of several processes too, may use the same files, as long as they give their snapshots different names.
 public struct FileSnapshotStore: SnapshotStore {
-    /// Bytes that a new snapshot must leave free: for its manifest, and for `chain.json`, which removing old ones needs.
-    private static let reserve: Int64 = 1 << 20
     /// How many snapshots are removed before others may use the thread that lists.
     private static let removalsAtOnce = 20
 
@@ -86,15 +84,9 @@ public struct FileSnapshotStore: SnapshotStore {
 
     public func requireSpace(for sizeBytes: Int64) async throws(BackupError) {
         let (path, files) = (self.directory.path, self.directory.files)
-        let free = try await self.threads.store.run { () throws(BackupError) in files.freeBytes() }
-        guard let free, sizeBytes > free - Self.reserve else { return }
-        let (sum, isTooLarge) = sizeBytes.addingReportingOverflow(Self.reserve)
-        let need = isTooLarge ? .max : sum
-        throw BackupError(
-            .refused,
-            "\(path): has \(free) bytes free, and \(need) are needed: \(sizeBytes) for the snapshot, and \(Self.reserve) "
-                + "that stay free so that manifests can be written and old snapshots removed; free \(need - free) bytes there, "
-                + "or lower spec.backup.retention and approve that with quorate backups --apply-retention")
+        try await self.threads.store.run { () throws(BackupError) in
+            try FreeSpaceReserve.store { _ in files.freeBytes() }.requireSpace(for: sizeBytes, inStore: path)
+        }
     }
 
     public func begin(_ name: String, streaming: SnapshotStreaming?) async throws(BackupError) -> any SnapshotWriter {

@@ -39,7 +39,7 @@ package struct ProtectionService: Sendable {
     package let changes: [File]
     /// The contents of those that exist, by path.
     private let originals: [String: [UInt8]]
-    /// The backup stores that are directories, and do not exist yet.
+    /// The backup stores in the default path that do not exist yet.
     private let directories: [String]
     /// Where the controller will keep state that it does not have yet.
     private let newState: [String]
@@ -86,8 +86,13 @@ package struct ProtectionService: Sendable {
         let copies = ClusterPaths(plan.effective, base: Self.workingDirectory).copies.map(\.store).filter {
             confinement?.needsMount($0.path) == true && !$0.path.hasPrefix("\(Self.workingDirectory)/")
         }
-        let stores = ([plan.paths.backups] + copies).filter { !$0.isInBucket }.map(\.path)
-        self.directories = stores.filter { (try? system.exists($0)) == false }
+        let stores = ([plan.paths.backups] + copies).compactMap { plan.paths.directory(of: $0) }
+        for store in stores {
+            do { try store.requirePresence(on: system.disk) } catch {
+                throw CommandError(.failed, "\(error.message)\nThe controller's user is quorate.")
+            }
+        }
+        self.directories = stores.map(\.path).filter { (try? system.exists($0)) == false }
         // The state of other clusters is never removed.
         let state = plan.host.otherClusters.isEmpty ? ["\(Self.workingDirectory)/controller"] + plan.spools : []
         self.newState = state.filter { (try? system.exists($0)) == false }

@@ -68,7 +68,7 @@ package enum Controller {
         let runtime = ChosenRuntime(processes: self.processes(disk, clock), hosts: hosts, pods: pods)
         let (executor, observer) = self.executorAndObserver(
             connector, runtime, everywhere, archives, authorities, options, quota: deployment?.diskQuota(on: disk),
-            state: memory.kubernetes)
+            mounts: deployment?.mounts, state: memory.kubernetes)
         let controller = ClusterController(
             client: memory.client, executor: executor, clock: clock, baseDirectory: options.baseDirectory,
             zones: { Zones(disk: disk).rules($0) }, metrics: metrics, log: log)
@@ -179,7 +179,8 @@ package enum Controller {
 
     private static func executorAndObserver(
         _ connector: GRPCConnector, _ runtime: ChosenRuntime, _ disk: any Disk, _ archives: LogArchives,
-        _ authorities: ClusterAuthorities, _ options: RunOptions, quota: DiskQuota?, state: KubernetesState?
+        _ authorities: ClusterAuthorities, _ options: RunOptions, quota: DiskQuota?, mounts: Mounts?,
+        state: KubernetesState?
     ) -> (LiveExecutor, LiveObserver) {
         let (stores, clock) = (BackupStoreCache.shared, SystemClock())
         let executor = LiveExecutor(
@@ -187,7 +188,7 @@ package enum Controller {
             buckets: stores, metrics: HTTPMetricsReader()
         ).withBackgroundWork(
             on: ProcessEnvironment.hostName, allowedHeartbeats: options.kubernetes?.allowedHeartbeats, HeartbeatClient.request
-        ).isolatingTenants(quota: quota, permission: state?.permission)
+        ).isolatingTenants(quota: quota, permission: state?.permission).running(with: mounts)
         var observer = LiveObserver(
             runtime: runtime, connector: connector, archives: archives, authorities: authorities, clock: clock, disk: disk,
             buckets: stores)

@@ -93,6 +93,8 @@ package struct ControllerStage: DrillStage {
 
     /// Puts a spec file in place whole.
     package static func write(_ clusters: EtcdCluster..., to path: String, _ disk: RealDisk) throws {
+        // They are in the drill's own directory.
+        for store in clusters.compactMap({ $0.spec.backup?.store.directory?.path }) { try disk.makeDirectory(store) }
         let file = try disk.open("\(path).new", .create)
         try file.truncate(to: 0)
         try file.write(Array(clusters.map { $0.specDocument.yaml() }.joined(separator: "---\n").utf8), at: 0)

@@ -112,6 +112,7 @@ struct DrillRunner: Sendable {
             case .pods: "in pods in the namespace \(namespace)"
             }
         self.note("Creating the copy \(copy.metadata.name) \(place). \(source.text)\n")
+        try RealDisk().makeDirectory(ClusterPaths(copy, base: self.directory).backupDirectory)
         let created = try await objects.create(copy)
         var report = try await self.play(spec, on: copy, source: "The copy ran \(place). \(source.text)", server)
         report.notes = notes + report.notes

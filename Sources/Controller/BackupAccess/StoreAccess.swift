@@ -6,7 +6,7 @@ internal import ExternalBackups
 package import Platform
 internal import Recovery
 package import Resources
-internal import Runtimes
+package import Runtimes
 package import WALArchive
 
 /// Returns when a backup store has responded to a small read, with an error or not.
@@ -25,6 +25,8 @@ package struct StoreEnvironment: Sendable {
     /// Both are nil unless tenants share the controller.
     package var quota: DiskQuota?
     package var permission: SourcePermission?
+    /// The volumes of the operator's pod; nil outside a pod.
+    package var mounts: Mounts?
 
     package init(
         store: @escaping @Sendable (BackupLocation) -> any SnapshotStore, buckets: (any BackupStores)?, archives: LogArchives,
@@ -58,12 +60,17 @@ package struct StoreAccess: Sendable {
     package let noteChange: @Sendable (BackupLocation) -> Void
     package let quota: DiskQuota?
     private let permission: SourcePermission?
+    private let mounts: Mounts?
+    private let directories: ExpectedDirectories
     private let identityCheck: PeriodicTask<IdentityInput, Set<String>?>
 
     package init(
         _ environment: StoreEnvironment, workers: WorkerGroup, noteChange: @escaping @Sendable (BackupLocation) -> Void
     ) {
-        self.store = environment.store
+        let directories = ExpectedDirectories()
+        self.store = { environment.store($0).requiring(directories[$0]) }
+        self.directories = directories
+        self.mounts = environment.mounts
         self.buckets = environment.buckets
         self.archives = environment.archives
         self.disk = environment.disk
@@ -80,9 +87,15 @@ package struct StoreAccess: Sendable {
 
     package var clock: any WallClock { self.workers.clock }
 
+    /// From this call on, the cluster's directory stores are neither created nor taken for empty while they are not there.
+    package func expectStores(of cluster: EtcdCluster, _ paths: ClusterPaths) {
+        self.directories.set(paths.expectedDirectories(of: cluster, mounts: self.mounts))
+    }
+
     /// Renews the cluster's claim on its first store if that is due, with its marks, pins and retention record.
     /// - Returns: The listing that this has read.
     package func claimStore(of cluster: EtcdCluster, _ paths: ClusterPaths) async -> RemoteListings.Listing {
+        self.expectStores(of: cluster, paths)
         let (store, owner) = (self.store(paths.backups), paths.snapshotOwner)
         if cluster.status.operation?.type == .restore,
             let known = self.listings.listingBeforeRestore(of: paths.backups, for: owner)
@@ -114,7 +127,11 @@ package struct StoreAccess: Sendable {
         if !store.isInBucket, let problem = HiddenPaths.current.problem(with: store.path) {
             throw BackupError(.refused, problem)
         }
-        guard store.isInBucket else { return DirectoryFiles(path: store.path, disk: self.disk) }
+        guard store.isInBucket else {
+            var files = DirectoryFiles(path: store.path, disk: self.disk)
+            files.expected = self.directories[store]
+            return files
+        }
         guard let buckets else { throw BackupError(.refused, "\(store.path): buckets are not supported here") }
         return try buckets.files(of: store)
     }

@@ -62,6 +62,8 @@ extension SiteWorker {
                 }
             }
             found = try await blocking {
+                // Without its store, the other site would seem never to have been promoted. A standby needs its backups anyway.
+                if cluster.status.standby == nil { try paths.directory(of: store)?.requirePresence(on: self.stores.disk) }
                 let files = try self.stores.files(of: store)
                 let own = SiteRecordFile.name(of: cluster.metadata.name)
                 let known = last?.siteFile ?? own

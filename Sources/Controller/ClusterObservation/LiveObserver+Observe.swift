@@ -16,7 +16,9 @@ extension LiveObserver {
         var observer = self
         observer.credentials = cache.credentials
         var observed = await observer.observeMembers(of: cluster, paths)
-        observed.setListing(await cache.list(self.store(paths.backups), at: paths.backups, for: paths.snapshotOwner))
+        let directories = paths.expectedDirectories(of: cluster, mounts: observed.volumes?.controllerMounts)
+        let store = self.store(paths.backups).requiring(directories.first { $0.path == paths.backups.path })
+        observed.setListing(await cache.list(store, at: paths.backups, for: paths.snapshotOwner))
         if ArchiveWork(cluster.spec, cluster.status, observed).hasSource {
             observed.archive = await self.archives.observation(of: cluster.storeKey)
         }

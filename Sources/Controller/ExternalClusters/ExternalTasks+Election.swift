@@ -26,7 +26,10 @@ extension ExternalTasks {
     /// Takes the election's next step if that is due. Each step needs an observation from after the step before: a takeover
     /// compares the cluster's position with the one in the lease.
     package func elect(_ cluster: EtcdCluster, _ observed: ObservedCluster) async {
-        let (store, candidate) = (ClusterPaths(cluster).backups, self.candidate(cluster, observed))
+        let paths = ClusterPaths(cluster)
+        // The first step comes before the first claim.
+        self.stores.expectStores(of: cluster, paths)
+        let (store, candidate) = (paths.backups, self.candidate(cluster, observed))
         let own = candidate.lease
         let input = [
             store.path, "\(own.owner.term) \(own.access)", candidate.role.map { "\($0)" }, own.clusterID, own.timelineID,

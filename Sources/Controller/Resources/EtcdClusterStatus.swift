@@ -182,6 +182,8 @@ public struct BackupStatus: Sendable, Hashable {
     package var writer: BackupWriter?
     /// The ID of the store that has the last snapshot.
     package var storeID: String?
+    /// Until the cluster is created: the path of the newest snapshot of its name that was found in each store.
+    package var foundSnapshots: [String] = []
     /// Nil unless the cluster is external.
     @Indirect package var policy: BackupPolicyStatus? = nil
     /// The most severe first.

@@ -11,7 +11,7 @@ package import Logging
 package import MemberAccess
 package import Platform
 package import Resources
-internal import Runtimes
+package import Runtimes
 internal import Synchronization
 internal import YAML
 
@@ -99,6 +99,9 @@ package final class OperatorDeployment: Sendable {
             policy: self.policy, openStore: openStore, mounts: self.pod?.mounts, clock: self.clock, log: self.log)
         return KubernetesState(local: local, pushed: pushed, held: LeaseGatedStore(pushed)) { self.isStandby }
     }
+
+    /// The volumes of the operator's pod; nil outside a pod.
+    package var mounts: Mounts? { self.pod?.mounts }
 
     /// The quota for replicas and spools. Outside a pod, no directory counts as ephemeral storage.
     package func diskQuota(on disk: RealDisk) -> DiskQuota {

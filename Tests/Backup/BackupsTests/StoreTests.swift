@@ -227,15 +227,12 @@ import Testing
 
     @Test func roomIsAskedFor() async throws {
         let store = DirectorySnapshotStore(
-            path: "/backups", disk: self.disk, freeBytes: { _ in 10 << 20 }, inspect: Feed.inspect)
-        try await store.requireSpace(for: 8 << 20)
-        let error = await #expect(throws: BackupError.self) { try await store.requireSpace(for: 12 << 20) }
-        #expect(error?.code == .refused)
-        #expect(error?.message.contains("10485760") == true)
-        // The snapshot alone would fit: what is kept free beside it is named, with what it is for.
-        let tight = await #expect(throws: BackupError.self) { try await store.requireSpace(for: 10 << 20 - 1000) }
-        #expect(tight?.message.contains("1048576 that stay free so that manifests can be written") == true)
-        #expect(tight?.message.contains("free 1047576 bytes") == true)
+            path: "/backups", disk: self.disk, freeBytes: { _ in 2 << 30 }, inspect: Feed.inspect)
+        try await store.requireSpace(for: 1 << 30)
+        // The snapshot alone would fit.
+        let error = await #expect(throws: BackupError.self) { try await store.requireSpace(for: 2047 << 20) }
+        #expect(error?.code == .full && error?.needsPerson == true)
+        #expect(error?.message.contains("2047 MiB are needed, 2048 MiB are free") == true)
         await #expect(throws: BackupError.self) { try await store.requireSpace(for: .max) }
         let unknown = DirectorySnapshotStore(path: "/backups", disk: self.disk, freeBytes: { _ in nil }, inspect: Feed.inspect)
         try await unknown.requireSpace(for: .max)

@@ -47,6 +47,7 @@ final class ProtectedHost: HostSystem, ProtectionEnvironment {
         fingerprint.kubeSystemUID = uid
         self.model = try ModelHost.controlPlane()
         try self.model.put("PRIVATE KEY" + String(repeating: uid, count: 40), at: "/etc/kubernetes/pki/sa.key")
+        try self.model.disk.makeDirectory("/mnt/backups")
         self.name = name
         self.store = store
         self.fingerprint = fingerprint

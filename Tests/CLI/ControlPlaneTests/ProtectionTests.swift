@@ -34,6 +34,15 @@ struct ProtectionTests {
         #expect(try self.store.files.list("").isEmpty)
     }
 
+    @Test("A directory that does not exist is not created, because its volume may not be mounted")
+    func missingDirectory() async throws {
+        let host = try ProtectedHost("h1", self.store)
+        try host.disk.remove("/mnt/backups")
+        let error = await #expect(throws: CommandError.self) { try await host.protect() }
+        #expect(error?.message.hasPrefix("/mnt/backups: the directory does not exist") == true)
+        #expect(host.installed.isEmpty && host.state.withLock { $0.effects } == 0)
+    }
+
     @Test("A second run neither changes a file nor restarts the service, and both recommend the rehearsal")
     func repeated() async throws {
         let host = try ProtectedHost("h1", self.store)

@@ -59,6 +59,7 @@ import WriteAheadLog
         let directory = try TemporaryDirectory()
         defer { withExtendedLifetime(directory) {} }
         let (path, disk) = (directory.path, RealDisk())
+        #expect(try await self.observe(self.cluster(in: path)).source?.failure?.contains("does not exist") == true)
         try disk.makeDirectory("\(path)/other")
         let before = try await self.observe(self.cluster(in: path))
         #expect(before.source?.failure == nil && before.source?.newTimelineID == nil)

@@ -71,7 +71,7 @@ struct StoreOwnershipTests {
         #expect(decide(input).action != nil)
     }
 
-    @Test("A new cluster waits for a store that cannot be read, but not for a bucket that does not exist")
+    @Test("A new cluster waits for a store that cannot be read, or does not exist")
     func unreadable() {
         func decision(_ error: BackupError, hasBackup: Bool = true) -> Decision {
             var input = Self.newCluster()
@@ -84,7 +84,7 @@ struct StoreOwnershipTests {
         let (denied, slow) = (decision(BackupError(.denied, "no key")), decision(BackupError(.unavailable, "no response")))
         #expect(denied.action == nil && Self.condition("Available", denied)?.reason == "BackupStoreUnreadable")
         #expect(slow.action == nil && Self.condition("Available", slow)?.reason == "Creating")
-        #expect(decision(BackupError(.unavailable, "no bucket", isLasting: true)).action != nil)
+        #expect(decision(BackupError(.unavailable, "no bucket", isLasting: true)).action == nil)
         #expect(decision(BackupError(.denied, "no key"), hasBackup: false).action != nil)
     }
 

@@ -266,6 +266,7 @@ struct Site: Sendable {
               recovery: {memberLoss: {replaceAfter: \(replaceAfter)}}
               backup: {store: {directory: {path: \(self.path)/backups}}}
             """
+        try Files.makeDirectory("\(self.path)/backups")
         try Files.write(text, to: "\(self.path)/orders.yaml")
         let response = try await self.run(on: "c", ["apply", "-f", "\(self.path)/orders.yaml"])
         guard response.exitCode == 0 else { throw TestSupportError(response.text) }

@@ -10,6 +10,7 @@ extension EndToEnd {
         func healthyCluster() async throws {
             try await Stage.play(.native) { stage in
                 let volume = "./Bob's volumes/" + String(repeating: "a-long-directory/", count: 6)
+                for name in ["first", "copy"] { try Files.makeDirectory("\(stage.path)/\(volume)\(name)") }
                 var spec = stage.spec()
                 spec.store =
                     "{directory: {path: \"\(volume)first\"}}\n"

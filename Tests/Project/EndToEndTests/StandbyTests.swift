@@ -25,6 +25,7 @@ extension EndToEnd {
 
         private static func write(_ name: String, _ fields: [String], on stage: Stage) throws {
             let engine = "engine: {type: Etcd, version: \"3.5\", binaryDirectory: \(stage.tools.directory)}"
+            try Files.makeDirectory("\(stage.path)/\(name)-backups")
             try Files.write(self.manifest(name, fields + [engine]), to: "\(stage.path)/specs/\(name).yaml")
         }
 

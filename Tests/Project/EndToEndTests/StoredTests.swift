@@ -53,7 +53,7 @@ extension EndToEnd {
                 {"apiVersion": "quorate.dev/v1alpha1", "kind": "EtcdCluster", "metadata": {"name": "second"}, "spec": {
                 "standby": {"store": {"directory": {"path": "backups"}}}, "backup": {"store": {"directory": {"path": "own"}}}}}
                 """
-            _ = try await stage.output(["sh", "-c", #"printf %s "$0" >second.json"#, standby])
+            _ = try await stage.output(["sh", "-c", #"mkdir own && printf %s "$0" >second.json"#, standby])
             try #require(try await stage.quorate("apply", "-f", "second.json").exitCode == 0)
             try await poll(every: .milliseconds(200), "a standby reads the hibernation record") {
                 let text = try await stage.quorate("get", "ec", "second", "-o", "json").text

@@ -42,7 +42,7 @@ def _plan_and_apply(attempt: Attempt) -> Result:
     directory = cluster.check_out()
     before, requests = cluster.stored_object(), cluster.requests()
     if not before and cluster.host.service("run"):
-        attempt.world.mount_stores(cluster)
+        attempt.world.clear_mount_points(cluster)
         cluster.applied_snapshots.clear()
     # Without `spec.standby`, a site that has handed over wakes on its user's word.
     if "standby" not in cluster.spec and lookup(before, "status.site.role") in ("HandedOver", "Reclaiming"):

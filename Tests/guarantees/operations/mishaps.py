@@ -163,7 +163,7 @@ def lose_host(attempt: Attempt) -> None:
     affected = [other for other in world.clusters.values() if host in other.hosts]
     for other in affected:
         if host is cluster.host:
-            world.mount_stores(other)
+            world.clear_mount_points(other)
         if len(other.members()) < 2:
             world.permit_loss(other, f"the loss of {host.name}")
     host.format_disks()
@@ -218,9 +218,9 @@ def _awaits_creation(world: World, store: Store) -> bool:
 
 def _fail_store(attempt: Attempt, store: Store) -> None:
     world, how = attempt.world, attempt.arguments["how"]
-    # The guarantees assume that a cluster's stores are mounted until it is created.
+    # A cluster that has not read its store yet cannot tell an empty mount point, or another volume, from a new store.
     if how in ("unmounted", "mounted twice") and _awaits_creation(world, store):
-        how = "down"
+        how = "gone"
     others = [other for other in world.stores.values() if isinstance(other, Directory) and other is not store and other.files()]
     # A store and its mirror have the same ID and contents, so either works in the place of the other.
     others = [other for other in others if {other.name, store.name} != {"a", "mirror"}]
@@ -228,6 +228,8 @@ def _fail_store(attempt: Attempt, store: Store) -> None:
         store.take_down()
     elif how == "full":
         store.set_full(True)
+    elif how == "gone":
+        store.remove_path()
     else:
         store.unmount()
         if how == "mounted twice" and others:

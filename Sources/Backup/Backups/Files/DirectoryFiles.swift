@@ -15,6 +15,10 @@ public struct DirectoryFiles: BackupFiles {
     let disk: any Disk
     private let free: @Sendable (_ path: String) -> Int64?
     private let held = HeldFiles()
+    /// If set, nothing is written while the store is not there, and a store that the cluster does not know cannot be listed.
+    package var expected: StoreDirectory?
+    /// The space that snapshots and the WAL leave free.
+    package var reserve: FreeSpaceReserve
 
     /// - Parameters:
     ///   - path: Created with the first file. A relative path starts at the current directory.
@@ -25,6 +29,7 @@ public struct DirectoryFiles: BackupFiles {
         self.path = SnapshotLocation.absolute(path)
         self.disk = disk
         self.free = freeBytes
+        self.reserve = .store(freeBytes: freeBytes)
     }
 
     public var uri: String { SnapshotLocation(path: self.path).uri }
@@ -49,6 +54,15 @@ public struct DirectoryFiles: BackupFiles {
     }
 
     public func entries(_ folder: String) throws(BackupError) -> [BackupFile] {
+        guard folder.isEmpty, let expected, !expected.isKnown else { return try self.contents(of: folder) }
+        // The volume may be mounted or unmounted between any two calls.
+        try expected.requirePresence(on: self.disk)
+        let entries = try self.contents(of: folder)
+        if entries.isEmpty { try expected.requirePresence(on: self.disk) }
+        return entries
+    }
+
+    private func contents(of folder: String) throws(BackupError) -> [BackupFile] {
         try self.reporting { () throws(DiskError) in
             let directory = self.path(folder)
             guard try self.disk.stat(directory)?.isDirectory == true else { return [] }
@@ -95,6 +109,7 @@ public struct DirectoryFiles: BackupFiles {
     public func put(_ name: String, _ bytes: [UInt8], if condition: PutCondition) throws(BackupError) -> BackupFile {
         let place = try FileName(checking: name)
         if place.isHeld { return try self.hold(place, bytes, condition) }
+        if place.isArchivedWAL { try self.reserve.requireSpace(for: Int64(bytes.count), inStore: self.path) }
         let staged = self.path(place.staged)
         let mine = self.held.take(staged)
         guard let file = try self.file(of: mine, staged, attempts: 200) else {
@@ -184,7 +199,8 @@ public struct DirectoryFiles: BackupFiles {
 
     /// Opens a hidden file and locks it; nil where another has it. Who sweeps has it for a moment only: it is tried again.
     private func lock(_ path: String, attempts: Int) throws(BackupError) -> (any DiskFile)? {
-        try self.reporting { () throws(DiskError) in
+        try self.expected?.requirePresence(on: self.disk)
+        return try self.reporting { () throws(DiskError) in
             let folder = String(path[..<(path.lastIndex(of: "/") ?? path.endIndex)])
             if try self.disk.stat(folder) == nil { try self.disk.makeDirectory(folder) }
             for attempt in 1...attempts {
@@ -348,6 +364,13 @@ package struct FileName: Sendable, Hashable {
         return name.isEmpty ? nil : String(name)
     }
 
+    /// Whether it is a WAL segment of a store, or a piece of one. The other small files are exempt from the reserve, because
+    /// removing backups writes some of them.
+    var isArchivedWAL: Bool {
+        self.name.hasPrefix(SnapshotDirectory.archiveName)
+            && (self.leaf.hasSuffix(".wal") || self.folder.hasSuffix("\(SnapshotDirectory.piecesSuffix)/"))
+    }
+
     /// Whether it is the staged form of another.
     var isHeld: Bool { self.leaf.hasPrefix(".") && self.leaf.hasSuffix(".tmp") }
 }
@@ -388,6 +411,7 @@ private final class DirectoryUpload: BackupUpload {
     private var partial: String { self.files.path(self.place.partial) }
 
     func write(_ bytes: [UInt8]) throws(BackupError) {
+        try self.files.reserve.requireSpace(for: Int64(bytes.count), inStore: self.files.path)
         let (file, offset) = try self.state.withLock { state throws(BackupError) in
             guard let file = state.file else { throw self.ended }
             defer { state.size += Int64(bytes.count) }

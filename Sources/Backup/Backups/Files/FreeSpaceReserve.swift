@@ -2,7 +2,7 @@ internal import Glibc
 package import Platform
 internal import Synchronization
 
-/// The free space that spools and scratch files leave on their volume, which etcd may use too.
+/// The free space that directory stores, spools and scratch files leave on their volume, which etcd may use too.
 package struct FreeSpaceReserve: Sendable {
     /// Returns the free and total bytes of the volume at a path; nil if they are not known.
     package typealias Volume = @Sendable (_ path: String) -> (free: Int64, total: Int64)?
@@ -35,6 +35,25 @@ package struct FreeSpaceReserve: Sendable {
         guard free - reserve < count else { return nil }
         let needed = count > 1 << 20 ? "\(((count - 1) >> 20) + 1) MiB are needed, " : ""
         return "\(needed)\(free >> 20) MiB are free, and \(reserve >> 20) MiB must stay free for etcd (\(Self.variable))"
+    }
+
+    /// The standard reserve for a backup store. It is at least 1 MiB, for the small files that removing backups writes.
+    /// - Parameter freeBytes: The free bytes at a path; nil where that is not known, as in a bucket.
+    static func store(freeBytes: @escaping @Sendable (_ path: String) -> Int64?) -> FreeSpaceReserve {
+        FreeSpaceReserve(bytes: Self.standard.bytes.map { max($0, 1 << 20) }) { path in
+            freeBytes(path).map { (free: $0, total: max(volumeBytes(at: path)?.total ?? .max, 4 << 20)) }
+        }
+    }
+
+    /// - Throws: ``BackupError/Code/full`` if `count` more bytes may not be written to the store at a path.
+    func requireSpace(for count: Int64, inStore path: String) throws(BackupError) {
+        guard let shortage = self.shortage(writing: count, at: path) else { return }
+        var error = BackupError(
+            .full, at: path,
+            "the backup store is full: \(shortage). Make room there, name another store, or lower spec.backup.retention and "
+                + "approve that with quorate backups --apply-retention")
+        error.isOutOfSpace = true
+        throw error
     }
 
     /// The same file, whose writes fail with `ENOSPC` instead of using the reserve.

@@ -34,12 +34,14 @@ struct CopyJob: Sendable {
     /// Whether the copy's retention may remove anything. It pauses whenever that of the first store does.
     let mayRemove: Bool
     let owner: SnapshotOwner
+    let peers: [CopySeparation.Peer]
 
     init(_ cluster: EtcdCluster, _ paths: ClusterPaths, _ observed: ObservedCluster, copy place: Int) {
         let (status, listing, location) = (cluster.status, observed.snapshots, paths.copies[place])
         self.cluster = cluster
         self.paths = paths
         self.location = location
+        self.peers = CopySeparation.Peer.all(before: place, cluster, paths, observed)
         self.snapshots = Self.copyable(in: listing, cluster)
         self.earlierOwners = Set(listing?.snapshots.map(\.labels.originUID) ?? []).subtracting([""])
         self.archive = observed.archive.flatMap { $0.clusterID == status.currentTimeline ? $0 : nil }

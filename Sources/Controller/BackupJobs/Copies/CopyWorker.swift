@@ -108,6 +108,7 @@ final class CopyWorker: Sendable {
     private let listings: ArchiveListings
     private let clock: any WallClock
     private let files: WorkerFiles
+    private let separation = CopySeparation()
     private let state: Mutex<State>
     /// Its input is nil for a snapshot that is received as it is taken.
     private let snapshotLane: PeriodicTask<SnapshotInput?, LaneResult>
@@ -406,8 +407,10 @@ final class CopyWorker: Sendable {
     /// - Returns: Whether it has changed the snapshots, so that they must be listed again.
     private func step(_ job: CopyJob) async throws -> Bool {
         self.state.withLock { $0.fallbackTimelines = [] }
+        let listed = try await self.list(job)
+        try await self.requireSeparation(of: listed, job)
         let listing = await self.stores.retentionRecorder.update(
-            try await self.list(job), in: self.stores.store(self.location.store), for: job.owner)
+            listed, in: self.stores.store(self.location.store), for: job.owner)
         let uptime = self.clock.uptime()
         let damaged = self.state.withLock { state in
             state.damaged = state.damaged.filter { uptime - $0.value.at < Self.retryInterval }
@@ -442,6 +445,7 @@ final class CopyWorker: Sendable {
         let expired = job.expired(in: copy)
         var rest = listing
         if !expired.isEmpty {
+            try await self.requireSeparation(of: listing, job, isBeforeRemoval: true)
             let store = try await self.stores.store(self.location.store).claimed(by: job.owner)
             guard self.mayContinue else { return false }
             try await store.remove(expired)
@@ -461,6 +465,20 @@ final class CopyWorker: Sendable {
         successor.succession = .supersedesAny
         successor.predecessorUID = uid
         return try await store.tend(successor)
+    }
+
+    /// Withdraws the listing of a copy that may be another of the cluster's stores, which stops all three activities.
+    private func requireSeparation(of listing: SnapshotListing, _ job: CopyJob, isBeforeRemoval: Bool = false) async throws {
+        guard listing.conflict == nil else { return }
+        do {
+            try await self.separation.require(job, storeID: listing.storeID, isBeforeRemoval: isBeforeRemoval, in: self.stores)
+        } catch {
+            self.state.withLock { state in
+                state.observation.snapshots = nil
+                state.request = nil
+            }
+            throw error
+        }
     }
 
     /// Lists the copy's archives if that is due, and makes both listings what turns see.

@@ -87,6 +87,13 @@ public struct LiveExecutor: ActionExecutor {
         return LiveExecutor(environment)
     }
 
+    /// The same executor in a pod with these volumes; nil outside a pod.
+    package func running(with mounts: Mounts?) -> LiveExecutor {
+        var environment = self.supervisors.environment
+        environment.stores.mounts = mounts
+        return LiveExecutor(environment)
+    }
+
     public var hooks: ReconcilerHooks { ReconcilerHooks(supervisors: self.supervisors, pollsIdleClusters: true) }
 
     /// Nil unless this controller reconciles the cluster.

@@ -14,6 +14,7 @@ extension DecisionBuilder {
             $0.reportArchive()
             $0.reportSnapshots()
             $0.reportCopies()
+            $0.rememberExistingBackups()
             $0.reportRetention()
             $0.reportPredecessors()
             $0.explainPendingSnapshots()

@@ -125,6 +125,10 @@ extension BackupStatus: DefaultFielded {
             "Members whose data differed, until a snapshot records which backups came from them.",
             isOmitted: self.divergences.isEmpty)
         list.field("storeID", &self.storeID, .text, "The ID of the store that has the last snapshot.")
+        list.field(
+            "foundSnapshots", &self.foundSnapshots, .list(of: .text),
+            "Until the cluster is created, the newest snapshot of its name that was found in each store.",
+            isOmitted: self.foundSnapshots.isEmpty)
         list.field("writer", &self.writer, .object, "For an external cluster, which of its controllers writes the backups.")
         list.field("policy", &self.policy, .object, "For an external cluster, the backup policy that its controllers share.")
         list.field(

@@ -79,7 +79,8 @@ final class BackupFaultWorld {
         self.lastHour = self.clock.now().seconds / 3600
         self.stored = SteppedController.StoredState(cluster: source.object)
         self.host.member = (source.process.place.dataDirectory, source.disk)
-        for disk in [self.host.local, self.host.volume] { try disk.makeDirectory(ControllerHost.mountPoint) }
+        try self.host.local.makeDirectory(ControllerHost.mountPoint)
+        try self.host.volume.makeDirectory(DamageableStore.directoryPath)
         try self.installIdentity(on: self.host.local)
         if configuration.isExternal {
             self.stored.cluster = EtcdCluster(metadata: source.object.metadata, spec: EtcdClusterSpec())

@@ -119,6 +119,7 @@ extension Story {
     /// - Returns: Its directory, once it is up to date.
     func addCopy() async throws -> String {
         let directory = "\(self.workspace.backups)/offsite"
+        if self.configuration.runtime != .pods { try Files.makeDirectory(directory) }
         let parent = self.configuration.runtime == .pods ? "." : ".."
         self.backupFields = [
             "copies: [{name: offsite, store: {directory: {path: \(parent)/backups/offsite}}}]"

@@ -22,6 +22,8 @@ extension Story {
 
     func startSite() async throws {
         try Files.makeDirectory(self.workspace.site)
+        // The operator's store is in its default path, where the operator's own user creates it.
+        if self.bucket == nil, self.configuration.runtime != .pods { try Files.makeDirectory(self.storeDirectory) }
         try await self.deployment.start()
         try await self.waitForController()
         try #require(!Files.read("\(self.workspace.site)/controller.log").contains(" ERROR "), "a normal start logs no error")

@@ -26,6 +26,7 @@ extension Story {
 
         // Both sites get the same manifest, with the stores exchanged. The second has one member and no copies.
         let (ownStore, secondStore) = (self.storeSpec, "directory: {path: ../backups/second}")
+        try Files.makeDirectory("\(self.workspace.backups)/second")
         let firstSpec = self.manifest + "  standby: {store: {\(secondStore)}}\n"
         var secondSpec = self.manifest.replacing(ownStore, with: secondStore)
             .replacing("replicas: \(self.replicas)", with: "replicas: 1")

@@ -35,6 +35,7 @@ struct ProtectedKubernetes {
               external: {endpoints: ["\(etcd.clientURL)"]\(hostFiles)}
               backup: {store: {directory: {path: ./store}}, archive: {}\(recipients)}
             """, to: "\(directory.path)/cluster.yaml")
+        try Files.makeDirectory("\(directory.path)/store")
         let controller = try ControllerProcess("controller", in: directory.path, specs: ["cluster.yaml"])
         defer { withExtendedLifetime(directory) { controller.kill() } }
         try await controller.startAndWait()

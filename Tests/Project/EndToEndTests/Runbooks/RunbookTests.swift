@@ -97,7 +97,7 @@ extension EndToEnd {
                 let west = try await site.addHost("west")
                 let standby = "standby: {store: \(Self.store("backups"))}"
                 try await self.writeSpec([Self.backup(in: "west", "replica: {}"), standby], on: west)
-                try await west.run("install -d -o quorate west; systemctl start quorate; quorate apply -f orders.yaml")
+                try await west.run("install -d -o quorate west/orders; systemctl start quorate; quorate apply -f orders.yaml")
                 try await west.wait(until: "quorate get ec orders -o jsonpath={.status.backup.replica.revision} | grep -x 3")
                 east.destroy()
                 try await west.run("mv backups lost")
@@ -114,7 +114,7 @@ extension EndToEnd {
                 try await self.wait(for: 3, in: "offsite", on: east)
                 east.destroy()
                 let west = try await site.addHost("west")
-                try await west.run("mv backups lost; install -d -o quorate backups")
+                try await west.run("mv backups lost; install -d -o quorate backups/orders")
                 try await self.writeSpec([backup, "bootstrap: {restore: {from: /mnt/offsite/orders}}"], on: west)
                 try await Runbook.copy.follow(on: west)
                 #expect(try await self.values(on: west) == Self.orders)
@@ -169,7 +169,7 @@ extension EndToEnd {
             try await self.writeSpec(fields + (usesTLS ? ["tls: {}"] : []), on: host)
             try await host.run(
                 """
-                install -d -o quorate backups offsite
+                install -d -o quorate backups/orders offsite/orders
                 systemctl start quorate
                 quorate apply -f orders.yaml --wait
                 quorate wait ec/orders --for=condition=BackupReady --timeout 5m

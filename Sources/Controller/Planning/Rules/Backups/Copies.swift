@@ -172,11 +172,10 @@ extension RuleContext {
                         + "spec.backup.supersedes: \(uid)"
                 )
             }
-            let isMissing = copy.failure.map { $0.error.code == .unavailable && $0.error.isLasting } ?? false
             var cause = copy.failure?.error.message
             if case .unknown(let reason)? = copy.snapshots?.conflict {
                 cause = reason
-            } else if copy.snapshots != nil || isMissing {
+            } else if copy.snapshots != nil {
                 continue
             }
             return (

@@ -30,7 +30,8 @@ extension RuleContext {
     package var initialData: InitialData {
         let data = self.preferredData
         switch data {
-        case .restore, .latestBackup: return self.unseenHostsWait ?? data
+        case .restore, .latestBackup: return self.absentStoreWait ?? self.unseenHostsWait ?? data
+        case .local where self.retainedMembers.isEmpty: return self.absentStoreWait ?? data
         case .local, .undecided: return data
         }
     }
@@ -155,7 +156,7 @@ extension RuleContext {
     /// Whether only the backup store has the history, and cannot be read.
     package var awaitsRestoreHistory: Bool {
         guard self.lacksData, self.spec.backup != nil else { return false }
-        guard let listing = self.input.observed.snapshots else { return self.choosesInitialData || !self.isBucketMissing }
+        guard let listing = self.input.observed.snapshots else { return true }
         if case .unknown? = listing.conflict { return true }
         return false
     }

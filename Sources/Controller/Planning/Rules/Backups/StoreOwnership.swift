@@ -108,18 +108,13 @@ extension RuleContext {
         "\(self.name) will not \(self.dueBootstrapRestore == nil ? "start empty" : "run spec.bootstrap.restore")"
     }
 
-    /// A bucket that does not exist has no backups.
-    var isBucketMissing: Bool {
-        self.input.observed.storeTrouble.map { $0.error.code == .unavailable && $0.error.isLasting } ?? false
-    }
-
     package var emptyStartObstacle: (why: String, until: String)? {
         guard self.spec.backup != nil else { return nil }
         if let wait = self.holderWaitBeforeStart { return (wait.why, wait.until) }
         guard self.wouldStartEmpty else { return self.dueBootstrapRestore == nil ? nil : self.orphanWait }
         if planted(.autoStartsEmpty), self.spec.bootstrap?.mode == .auto { return nil }
         let observed = self.input.observed
-        var failure = self.isBucketMissing ? nil : observed.backupFailure
+        var failure = observed.backupFailure
         switch observed.snapshots?.conflict {
         case .otherCluster(let uid)?:
             return (
