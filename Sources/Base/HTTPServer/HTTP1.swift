@@ -20,6 +20,8 @@ public struct HTTP1Request: Sendable {
     /// Whether it opens a WebSocket, whose messages are the lines of ``bodyStream``. A response with status 101 and a streaming
     /// body accepts that.
     public var opensWebSocket = false
+    /// As ``CallContext/commonName``.
+    package var commonName: String?
 
     public var path: Substring {
         self.target.prefix { $0 != "?" }

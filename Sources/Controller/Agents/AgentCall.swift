@@ -13,6 +13,8 @@ package enum AgentCall: Codable, Sendable {
     case dismiss
     /// The records beside members of any cluster; of no cluster. Agents of earlier versions refuse this call and `keep`.
     case records
+    /// A ``ClusterSummary`` of each record; of no cluster. It is the only call that one agent may make of another.
+    case summaries
 
     case checkEngine
     case members
@@ -52,7 +54,7 @@ package enum AgentCall: Codable, Sendable {
     var isReading: Bool {
         switch self {
         case .look, .checkEngine, .members, .strangers, .unusedMarks, .removed, .found, .needsData, .list, .stat, .read,
-            .records, .keyHash:
+            .records, .summaries, .keyHash:
             true
         default: false
         }

@@ -73,6 +73,7 @@ extension LiveObserver {
             try await self.addDisplaced(to: &observed.processes, cluster, places.cluster)
             observed.hosts = await self.runtime.hosts(for: places.cluster)
             observed.strangers = try await self.runtime.strangers(of: places.cluster)
+            observed.earlierMembers = try await self.earlierMembers(of: cluster, places.cluster, among: observed.processes)
             observed.takenNames = try await self.runtime.takenNames(of: places.cluster)
             observed.removed = await self.runtime.removed(of: places.cluster)
             observed.volumes = await self.runtime.volumes(of: places.cluster)

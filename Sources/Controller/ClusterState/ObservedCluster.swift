@@ -13,6 +13,8 @@ public struct ObservedCluster: Sendable, Hashable {
     public var hosts: [Host] = []
     /// Directories where members of this cluster would be, and which are not known to be its own: a sentence each.
     public var strangers: [String] = []
+    /// Nil unless the cluster is yet to be created.
+    @Indirect package var earlierMembers: EarlierMembers?
     /// Names that no new member may get, beside those of the members that are there.
     public var takenNames: Set<String> = []
     /// What was moved aside of its members; nil when that is not known.

@@ -127,6 +127,8 @@ struct RuleSet: Sendable {
         .membership { $0.adopt() },
         // An empty cluster must not silently take the place of a lost one.
         .backups { $0.waitForBackupStore() },
+        // Nor must old data, and no second cluster starts beside members that the controller does not know.
+        .backups { $0.holdStaleData() },
         // What is started needs its certificates.
         .security { $0.issueCertificates() },
         // Members must have formed a cluster before there is one to look after.

@@ -13,6 +13,8 @@ public struct Host: Sendable, Hashable, Codable {
     public var others = 0
     /// Whether it was deleted. A host that does not respond stays listed after its deletion.
     package var isDeleted = false
+    /// Whether it has ever responded to this controller. Until then, the members that it had when it joined are unknown.
+    package var hasResponded = true
 
     private enum CodingKeys: String, CodingKey {
         case name, labels, isReady, isSchedulable, isDraining, others

@@ -1,6 +1,41 @@
-internal import Platform
+package import Platform
+
+/// A member that runs, or that an agent would restart without a controller.
+package struct UnattendedMember: Sendable, Hashable {
+    package var name: String
+    /// With which it was last started.
+    package var cluster: RuntimeConfiguration
+    package var token: String
+    /// The etcd cluster ID of its data, hexadecimal; nil if that cannot be read.
+    package var clusterID: String?
+    /// When it was provisioned.
+    package var createdAt: Timestamp
+    package var isRunning: Bool
+}
 
 extension ProcessRuntime {
+    /// The members that no controller has stopped.
+    /// - Parameters:
+    ///   - directory: Has a directory for each cluster.
+    ///   - unlessAllRun: Whether to return none if none of them has ended.
+    package func unattendedMembers(below directory: String, unlessAllRun: Bool) throws(RuntimeError) -> [UnattendedMember] {
+        var found: [(member: UnattendedMember, data: String)] = []
+        for (name, place) in try self.places(below: directory) {
+            guard let record = try? place.record(on: self.disk), record.ran, !record.stopped, let start = record.lastStart,
+                let createdAt = Timestamp(rfc3339: record.created)
+            else { continue }
+            var cluster = start.cluster
+            cluster.term = try self.term(of: cluster)
+            let member = UnattendedMember(
+                name: name, cluster: cluster, token: start.options.token, clusterID: nil, createdAt: createdAt,
+                isRunning: try !self.processes(on: [place.data]).isEmpty)
+            found.append((member, place.data))
+        }
+        if unlessAllRun, found.allSatisfy({ $0.member.isRunning }) { return [] }
+        for index in found.indices { found[index].member.clusterID = self.clusterID(found[index].data) }
+        return found.map { $0.member }
+    }
+
     /// Starts members again that ended by themselves, as they were last started: for a time in which no controller does.
     ///
     /// - Parameters:

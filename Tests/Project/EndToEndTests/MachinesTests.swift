@@ -88,6 +88,32 @@ extension EndToEnd {
         }
 
         @Test(
+            "Without a controller, hosts learn from each other that a restore has replaced their members",
+            .timeLimit(.minutes(5)), .enabled(if: isLongRun))
+        func replaced() async throws {
+            try await Site.play(machines: ["a", "b", "d"]) { site in
+                try await site.apply(replicas: 3)
+                let former = try await site.awaitsSettled(3)
+                let away = former.status.members.suffix(2)
+                for member in away { try site.machines.cut(member.host) }
+                _ = try await site.awaits("quorum is lost") { $0.condition("Quorate")?.status == .false }
+                // It waits for the cluster to grow, and ends with the controller.
+                async let asked = try? site.run(on: "c", ["restore", "orders", "--approve"], timeout: .seconds(180))
+                let restored = try await site.awaits("the cluster is restored") { cluster in
+                    cluster.status.clusterID != nil && cluster.status.clusterID != former.status.clusterID
+                        && cluster.status.readyReplicas > 0
+                }
+                try site.machines.signal("c", SIGKILL)
+                _ = await asked
+                for member in away { try site.machines.mend(member.host) }
+                let old = away.compactMap { former.pids[$0.name] }
+                try await poll("the old members are stopped") { old.contains(where: Processes.isAlive) ? nil : () }
+                let new = restored.pids.values.filter { !old.contains($0) }
+                #expect(old.count == 2 && !new.isEmpty && new.allSatisfy(Processes.isAlive))
+            }
+        }
+
+        @Test(
             "A restore on machines is given up in time, or taken back with all that was there", .timeLimit(.minutes(5)),
             .enabled(if: isLongRun))
         func takenBack() async throws {
@@ -159,7 +185,7 @@ extension EndToEnd {
             }
         }
 
-        @Test("Only a controller's certificate opens an agent, and only its token a machine", .timeLimit(.minutes(5)))
+        @Test("Only a controller's certificate commands an agent, and only its token joins a host", .timeLimit(.minutes(5)))
         func listenAddresses() async throws {
             try await Site.play(machines: ["a"]) { site in
                 let address = "https://\(site.machines.address(of: "a")):7302/"
@@ -167,8 +193,11 @@ extension EndToEnd {
                 #expect(nobody.status != 0)
                 // The agent's own certificate is by the right authority, and not a controller's.
                 let own = ["--cert", "\(site.path)/a/agent.crt", "--key", "\(site.path)/a/agent.key"]
-                let agent = try await Command.run("/usr/bin/curl", ["-sk", "--max-time", "3", "-d", "x"] + own + [address])
-                #expect(agent.status != 0)
+                for call in ["summaries", "records", "look", "dismiss"] {
+                    let body = ["--data-binary", "{\"term\":99,\"call\":{\"\(call)\":{}}}\n"]
+                    let agent = try await Command.run("/usr/bin/curl", ["-sk", "--max-time", "3"] + body + own + [address])
+                    #expect(agent.text.contains(call == "summaries" ? "[]" : "only a controller"), "\(agent.text)")
+                }
                 let join = ["--join", "\(site.machines.address(of: "c")):7301", "--join-only", "--data-dir", "\(site.path)/x"]
                 let token = try await site.token()
                 let forged = String(token.dropLast(66)) + (token.dropLast(65).last == "0" ? "1." : "0.") + token.suffix(64)

@@ -22,4 +22,23 @@ public enum LogIdentity {
         }
         return nil
     }
+
+    /// The highest Raft index in the last segment of a stopped member's WAL, committed or not; nil if that cannot be read to
+    /// its end.
+    package static func lastIndex(ofLog log: String, _ disk: any Disk) -> UInt64? {
+        guard let segment = (try? LogReader.segments(log, disk: disk))?.last else { return nil }
+        // A segment is named after the index of its first entry.
+        var last = max(segment.index, 1) - 1
+        var cursor = LogReader.cursor(log, segments: [segment], disk: disk)
+        do throws(WALError) {
+            while let item = try cursor.next() {
+                if case .entry(let entry) = item.kind { last = max(last, entry.index) }
+                if case .snapshot(let snapshot) = item.kind { last = max(last, snapshot.index) }
+            }
+        } catch {
+            return nil
+        }
+        if case .damaged? = cursor.end { return nil }
+        return last
+    }
 }

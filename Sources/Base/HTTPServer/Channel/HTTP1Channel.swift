@@ -135,7 +135,8 @@ final class HTTP1Channel: ChannelInboundHandler, LoopConnection {
         guard let head = self.head else { return }
         let request = HTTP1Request(
             method: head.method, target: head.uri, headers: head.headers, body: self.body, peer: self.client.peer,
-            isSecure: self.client.isSecure, bodyStream: self.bodyStream, opensWebSocket: self.opensWebSocket)
+            isSecure: self.client.isSecure, bodyStream: self.bodyStream, opensWebSocket: self.opensWebSocket,
+            commonName: self.client.commonName)
         self.phase = .asked
         self.body = []
         self.departure = request.departure

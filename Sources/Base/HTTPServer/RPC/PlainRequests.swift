@@ -109,6 +109,7 @@ extension RPCConnection {
         let later = service.later
         var asked = HTTP1Request(request.head, body: request.body, peer: self.client.peer)
         asked.isSecure = self.client.isSecure
+        asked.commonName = self.client.commonName
         asked.bodyStream = request.bodyStream
         self.plain.open[key]?.departure = asked.departure
         service.handler(asked) { response in

@@ -9,9 +9,10 @@ public import ServiceLifecycle
 
 /// Carries out on its machine what a controller elsewhere asks for.
 ///
-/// Who it believes is decided by TLS: only a client with a certificate of the controllers' own name is let in. All clusters'
-/// data is below one directory, and a call reaches only places that bear its cluster's mark. Where no controller calls for a
-/// while, members that end are started again.
+/// Who it believes is decided by TLS: only a client with a certificate of the controllers' own name is obeyed. Other hosts'
+/// agents may only ask for summaries of its clusters. All clusters' data is below one directory, and a call reaches only places
+/// that bear its cluster's mark. Where no controller calls for a while, members that end are started again, unless they are
+/// known to have been replaced.
 public struct Agent: Service {
     public struct Configuration: Sendable {
         /// Absolute. The agent's own files are in it, and the clusters' in `clusters`.
@@ -73,7 +74,7 @@ public struct Agent: Service {
             host: pod?.listenAddresses.address ?? self.configuration.host, port: self.configuration.port)
         var configuration = HTTPServerConfiguration(addresses: [address])
         let log = self.log
-        let security = try self.identity.serverSecurity { log.warning("\($0)") }
+        let security = try self.identity.serverSecurity(admitsAgents: pod == nil) { log.warning("\($0)") }
         configuration.security[address] = .init(tls: security)
         configuration.limits.maxHTTP1Body = ClusterFiles.longest + (1 << 20)
         // Controllers are few. The files of this machine's members need the rest.
@@ -117,6 +118,7 @@ public struct Agent: Service {
         let backoff = Backoff(base: .seconds(1), cap: .seconds(60))
         var restarts = 0
         var isAlone = false
+        var checkedAt: Duration?
         // The member of a pod ended with the last agent. It need not wait for a controller, which may be gone too.
         if self.configuration.pod?.onlyReads == true { return }
         if self.configuration.pod != nil { _ = await self.startEnded("this pod started") }
@@ -131,6 +133,11 @@ public struct Agent: Service {
                     """)
             }
             guard self.silence.duration(now: self.clock.uptime()) > self.configuration.timeout else { continue }
+            if self.configuration.pod == nil {
+                let isDue = checkedAt.map { self.clock.uptime() - $0 >= Self.replacementInterval } ?? true
+                if isDue { checkedAt = self.clock.uptime() }
+                await self.stopReplaced(includingRunning: isDue)
+            }
             restarts = await self.startEnded("no controller is connected") ? restarts + 1 : 0
         }
     }
@@ -153,8 +160,16 @@ public struct Agent: Service {
             guard let body = request.body, let message = AgentMessage(received: body) else {
                 throw RuntimeError(.other, "no request arrived")
             }
-            let response = try await self.answer(try message.value(AgentRequest.self), message.bytes)
-            return HTTP1Response(.ok, body: response.encoded)
+            let asked = try message.value(AgentRequest.self)
+            // This call does not show that a controller is there.
+            if case .summaries = asked.call {
+                let summaries = try await self.records().compactMap { ClusterSummary($0.record) }
+                return HTTP1Response(.ok, body: AgentMessage(summaries).encoded)
+            }
+            guard request.commonName == AgentIdentity.controllerName else {
+                throw RuntimeError(.refused, "only a controller may make this call")
+            }
+            return HTTP1Response(.ok, body: try await self.answer(asked, message.bytes).encoded)
         } catch {
             return HTTP1Response(.unprocessableEntity, body: AgentMessage(error).encoded)
         }
@@ -188,11 +203,7 @@ public struct Agent: Service {
 
     private func look(_ request: AgentRequest) async throws(RuntimeError) -> AgentMessage {
         if case .look = request.call { return AgentMessage(try self.state()) }
-        if case .records = request.call {
-            // This machine may have members of other controllers, too.
-            let found = try await self.runtime.records(below: [self.clusters])
-            return AgentMessage(found.filter { $0.path.hasPrefix("\(self.clusters)/") })
-        }
+        if case .records = request.call { return AgentMessage(try await self.records()) }
         let cluster = try self.place(request)
         switch request.call {
         case .checkEngine:

@@ -1,4 +1,5 @@
 internal import Certificates
+internal import NIOSSL
 public import Platform
 public import Runtimes
 
@@ -131,10 +132,21 @@ public struct AgentIdentity: Sendable {
         return (pair.publicKey, facts.ends)
     }
 
-    func serverSecurity(log: @escaping @Sendable (String) -> Void) throws(CertificateError) -> ServerSecurity {
+    /// For calls of other agents; nil while a file is missing or damaged.
+    func clientConfiguration(on disk: any Disk) throws -> TLSConfiguration? {
+        guard let files = try self.files(on: disk) else { return nil }
+        return try TLSConfiguration.client(
+            certificate: String(decoding: files.certificate, as: UTF8.self), key: String(decoding: files.key, as: UTF8.self),
+            authorities: String(decoding: files.authority, as: UTF8.self))
+    }
+
+    /// - Parameter admitsAgents: Whether every certificate of the hosts' CA is let in, and not only a controller's.
+    func serverSecurity(
+        admitsAgents: Bool, log: @escaping @Sendable (String) -> Void
+    ) throws(CertificateError) -> ServerSecurity {
         let files = TLSFiles(certificate: self.certificateFile, key: self.keyFile, authorities: self.authorityFile)
         var rules = ServerSecurity.Rules(files: files, requiresCertificate: true)
-        rules.allowedNames = [Self.controllerName]
+        rules.allowedNames = admitsAgents ? [] : [Self.controllerName]
         return try ServerSecurity(rules, disk: RealDisk(), log: log)
     }
 }

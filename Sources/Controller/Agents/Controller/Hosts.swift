@@ -104,6 +104,7 @@ public final class Hosts: Runtime {
                     state.places.values.first { $0.host == name && $0.cluster == cluster.directoryName }?.members.count ?? 0
                 var host = Host(name: name, labels: machine.host.metadata.labels)
                 host.isReady = machine.failure == nil
+                host.hasResponded = host.isReady || !machine.host.status.version.isEmpty
                 host.isDeleted = machine.host.metadata.deletionTimestamp != nil
                 host.isDraining = machine.host.spec.drain || host.isDeleted
                 host.isSchedulable = !machine.host.spec.unschedulable && !host.isDraining

@@ -63,6 +63,7 @@ package final class Conditions {
             return self.make(.available, .true, "QuorumAvailable", "The cluster serves reads and writes.")
         }
         if let notice = self.builder.emptyStartNotice { return self.make(.available, .false, notice.reason, notice.message) }
+        if let notice = self.builder.staleDataNotice { return self.make(.available, .false, notice.reason, notice.message) }
         if let withheld = self.withheld(.available) { return withheld }
         if let kept = self.kept(.available) { return kept }
         if let member = self.builder.memberHoldingUpQuorum {

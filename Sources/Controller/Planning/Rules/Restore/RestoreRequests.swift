@@ -98,6 +98,7 @@ extension RestoreRules {
         if let message = self.specMismatch(of: restore) { return (.outdated, message) }
         guard !self.hasBegun(restore) else { return nil }
         if let problem = self.unknownMemberOfSite { return (.outdated, "Nothing was restored. \(problem)") }
+        if let message = self.unknownMembersRefusal { return (.outdated, message) }
         // A restore that has failed must still be replaceable.
         if self.spec.hibernated, self.restoration == nil {
             if self.status.standby == nil, restore.spec.source.isPromotion || restore.spec.source.isFenced {
