@@ -12,8 +12,8 @@ metadata:
 spec:
   clusterRef: orders
   approved: false
-  # The default is the newest snapshot: while the cluster has quorum, all later writes are lost.
-  # For point-in-time recovery, add one of these, and read the new plan before you approve it:
+  # Everything that remains. To go back instead, use one of the others, and read the new plan before you approve it.
+  target: {latest: true}
   # target: {revision: 41}
   # target: {time: 2026-11-22T23:04:05Z}
   # target: {beforeDelete: /orders/2}

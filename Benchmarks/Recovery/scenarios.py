@@ -105,7 +105,8 @@ def aged(environment: Environment, segments: int, snapshots: int) -> AgedResults
         environment.lag()
         wait_until_idle(environment)
     backups = environment.measure_request("first backups after a restart", "backups", CLUSTER)
-    environment.measure_request("preview of the newest snapshot", "restore", CLUSTER, expected=3)
+    newest = environment.cluster()["status"]["backup"]["lastSnapshot"]["uri"]
+    environment.measure_request("preview of the newest snapshot", "restore", CLUSTER, "--from", newest, expected=3)
     archiver, _ = measure_archiver(environment, keys=1000)
 
     # The oldest snapshots all hold the state of the first day. Without them, that day's segments are not needed.

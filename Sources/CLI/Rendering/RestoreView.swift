@@ -15,10 +15,11 @@ package enum RestoreView {
             let lost = report.revision > 0 ? "" : " Possible data loss: \(self.lost(report))."
             lines += Prose.wrap(report.summary + lost, after: "  ", bySentence: true)
         }
-        if cluster.condition(.quorate)?.status == .true {
+        if cluster.condition(.quorate)?.status == .true, restore.status.report?.keepsAllWrites != true {
             lines.append("  The cluster has quorum now. Anything written before the restore starts will also be lost.")
         }
         let source = restore.spec.source.isUndo ? "the data that the last restore moved aside" : "these sources"
+        let lastWrites = restore.status.report?.keepsAllWrites == true ? ", and add the last writes from its WALs" : ""
         let trial = restore.status.report?.usesReplica == true ? "the warm replica" : "a copy"
         lines +=
             ["", "The restore would:"]
@@ -32,7 +33,7 @@ package enum RestoreView {
         let old = cluster.status.clusterID.map { ", with a new cluster ID instead of \($0)" } ?? ""
         return lines + [
             "  2. stop any old members that are still running",
-            "  3. move the old data aside; nothing is deleted",
+            "  3. move the old data aside\(lastWrites); nothing is deleted",
             "  4. start one member from that data\(old)",
             "  5. scale up to \(Human.count(cluster.spec.replicas, "member"))", "",
         ]
@@ -78,9 +79,9 @@ package enum RestoreView {
         let first = other.spec.approved ? "To see its result:" : "To run that plan:"
         let command = other.spec.approved ? "quorate describe er \(name)" : other.approvalCommand
         return """
-            nothing was done: --approve alone would restore the newest snapshot, and \(what).
+            nothing was done: --approve alone names no target, and \(what).
               \(first)  \(command)
-              To see what the newest snapshot would restore:  quorate restore \(cluster)
+              To see what can be restored:  quorate backups \(cluster)
             """
     }
 
@@ -114,6 +115,7 @@ package enum RestoreView {
     }
 
     private static func lost(_ report: RestoreResult) -> String {
+        if report.keepsAllWrites { return "nothing" }
         guard let lost = report.possiblyLost else {
             // Only a switchover from a hibernated source continues without a revision bump.
             return report.revision > 0 && report.startRevision == report.revision ? "nothing" : "any later writes"

@@ -19,7 +19,7 @@ extension ModelCluster {
         self.joinNew(&node, [InitialMember(name: member, peerURL: node.place.peerURL)], token: options.token)
         self[node: member] = node
         guard let index = self.agreements.firstIndex(where: { $0.id == node.clusterID }) else { return }
-        self.agreements[index].revision = options.revision
+        self.agreements[index].revision = options.keepsAllWrites ? old?.revision ?? options.revision : options.revision
         self.agreements[index].compacted = snapshot?.contents.compactRevision ?? old?.compacted ?? 0
         self.agreements[index].users = snapshot?.contents.isAuthEnabled == true ? .butRoot : .off
     }

@@ -149,6 +149,8 @@ public struct RestoreOptions: Sendable, Hashable {
     public var lastSeen: Int64 = 0
     /// Whether no acknowledged write is lost, so that the revision is not bumped.
     package var keepsRevision = false
+    /// Whether the restore must fail rather than do without the WALs of ``lostCluster``, which served until it was stopped.
+    package var keepsAllWrites = false
     /// The name of the database that was built for the restore; nil if none was. The fields below build it again if it is gone.
     public var staged: String?
     /// The revision that the plan promised, and where its parts came from: a sentence each.

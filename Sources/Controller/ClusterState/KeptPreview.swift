@@ -52,8 +52,15 @@ extension TargetQuery {
         return [self.asker, self.from, self.clusterID, self.sourceEnd] + (flags + self.aside).map { Optional($0) }
     }
 
-    /// Whether it asks for all that remains of a cluster without quorum, including writes that arrive after the preview.
-    package var isOpenEnded: Bool { self.includesLaterWrites && self.target == .latest }
+    /// Whether it asks for all that remains of a cluster, including writes that arrive after the preview.
+    package var isOpenEnded: Bool { self.includesLaterWrites && self.target == .latest || self.keepsAllWrites }
+
+    /// Whether it asks for the latest point of a cluster that serves. The backups are built first, and the members' WALs add
+    /// the rest once the members have stopped.
+    package var keepsAllWrites: Bool {
+        self.replaysArchive && self.target == .latest && !self.asker.isEmpty && !self.allowsDamagedLog
+            && self.options.timeline ?? self.clusterID == self.clusterID
+    }
 
     /// The preview, if this query approves exactly the data that it has kept.
     package var reusablePreview: ResolvedTarget? {

@@ -15,7 +15,7 @@ public struct TargetQuery: Sendable, Hashable {
     public var clusterID: String
     /// Whether the target `latest` includes the WAL archive and `survivors`. Otherwise it is a snapshot alone.
     public var includesLaterWrites = false
-    /// Whether the target `latest` includes the WAL archive although the cluster has quorum.
+    /// Whether the target `latest` includes the WAL archive, without `survivors`.
     package var replaysArchive = false
     /// The data directories of the members of a cluster that lost its quorum.
     public var survivors: [String] = []

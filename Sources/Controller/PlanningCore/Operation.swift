@@ -105,6 +105,8 @@ package struct Restoration: Hashable {
     package var recovery = RecoveryOptions()
     /// Whether it promotes a standby that has every write of its hibernated source.
     package var isLossless = false
+    /// See ``TargetQuery/keepsAllWrites``.
+    package var keepsAllWrites = false
     /// For a promotion that relies on its source's handover: see ``RestoreBasis/sourceEnd``.
     package var sourceEnd: String?
     /// The database that was built before the restore began, and its size in bytes. Earlier versions built none.
@@ -221,6 +223,7 @@ extension Restoration {
         self.from = details["from"]
         self.sourceEnd = details["sourceEnd"]
         self.isLossless = details["lossless"] == "true"
+        self.keepsAllWrites = details["keepsAllWrites"] == "true"
         self.recovery = RecoveryOptions(fields: details)
         self.staged = details["staged"]
         self.sizeBytes = Int64(details["sizeBytes"] ?? "") ?? 0
@@ -256,6 +259,7 @@ extension Restoration {
         details["from"] = self.from
         details["sourceEnd"] = self.sourceEnd
         if self.isLossless { details["lossless"] = "true" }
+        if self.keepsAllWrites { details["keepsAllWrites"] = "true" }
         details.merge(self.recovery.fields) { own, _ in own }
         details["staged"] = self.staged
         if self.sizeBytes > 0 { details["sizeBytes"] = String(self.sizeBytes) }

@@ -26,9 +26,18 @@ public struct EtcdRestoreSpec: Sendable, Hashable {
     public var approved = false
     /// When it ends, unless it has begun. See ``Order/end``.
     public var expires: Timestamp?
+    /// Whether the spec has `target: {latest: true}`. ``source`` is the same without a target, so that both have one fingerprint.
+    package var namesLatest = false
 
     public init(clusterRef: String) {
         self.clusterRef = clusterRef
+    }
+
+    /// The source, in which `latest` is spelt as `endOfArchive` where that differs from a request without a target.
+    package var requestedSource: RestoreSource {
+        var source = self.source
+        if self.namesLatest, source.isLatestOfOwnStore, !source.isPromotion, !source.isFenced { source.isEndOfArchive = true }
+        return source
     }
 }
 
@@ -102,6 +111,8 @@ public struct RestoreResult: Sendable, Hashable {
     public var timing: [String] = []
     /// Whether the data comes from the warm replica. The artifact is then read only if that data is lost.
     package var usesReplica = false
+    /// Whether a serving cluster keeps every acknowledged write. A plan's revision is then only how far the backups reach.
+    package var keepsAllWrites = false
     /// The highest revision the controller had seen before the loss; 0 when it had seen none.
     public var lastSeenRevision: Int64
     /// The revisions that may be lost, first and last; nil when none can be named.

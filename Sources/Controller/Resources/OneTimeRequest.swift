@@ -118,7 +118,7 @@ extension EtcdRestore: OneTimeRequest {
 
     /// The command that shows what the same would do now.
     public var planCommand: String {
-        let source = self.spec.source
+        let source = self.spec.requestedSource
         var words = ["quorate restore \(self.spec.clusterRef)"]
         if source.isUndo { words.append("--undo") }
         if source.isPromotion { words.append("--promote") }

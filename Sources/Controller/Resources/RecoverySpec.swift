@@ -88,7 +88,7 @@ public struct RestoreSource: Sendable, Hashable, Fielded {
         set { self.options.allowsDamagedLog = newValue }
     }
     package var options = RecoveryOptions()
-    /// Whether to restore everything in the cluster's own store. With quorum, the target `latest` is its newest snapshot alone.
+    /// Whether the target is given as `endOfArchive`. See ``EtcdRestoreSpec/requestedSource``.
     package var isEndOfArchive = false
     /// Makes a request differ from an otherwise equal one that has already run.
     package var requestID: String?
@@ -111,15 +111,26 @@ public struct RestoreSource: Sendable, Hashable, Fielded {
 
     package static var blank: RestoreSource { RestoreSource() }
 
+    /// Whether it names no other data than the cluster's own store, and no earlier point.
+    package var isLatestOfOwnStore: Bool { self.from == nil && self.target == .latest && !self.isUndo }
+
     package mutating func fields(_ list: inout Fields) {
+        var namesLatest = true
+        self.fields(&list, namesLatest: &namesLatest)
+    }
+
+    /// - Parameter namesLatest: Whether the document has `target: {latest: true}`, as opposed to no target.
+    mutating func fields(_ list: inout Fields, namesLatest: inout Bool) {
         list.field(
             "from", &self.from, .source,
             "The name of an EtcdSnapshot in the same namespace; or a snapshot, or a backup store with its WAL archive, as a "
                 + "path or a file:// or s3:// URI. The default is the cluster's own backup store.")
-        var target = SourceTargetFields(target: TargetFields(self))
-        list.field("target", &target, .object, "The point in time to restore. Set one of its fields; the default is latest.")
-        self.target = target.target.targets.first ?? .latest
-        self.isEndOfArchive = target.target.endOfArchive == true
+        let hasTarget = namesLatest || self.isEndOfArchive || self.target != .latest
+        var target = hasTarget ? SourceTargetFields(target: TargetFields(self)) : nil
+        list.field("target", &target, .object, "The point in time to restore. Set one of its fields.")
+        self.target = target?.target.targets.first ?? .latest
+        self.isEndOfArchive = target?.target.endOfArchive == true
+        namesLatest = target?.target.latest == true
         list.rule(
             "target", "from",
             message: self.isEndOfArchive && self.from != nil
@@ -194,9 +205,9 @@ private struct TargetFields: Fielded {
     mutating func fields(_ list: inout Fields) { self.fields(&list, offersEndOfArchive: false) }
 
     mutating func fields(_ list: inout Fields, offersEndOfArchive: Bool) {
-        list.field("latest", &self.latest, .bool, "The newest snapshot alone, or everything that remains after a quorum loss.")
+        list.field("latest", &self.latest, .bool, "Everything that remains. A cluster that serves loses no write.")
         if offersEndOfArchive {
-            list.field("endOfArchive", &self.endOfArchive, .bool, "The newest snapshot, and all of the WAL archive after it.")
+            list.field("endOfArchive", &self.endOfArchive, .bool, "The same as latest, for the cluster's own store.")
         }
         list.field("revision", &self.revision, .integer(1...Int64.max), "Everything up to and including this revision.")
         list.field(

@@ -46,7 +46,7 @@ extension EtcdRestore {
     /// Whether the plan in the status was computed from another source or target than the spec has now.
     package var hasStalePlan: Bool {
         guard let basis = self.status.basis else { return false }
-        if let hash = basis.specHash { return hash != self.spec.source.specHash }
+        if let hash = basis.specHash { return hash != self.spec.requestedSource.specHash }
         // Earlier versions recorded only the target. Creating a request and approving it account for two generations.
         if self.spec.approved, self.metadata.generation > 2 { return true }
         guard let report = self.status.report else { return false }
@@ -61,7 +61,8 @@ extension EtcdRestore {
     package var planID: String {
         let generation = self.status.basis.map { $0.generation ?? 1 } ?? self.metadata.generation
         guard self.metadata.name.split(separator: "-").contains(where: { $0.count == 16 && $0.hasSuffix("z") }) else {
-            return "\(self.metadata.name)@\(generation)-\((self.status.basis?.specHash ?? self.spec.source.specHash).suffix(8))"
+            let hash = self.status.basis?.specHash ?? self.spec.requestedSource.specHash
+            return "\(self.metadata.name)@\(generation)-\(hash.suffix(8))"
         }
         return generation > 1 ? "\(self.metadata.name)@\(generation)" : self.metadata.name
     }

@@ -211,7 +211,7 @@ struct RestoreBuilder {
         request.backups = backups
         return Sources(
             request: request,
-            remedy: backups.replaysArchive ? "" : Self.remedy(request, "--to-end (target: {endOfArchive: true})"),
+            remedy: backups.replaysArchive ? "" : Self.remedy(request, "--to-end (target: {latest: true})"),
             isWholeStore: true, skipped: skipped)
     }
 

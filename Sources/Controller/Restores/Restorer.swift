@@ -167,7 +167,8 @@ package struct Restorer: Sendable {
     /// Gives the staged database its final content, and records the revision at which the new cluster starts.
     ///
     /// Members of a lost cluster ran until after the database was staged, so what their WALs have gained is applied. If that
-    /// fails, the staged database is restored alone: it has everything that the plan promised.
+    /// fails, the staged database is restored alone: it has everything that the plan promised. That does not hold for a cluster
+    /// that served until then, so its restore fails instead.
     private static func complete(
         _ database: InPlaceRestore, named name: String, _ uri: String?, _ options: RestoreOptions, _ builder: RestoreBuilder
     ) throws -> RestoredData {
@@ -183,12 +184,18 @@ package struct Restorer: Sendable {
                 let directories = lost.survivors.map { "\($0)/data" }
                 var skipped: [SkippedSurvivor] = []
                 survivors = try builder.survivors(directories, of: lost.id, skipping: directories, &skipped)
+                if options.keepsAllWrites, survivors.isEmpty { throw Self.unreadLastWrites(skipped) }
                 if logs?.matches(builder.fingerprints(of: survivors)) != true { logs = nil }
                 if logs == nil, !survivors.isEmpty, let path = try staged.path(of: name) {
                     var request = RestoreRequest(from: survivors, to: staged.workDirectory)
                     request.base = BuiltDatabase(path: path)
                     let (file, report) = try builder.materialize(request, skipping: survivors, &skipped)
-                    if try database.isSuperseded(by: report) {
+                    let isSuperseded = try database.isSuperseded(by: report)
+                    if options.keepsAllWrites, !isSuperseded || !skipped.isEmpty && !report.hasMajority {
+                        try staged.removeWork()
+                        throw Self.unreadLastWrites(skipped)
+                    }
+                    if isSuperseded {
                         try staged.keep(file.path, as: name, survivors: nil)
                         logs = SurvivorLogs(fingerprints: nil, hasMajority: report.hasMajority)
                     } else {
@@ -199,6 +206,7 @@ package struct Restorer: Sendable {
                 survivors.removeAll { path in skipped.contains { $0.path == path } }
                 notes = skipped.map(\.note)
             } catch {
+                if options.keepsAllWrites { throw error }
                 logs = nil
                 notes = ["the members' data could not be read again after they were stopped: \(error)"]
             }
@@ -219,6 +227,14 @@ package struct Restorer: Sendable {
         result.sources = survivors.map { "\($0): the current location of a surviving member's data" } + options.sources + notes
         try staged.write(StagedData.Record(result: result), of: name)
         return result
+    }
+
+    private static func unreadLastWrites(_ skipped: [SkippedSurvivor]) -> ActionError {
+        let causes = skipped.map { "; \($0.path): \($0.cause)" }.joined()
+        return ActionError(
+            action: "Restore", reason: "LastWritesUnreadable",
+            message: "the last acknowledged writes cannot be read from the old members' data\(causes). To restore what "
+                + "remains without them, approve a new plan")
     }
 
     /// Builds the database again, where the staged one is gone or an earlier version began the restore.

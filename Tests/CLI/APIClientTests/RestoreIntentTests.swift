@@ -57,6 +57,11 @@ struct RestoreIntentTests {
         var plan = Self.restore("a", age: 99, .awaitingApproval, of: source, isApproved: false)
         plan.status.basis = RestoreBasis(clusterID: "1", isQuorate: true, survivors: [])
         #expect(Self.wish([plan], as: source) == "new")
+        var lossless = plan
+        lossless.status.report = RestoreResult(
+            artifact: nil, lastSeenRevision: 0, possiblyLost: nil, summary: "", movedAside: [])
+        lossless.status.report?.keepsAllWrites = true
+        #expect(Self.wish([lossless], as: source) == "plan a")
         plan.status.basis?.isQuorate = false
         #expect(Self.wish([plan], as: source) == "plan a")
     }

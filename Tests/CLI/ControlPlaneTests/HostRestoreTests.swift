@@ -218,6 +218,15 @@ struct HostRestoreTests {
         #expect(try self.refusal(on: model) { $0.members = ["cp-1", "cp-2"] }.contains("has quorum"))
     }
 
+    @Test("Without a target, a cluster that serves later writes than its backups is not restored")
+    func servingWithoutTarget() throws {
+        let model = try RestoreModel(1, self.files)
+        model.liveRevision = model.now.seconds + 100
+        #expect(try self.refusal(on: model).contains("needs no recovery"))
+        try model.restore { $0.selection.target = .revision(7) }
+        #expect(model.data != RestoreModel.original)
+    }
+
     @Test("A spare host replaces a running cluster only on request", arguments: [false, true])
     func livingWriter(isNew: Bool) throws {
         let spare = try RestoreModel(2, self.files, isNew: isNew)

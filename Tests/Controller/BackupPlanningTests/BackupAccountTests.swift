@@ -84,7 +84,7 @@ struct BackupAccountTests {
         play.cluster.spec.backup = nil
         let free = BackupAccount.report(play.input)
         #expect(free.snapshots.allSatisfy { !$0.isRemovedNext && $0.keptBy.isEmpty })
-        #expect(free.newestCommand == "quorate restore orders")
+        #expect(free.newestCommand == "quorate restore orders --from \(free.snapshots[1].name)")
     }
 
     // MARK: Times

@@ -203,7 +203,8 @@ struct InitialDataTests {
         Self.request(source, in: &play)
         #expect(play.run { $0.isSettled && $0.requests.restores.isEmpty })
         #expect(play.model.agreements.last?.revision == 20)
-        #expect(play.events.contains { $0.reason == "RecoveryRefused" && $0.message.contains("has already run") })
+        let cause = state == 0 ? "has already run" : "left over"
+        #expect(play.events.contains { $0.reason == "RecoveryRefused" && $0.message.contains(cause) })
 
         source.requestID = "again"
         Self.request(source, in: &play)

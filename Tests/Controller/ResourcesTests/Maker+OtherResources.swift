@@ -60,6 +60,7 @@ extension Maker {
         restore.spec.source.target = self.target()
         if restore.spec.source == RestoreSource() { restore.spec.source.isUndo = self.pick([true, false]) }
         if restore.spec.source == RestoreSource() { restore.spec.source.isEndOfArchive = self.pick([true, false]) }
+        if restore.spec.source == RestoreSource() { restore.spec.namesLatest = self.pick([true, false]) }
         restore.spec.source.allowsDamagedLog = self.pick([true, false])
         if !restore.spec.source.isUndo {
             restore.spec.source.options.timeline = self.maybe { $0.pick(["a1", "6b02f5a1c41d9e07"]) }
@@ -92,6 +93,7 @@ extension Maker {
             (report.revision, report.timing) = (make.int(), make.list { $0.text() })
             report.writtenBy = make.maybe { $0.time() }
             report.usesReplica = make.maybe { _ in true } ?? false
+            report.keepsAllWrites = make.maybe { _ in true } ?? false
             return report
         }
         return restore

@@ -85,6 +85,18 @@ struct StagedRestoreTests {
         #expect(try SnapshotInspector.inspect(site.database, RealDisk()).keys == 2)
     }
 
+    @Test("The restore of a serving cluster does not complete without its members' last writes")
+    func lastWrites() async throws {
+        let site = try LostSite()
+        let approved = try await site.resolve(approving: nil, stages: true)
+        try site.putLater()
+        site.disk.unreadablePrefix.withLock { $0 = site.survivor }
+        await #expect(throws: ActionError.self) { try await site.restore(approved, keepsAllWrites: true) }
+        site.disk.unreadablePrefix.withLock { $0 = nil }
+        try await site.restore(approved, keepsAllWrites: true)
+        #expect(try SnapshotInspector.inspect(site.database, RealDisk()).keys == 2)
+    }
+
     @Test("A staged database that is gone is built again")
     func lostDatabase() async throws {
         let site = try LostSite()
@@ -186,10 +198,11 @@ private final class LostSite {
         return resolved
     }
 
-    func restore(_ built: ResolvedTarget) async throws {
+    func restore(_ built: ResolvedTarget, keepsAllWrites: Bool = false) async throws {
         _ = try await self.executor.perform(.provision(members: ["orders-1"], hosts: [:], security: nil), on: self.cluster)
         var options = RestoreOptions(token: "t", sha256: nil)
         options.staged = built.staged
+        options.keepsAllWrites = keepsAllWrites
         options.revision = built.revision
         options.lostCluster = .init(id: "9", survivors: [self.survivor] + self.otherSurvivors)
         _ = try await self.executor.perform(.restore(member: "orders-1", uri: nil, options: options), on: self.cluster)

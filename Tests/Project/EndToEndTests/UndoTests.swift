@@ -20,7 +20,8 @@ extension EndToEnd {
 
                 let none = try await stage.quorate("restore", "orders", "--undo")
                 #expect(none.exitCode == 1 && none.text.contains("moved aside"), "\(none.text)")
-                let restored = try await stage.quorate("restore", "orders", "--approve")
+                let snapshot = try #require(try await stage.cluster()?.status.backup.lastSnapshot?.uri)
+                let restored = try await stage.quorate("restore", "orders", "--from", snapshot, "--approve")
                 #expect(restored.exitCode == 0, "\(restored.text)")
                 let earlier = try await stage.awaitsSettled(3)
                 let kept = try await Writer.stored(stage.connector, earlier.endpoints)

@@ -95,29 +95,11 @@ def delete_by_accident(attempt: Attempt, key: str, value: bytes) -> Write | None
 
 
 def _latest(world: World, cluster: Cluster) -> Target:
-    """No target: the newest snapshot while there is quorum, and otherwise all that remains."""
+    """No target: all that remains. With quorum, it is refused or loses nothing."""
     store = world.store_of(cluster.stored_object(), "spec.backup.store")
-    last_write = cluster.ledger.last_acknowledged(cluster.label)
-    has_quorum = cluster.writer.serves(2) and condition(cluster.status(), "Quorate").get("status") == "True"
-    rows = cluster.document("backups", cluster.name).get("snapshots", [])
-    revisions = {row["revision"] for row in rows[-1:]}
-
-    def accepts(change: Transition) -> bool:
-        # A snapshot that is taken before the approval is the newest one.
-        listed = [row for timeline in (store and world.list_store(cluster, store)) or [] for row in timeline["snapshots"]]
-        later = {row["revision"] for row in listed if not rows or parse_time(row["takenAt"]) > parse_time(rows[-1]["takenAt"])}
-        earlier = {revision for revision in later if revision <= change.previous.revision + 1}
-        return any(cluster.ledger.ends_at_revision(change.found, revision) for revision in revisions | earlier)
-
-    if has_quorum:
-        return Target(f"the newest snapshot, at revision {revisions}", accepts, [], {"target": {"latest": True}})
-    remains = at_least(world.latest_write(cluster, store), target={"latest": True})
-    # A later acknowledged write shows that quorum returned before the restore began.
-    return replace(
-        remains,
-        accepts=lambda change: remains.accepts(change) or (change.previous is not last_write and accepts(change)),
-        is_open_ended=True,
-    )
+    if cluster.writer.serves(2) and condition(cluster.status(), "Quorate").get("status") == "True":
+        return Target("a restore that loses nothing", lambda change: change.is_lossless, is_open_ended=True)
+    return replace(at_least(world.latest_write(cluster, store)), is_open_ended=True)
 
 
 def _promotion(world: World, cluster: Cluster, flag: str | None) -> Target:
@@ -167,7 +149,8 @@ def choose_target(attempt: Attempt, kind: str) -> Target | None:
         return _promotion(world, cluster, None)
     if kind == "latest":
         return _latest(world, cluster)
-    return at_least(world.latest_write(cluster, stores.get("")), "--to-end", target={"endOfArchive": True})
+    target = {"latest" if world.step % 2 else "endOfArchive": True}
+    return replace(at_least(world.latest_write(cluster, stores.get("")), "--to-end", target=target), is_open_ended=True)
 
 
 def claimed_by(output: str, cluster: Cluster) -> Accepts:

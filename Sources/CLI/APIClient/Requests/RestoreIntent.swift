@@ -48,8 +48,9 @@ package enum RestoreIntent: Hashable {
             let isSame = restore.spec.source == source || last != nil
             switch (restore.spec.approved, restore.isOver) {
             case (false, false):
-                // The end of a serving cluster's archive moves on, and that plan would discard the writes since.
-                if isSame, source.isEndOfArchive, restore.status.basis?.isQuorate == true { continue }
+                // Such a plan ends at its own revision, and would discard the writes of a serving cluster since.
+                let isPinned = restore.status.basis?.isQuorate == true && restore.status.report?.keepsAllWrites != true
+                if isSame, source.isEndOfArchive, isPinned { continue }
                 if isSame { return .plan(restore) }
                 if isPlain { return .unclear(restore) }
             case (false, true):

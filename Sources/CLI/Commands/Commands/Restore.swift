@@ -10,8 +10,8 @@ struct Restore: ControllerCommand {
     static let configuration = CommandConfiguration(
         commandName: "restore", abstract: "Restore a managed cluster from its backups, optionally to a point in time.",
         discussion: """
-            Without a target, a cluster that has quorum is restored from its newest snapshot alone; --to-end adds the WAL \
-            archive. After a quorum loss, everything that remains is restored.
+            After a quorum loss, everything that remains is restored. A cluster that has quorum needs a target or --from if its \
+            WAL archive has writes that the newest snapshot lacks. With --to-end, it loses no acknowledged write.
 
             Without --approve, the controller tests the restore on a copy or on the warm replica. The command prints what \
             will be lost, the plan and how to approve it, and exits with code 3. -o wide adds whole paths and the snapshot's \
@@ -71,15 +71,14 @@ struct Restore: ControllerCommand {
 
     var planOption: String? { self.planID ?? self.list }
 
-    @Flag(name: .long, help: "Restore the newest snapshot and all of the WAL archive after it.")
+    @Flag(name: .long, help: "Restore everything: the newest snapshot, the WAL archive, and the members' last writes.")
     var toEnd = false
 
     @Option(
         name: .long,
         help: ArgumentHelp(
             "A snapshot or its name, a backup store or a copy of it, or data that an earlier restore moved aside. The "
-                + "default is the cluster's "
-                + "newest snapshot; with a target or after a quorum loss, its WAL is used too.",
+                + "default is the cluster's own store.",
             valueName: "uri"), completion: .file())
     var from: [String] = []
 
@@ -355,8 +354,8 @@ struct Restore: ControllerCommand {
 
     /// Shows what a plan that is no longer carried out comes to now.
     private func showAnew(_ old: EtcdRestore, because reason: String, in context: Context) async throws {
-        let source = old.spec.source
-        // With quorum, the same request means the newest snapshot, and would discard the writes of a cluster that has recovered.
+        let source = old.spec.requestedSource
+        // The request was a rescue, which a cluster that has recovered does not need.
         if (old.status.basis?.isQuorate ?? old.status.hadQuorum) == false, source.target == .latest, source.from == nil,
             !source.isUndo,
             try await context.client.get(EtcdCluster.self, self.cluster).condition(.quorate)?.status == .true
@@ -364,7 +363,7 @@ struct Restore: ControllerCommand {
             throw CommandError(.unsafe, "\(old.reference): \(reason)\n\(self.cluster) has quorum, and needs no restore.")
         }
         context.note("\(old.reference): \(reason)\nThis is what the same restore would do now.\n")
-        try await self.preview(old.spec.source, old.ago, in: context)
+        try await self.preview(source, old.ago, in: context)
     }
 
     /// Ctrl-C withdraws the new plan. A later `--approve` would otherwise run it, although nobody has seen it.

@@ -118,12 +118,12 @@ extension HostRestore {
             "cluster \(clusterID) serves, and the member \(name) \(why). Nothing was changed. \(MissedRestore.replacement)")
     }
 
-    /// Refuses to recover from a loss of quorum if the cluster serves, with all the data that would be restored. It may have
+    /// Refuses a restore without a target if the cluster serves, with all the data that would be restored. It may have
     /// recovered since the preview, or the command may be an old one from the shell's history.
     func requireQuorumLoss(
         of members: InitialCluster, before data: RestoredMember, _ situation: Situation
     ) throws(CommandError) {
-        guard self.options.recoversQuorum, !self.options.beginsNewRestore, !self.options.allowsOtherCluster else { return }
+        guard self.options.namesNoPoint, !self.options.beginsNewRestore, !self.options.allowsOtherCluster else { return }
         // The backups were read after the first observation, and may have grown since.
         let own = self.io.observe(situation.host.clientURLs)
         // This host's member may be the only one that is down.
@@ -131,8 +131,8 @@ extension HostRestore {
         guard ([own] + peers).contains(where: { $0.hasQuorum && $0.revision >= data.revision }) else { return }
         throw CommandError(
             .unsafe,
-            "the cluster has quorum, and needs no recovery. Nothing was changed. To replace it with its latest backup anyway, "
-                + "which loses the last writes, add --new-restore")
+            "the cluster has quorum, and needs no recovery. Nothing was changed. To go back, give a target such as "
+                + "--to-time. To replace it with its latest backup, which loses the last writes, add --new-restore")
     }
 
     /// Refuses to begin a second cluster while hosts other than this one are being restored.

@@ -44,9 +44,11 @@ package struct HostRestoreOptions: Sendable {
     }
 
     /// Whether these are the flags of a recovery from quorum loss: the survivors, and no point to go back to.
-    var recoversQuorum: Bool {
+    var recoversQuorum: Bool { self.members != nil && self.namesNoPoint }
+
+    var namesNoPoint: Bool {
         let own = self.selection
-        return self.members != nil && own.target == .latest && own.snapshot == nil && own.recovery.timeline == nil
+        return own.target == .latest && own.snapshot == nil && own.recovery.timeline == nil
     }
 
     /// The overrides that every host of a restore needs.

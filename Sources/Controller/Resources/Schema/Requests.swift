@@ -27,7 +27,7 @@ extension EtcdRestoreSpec: Fielded {
 
     package mutating func fields(_ list: inout Fields) {
         list.field("clusterRef", &self.clusterRef, .label, "The name of the cluster, in the same namespace.", .required)
-        self.source.fields(&list)
+        self.source.fields(&list, namesLatest: &self.namesLatest)
         list.field(
             "undo", &self.source.isUndo, .bool,
             "Restore the data that the last restore moved aside. Cannot be combined with from or target.",
@@ -108,6 +108,9 @@ extension RestoreResult: Fielded {
         list.field(
             "usesReplica", &self.usesReplica, .bool, "Whether the data comes from the warm replica instead of the snapshot.",
             isOmitted: !self.usesReplica)
+        list.field(
+            "keepsAllWrites", &self.keepsAllWrites, .bool, "Whether every write until the old members stop is restored.",
+            isOmitted: !self.keepsAllWrites)
         list.field("lastSeenRevision", &self.lastSeenRevision, .integer, "The highest revision observed before the loss.")
         list.field("possiblyLost", &self.possiblyLost, .revisions, "The revisions that may be lost.")
         list.field("summary", &self.summary, .text, "A description of what is restored and what may be lost.")

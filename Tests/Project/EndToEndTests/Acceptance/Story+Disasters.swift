@@ -25,15 +25,12 @@ extension Story {
         try #require(try await self.endpoints() == endpoints, "clients need no new configuration")
     }
 
-    /// The archive grows between the preview and the approval.
+    /// Clients write until the members stop. The ledger keeps every write, so ``checkClaims()`` notices a lost one.
     func restoreToEnd() async throws {
-        let kept = try await self.clients.nextWrite()
         let plan = try await self.quorate("restore", Workspace.cluster, "--to-end", exitCode: 3)
-        let lost = try await self.clients.nextWrite()
-        try await self.waitUntilBackedUp(lost.acknowledgedAt)
+        let later = try await self.clients.nextWrite()
         let report = try await self.approve(plan)
-        try #require(kept.revision <= report.revision && report.revision < lost.revision)
-        self.clients.ledger.withLock { $0.discard(after: report.revision, through: report.startRevision) }
+        try #require(later.revision <= report.revision && report.keepsAllWrites)
     }
 
     private func endpoints() async throws -> Set<Substring> {

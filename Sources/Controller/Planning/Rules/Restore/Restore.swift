@@ -49,13 +49,17 @@ extension RestoreRules {
             if self.hasRun(restore.spec.source, named: restore.metadata.name), !planted(.restoreRunsAgain) {
                 return self.outdate(
                     restore,
-                    "this request has already run, and would replace newer data. To run it again, create it again with "
-                        + "another name or spec.requestID")
+                    "this request has already run or failed, and would replace newer data. To run it again, create it again "
+                        + "with another name or spec.requestID")
             }
         }
         if restore.spec.approved, let shown = restore.status.basis, shown.isQuorate != self.view.isQuorate { return nil }
         // The later rules start the members again, or find that quorum is lost.
         if self.meansNewestSnapshot(restore), !self.view.isQuorate, self.restoration == nil { return nil }
+        if let message = self.ambiguity(of: restore) {
+            self.refuse(restore, reason: Self.targetRequiredReason, message)
+            return nil
+        }
         if self.awaitsArchive(restore) {
             return restore.spec.approved ? self.wait("Waiting for the WAL archive to catch up with the cluster.") : nil
         }
@@ -188,7 +192,8 @@ extension RestoreRules {
     private mutating func begin(_ restore: EtcdRestore, with choice: RestoreChoice) -> RuleResult? {
         let name = restore.metadata.name
         // A plan for the latest point stores no description of its target.
-        let point = choice.resolved.meaning.isEmpty ? "revision \(choice.resolved.revision)" : choice.resolved.meaning
+        var point = choice.resolved.meaning.isEmpty ? "revision \(choice.resolved.revision)" : choice.resolved.meaning
+        if choice.question.keepsAllWrites { point = "the last write before the members stop" }
         self.event(
             "RecoveryApproved",
             "Restore \(name) starts from \(choice.origin), up to \(point)." + self.copiesNote(on: choice),
@@ -442,7 +447,8 @@ extension RuleContext {
         restoration.snapshot = resolved.snapshot.map { .init(uri: $0.uri, sha256: $0.sha256, clusterID: $0.labels.clusterID) }
         restoration.target = restore?.spec.source.target ?? question.target
         // If the staged database is lost, the archive must not be replayed further than the first time.
-        if question.replaysArchive { restoration.target = .revision(max(1, resolved.revision)) }
+        if question.replaysArchive, !question.keepsAllWrites { restoration.target = .revision(max(1, resolved.revision)) }
+        restoration.keepsAllWrites = question.keepsAllWrites
         restoration.from = question.from
         if restore?.spec.source.isFenced == false { restoration.sourceEnd = self.sourceEnd }
         restoration.isLossless = self.isLossless(choice, for: restore)
@@ -468,7 +474,9 @@ extension RuleContext {
         restoration.inheritedLabel = self.restoration?.label ?? self.failedPromotionLabel
         if question.aside.isEmpty || restoration.inheritedLabel == nil { restoration.since = self.startRevision }
         // The members' logs do not continue the backups of an earlier cluster. Without an id, all that is left is restored.
-        if question.includesLaterWrites, question.clusterID.isEmpty || ["", question.clusterID].contains(resolved.clusterID) {
+        if question.includesLaterWrites || question.keepsAllWrites,
+            question.clusterID.isEmpty || ["", question.clusterID].contains(resolved.clusterID)
+        {
             restoration.lostCluster = question.clusterID
         }
         if let replaced = self.restoration {
@@ -501,6 +509,7 @@ extension Restoration {
         options.staged = self.staged
         options.from = self.from
         options.keepsRevision = self.isLossless
+        options.keepsAllWrites = self.keepsAllWrites
         options.sources = self.sources
         options.recovery = self.recovery
         options.aside = self.undone

@@ -36,7 +36,7 @@ extension RuleContext {
 
     /// Whether the archive still lacks entries from before the request. It gets ten seconds to catch up.
     func awaitsArchive(_ restore: EtcdRestore) -> Bool {
-        guard restore.spec.source.target != .latest || restore.spec.source.isEndOfArchive,
+        guard restore.spec.source.target != .latest || restore.spec.requestedSource.isEndOfArchive,
             let archive = self.input.observed.archive, self.view.isQuorate || archive.hasDelayedEntries,
             archive.failure == nil || archive.spool != nil, var asked = restore.metadata.creationTimestamp
         else { return false }
@@ -81,12 +81,8 @@ extension RuleContext {
         question.includesLaterWrites = restore.map(self.bringsBackAll) ?? false
         // The backups have every write of a hibernated cluster, so no member's disk needs to be readable.
         if question.includesLaterWrites, restore.map(self.isWaking) != true { question.survivors = self.survivingData }
-        question.replaysArchive = source.isEndOfArchive && !question.includesLaterWrites
-        if question.replaysArchive, self.spec.backup?.archive == nil {
-            let plain = self.cluster.isOperatedWithKubectl ? "a request without a target" : "quorate restore \(self.name)"
-            return .missing("\(self.name) has no WAL archive; \(plain) restores its newest snapshot")
-        }
-        if let refusal = self.refusal(of: question) { return .missing(refusal) }
+        question.replaysArchive = !question.includesLaterWrites && self.replaysArchive(source, for: restore)
+        if let refusal = self.refusal(of: question) ?? self.obstacleToKeepingWrites(question) { return .missing(refusal) }
         if source.isUndo {
             question.aside = self.undoSources
             guard !question.aside.isEmpty else {
@@ -125,7 +121,9 @@ extension RuleContext {
         // A store that was named may belong to a cluster that still writes to it.
         let hasGrown = question.target == .latest && question.from != nil && shown.artifact?.revision ?? .max < shown.revision
         if case .beforeDelete = question.target { question.target = .revision(shown.revision) }
-        if hasGrown && shown.revision > 1 || question.replaysArchive { question.target = .revision(shown.revision) }
+        if hasGrown && shown.revision > 1 || question.replaysArchive && !question.keepsAllWrites {
+            question.target = .revision(shown.revision)
+        }
     }
 
     func answer(to question: TargetQuery, of restore: EtcdRestore?) -> RestoreChoiceResult {
@@ -141,6 +139,7 @@ extension RuleContext {
         }
         switch answer.resolution {
         case .restorable(var resolved):
+            if let obstacle = self.obstacleToKeepingWrites(question, resolved) { return .missing(obstacle) }
             if let restore, let shown = restore.status.report, question.target != restore.spec.source.target {
                 resolved.meaning = shown.resolved
             }

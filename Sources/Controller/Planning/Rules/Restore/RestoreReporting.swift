@@ -62,7 +62,7 @@ extension RestoreRules {
         restore.status.report = report
         restore.status.basis = self.basis
         restore.status.basis?.sourceEnd = self.sourceState
-        restore.status.basis?.specHash = restore.spec.source.specHash
+        restore.status.basis?.specHash = restore.spec.requestedSource.specHash
         restore.status.basis?.generation = restore.metadata.generation
         // However long it took to read the snapshot, a person has time to read this.
         restore.status.expires = self.now + OneTimeRequests.timeout
@@ -102,6 +102,7 @@ extension RestoreRules {
         restore.status.phase = phase
         restore.status.message = message
         if phase == .succeeded || phase == .failed { restore.status.completedAt = restore.status.completedAt ?? self.now }
+        if phase == .failed { self.recordFailure(of: restore) }
         self.write(restore)
     }
 }
@@ -113,6 +114,8 @@ extension Restoration {
         var report = RestoreResult(
             artifact: artifact, lastSeenRevision: self.lastSeen, possiblyLost: self.lostRevisions(after: revision),
             summary: self.summary(restored: restored?.revision), movedAside: self.movedAside)
+        report.keepsAllWrites = self.losesNoWrite(restored: restored?.revision)
+        if report.keepsAllWrites { report.possiblyLost = nil }
         report.target = self.target
         report.revision = revision
         report.writtenBy = revision == self.revision ? self.writtenBy : nil
@@ -122,6 +125,9 @@ extension Restoration {
         report.sources = restored?.sources ?? self.sources
         return report
     }
+
+    /// - Parameter restored: The revision that was restored; nil for a plan.
+    private func losesNoWrite(restored: Int64?) -> Bool { self.keepsAllWrites && restored ?? .max >= self.lastSeen }
 
     /// The revisions that the controller saw and that are not restored.
     private func lostRevisions(after revision: Int64) -> ClosedRange<Int64>? {
@@ -136,6 +142,11 @@ extension Restoration {
         let revision = restored ?? self.revision
         let time = (revision == self.revision ? self.writtenBy : nil).map { ", written at or before \($0)" } ?? ""
         let point = "\(restored == nil ? "Restores" : "Restored") up to revision \(revision)\(time)"
+        if self.losesNoWrite(restored: restored) {
+            let start = restored.map { "Restored up to revision \($0)," } ?? "Restores everything up to"
+            return "\(start) the last write before the members \(restored == nil ? "stop" : "stopped"), so no acknowledged "
+                + "write is lost."
+        }
         if self.isLossless, self.lostCluster != nil {
             return "\(point). That is the last write before the hibernation, so no acknowledged write is lost."
         }

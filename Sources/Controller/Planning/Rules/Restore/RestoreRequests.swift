@@ -86,6 +86,7 @@ extension RestoreRules {
         restore.status.reason = reason
         restore.status.message = message
         self.write(restore)
+        self.recordFailure(of: restore)
         // That nobody wanted what a plan showed is no news.
         let type: Event.Kind = restore.spec.approved ? .warning : .normal
         self.event(restore.spec.approved ? "RecoveryRefused" : "PlanEnded", "\(restore.metadata.name): \(message)", type)
@@ -110,6 +111,7 @@ extension RestoreRules {
         if restore.isAutomatic {
             return self.view.isQuorate ? (.outdated, "\(self.name) has quorum again, so nothing is restored.") : nil
         }
+        if let message = self.leftoverRefusal(of: restore) { return (.outdated, message) }
         let again = self.cluster.howTo(.planAgain(restore), "", " shows a new plan")
         if restore.spec.approved, let other = self.restoreUnderWay {
             if self.repeats(restore) { return nil }

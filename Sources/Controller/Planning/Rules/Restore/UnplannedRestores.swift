@@ -3,8 +3,8 @@ internal import Domain
 internal import Resources
 internal import Runtimes
 
-// A request without a source means the newest snapshot while the cluster has quorum, and all that remains otherwise. One that is
-// approved without a plan keeps the meaning that it had when the controller first saw it, also through a reboot.
+// A request without a source or target means all that remains after a quorum loss, and no more than the newest snapshot otherwise.
+// One that is approved without a plan keeps the meaning that it had when the controller first saw it, also through a reboot.
 extension RestoreRules {
     /// Stores whether the cluster has quorum, once that is known.
     mutating func recordQuorum(in restore: EtcdRestore) -> EtcdRestore {
@@ -40,6 +40,7 @@ extension RestoreRules {
     }
 
     func meansNewestSnapshot(_ restore: EtcdRestore) -> Bool {
-        restore.status.hadQuorum == true && restore.spec.source.target == .latest && !restore.spec.source.isEndOfArchive
+        let source = restore.spec.requestedSource
+        return restore.status.hadQuorum == true && source.target == .latest && !source.isEndOfArchive
     }
 }
