@@ -31,6 +31,7 @@ extension EtcdCluster {
             self.status.operation, self.status.restart, self.status.lastRestore
         )
         status.completedRestores = self.status.completedRestores
+        status.acceptedRequests = self.status.acceptedRequests
         status.operation?.details[progressDetail] = nil
         status.hibernation = self.status.hibernation
         status.standby = self.status.standby.map { _ in StandbyStatus() }

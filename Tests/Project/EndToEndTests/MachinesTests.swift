@@ -130,7 +130,9 @@ extension EndToEnd {
                 #expect(kept.status.clusterID == former.status.clusterID)
                 #expect(try await writer.missing(at: kept.endpoints) == [])
 
-                let restored = try await site.run(on: "c", ["restore", "orders", "--approve"], timeout: .seconds(120))
+                let snapshot = try #require(kept.status.backup.lastSnapshot?.uri)
+                let restored = try await site.run(
+                    on: "c", ["restore", "orders", "--from", snapshot, "--approve"], timeout: .seconds(120))
                 #expect(restored.exitCode == 0, "\(restored.text)")
                 let earlier = try await site.awaitsSettled(3)
                 #expect(earlier.status.clusterID != former.status.clusterID)
@@ -149,11 +151,11 @@ extension EndToEnd {
         /// Begins a restore and gives it up while a member that is frozen has not ended yet.
         private static func cancel(_ site: Site, _ cluster: EtcdCluster) async throws {
             // Then the snapshot was read, and an approval is followed at once.
-            let shown = try await site.run(on: "c", ["restore", "orders"], timeout: .seconds(60))
+            let shown = try await site.run(on: "c", ["restore", "orders", "--to-end"], timeout: .seconds(60))
             #expect(shown.exitCode == 3, "\(shown.text)")
             let frozen = try #require(cluster.status.members.first { $0.name != cluster.status.leader }?.pid)
             kill(frozen, SIGSTOP)
-            async let asked = site.run(on: "c", ["restore", "orders", "--approve"], timeout: .seconds(60))
+            async let asked = site.run(on: "c", ["restore", "orders", "--to-end", "--approve"], timeout: .seconds(60))
             _ = try await site.awaits("the old members are being stopped") { $0.status.operation?.type == .restore }
             let cancelled = try await site.run(on: "c", ["restore", "orders", "--cancel"], timeout: .seconds(60))
             #expect(cancelled.exitCode == 0 && cancelled.text.contains("Cancelled before any data"), "\(cancelled.text)")

@@ -36,6 +36,9 @@ extension DecisionBuilder {
             guard request.text == last.order else { return .refused("its time is before that of the last restart request") }
             return last.refusal.map { .refused($0) } ?? .accepted
         case MaintenanceRequest.annotation:
+            // A request that a new cluster comes with was for its predecessor, and would compact the history that it inherits.
+            let isNew = self.cluster.status.acceptedRequests == nil && self.cluster.status.clusterID == nil
+            if isNew, self.mode == .managed { return .accepted }
             guard let last = self.status.maintenance.request, last.value == value else { return .unknown }
             return last.refusal.map { .refused($0) } ?? .accepted
         case replaceMemberAnnotation:

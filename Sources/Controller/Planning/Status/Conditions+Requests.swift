@@ -3,11 +3,25 @@ internal import Platform
 internal import Resources
 
 // Once a request has been carried out, what it names is often gone, while its annotation stays in Git. The status therefore
-// remembers accepted values: that is all that tells the ID of a replaced member from a mistyped one.
+// remembers accepted values: that is all that tells the ID of a replaced member from a mistyped one, and a value that a revert
+// has brought back from a new one.
+
+extension EtcdCluster {
+    /// Whether the request annotation with this key has a value that was accepted before, and so must not run again.
+    func hasAccepted(_ key: String) -> Bool {
+        self.requestFingerprint(key).map { self.status.acceptedRequests?.contains($0) == true } ?? false
+    }
+
+    fileprivate func requestFingerprint(_ key: String) -> String? {
+        self.metadata.annotations[key].map {
+            "\(key.split(separator: "/").last ?? ""):\(String(FNV1a.checksum($0.utf8), radix: 16))"
+        }
+    }
+}
 
 extension DecisionBuilder {
     /// Values that are no longer on the object are kept too, because Git may bring one back after a command has replaced it.
-    private static let maxAcceptedRequests = 64
+    private static let maxAcceptedRequests = 256
     private static let maxReportedRequests = 10
 
     /// Records the accepted requests, and warns when the ignored ones change.
@@ -29,9 +43,10 @@ extension DecisionBuilder {
         var accepted: [String] = []
         var ignored = RequestAnnotation.ignored(on: self.cluster)
         for request in RequestAnnotation.all {
-            guard let value = self.cluster.metadata.annotations[request.key] else { continue }
-            let fingerprint = "\(request.name):\(String(FNV1a.checksum(value.utf8), radix: 16))"
-            if stored.acceptedRequests?.contains(fingerprint) == true {
+            guard let value = self.cluster.metadata.annotations[request.key],
+                let fingerprint = self.cluster.requestFingerprint(request.key)
+            else { continue }
+            if self.cluster.hasAccepted(request.key) {
                 accepted.append(fingerprint)
                 ignored.removeAll { $0.key == request.key }
             } else if !ignored.contains(where: { $0.key == request.key }) {

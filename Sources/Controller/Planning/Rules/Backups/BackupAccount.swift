@@ -42,17 +42,18 @@ package enum BackupAccount {
             report.snapshots[place].unusableReason = points.catalog.unusableReason(of: report.snapshots[place].name)
         }
         self.addTimes(points, builder, to: &report)
-        if !points.catalog.usableSnapshots.isEmpty { report.newestCommand = self.command(builder) }
+        if let newest = points.catalog.usableSnapshots.last { report.newestCommand = self.command(builder, from: newest.name) }
         self.addMissingIdentities(builder, to: &report)
         self.addNotes(builder, to: &report)
         return report
     }
 
-    private static func command(_ builder: DecisionBuilder, to time: Timestamp? = nil) -> String {
+    private static func command(_ builder: DecisionBuilder, to time: Timestamp? = nil, from snapshot: String? = nil) -> String {
         let source = RestoreSource(target: time.map { .time($0) } ?? .latest)
         guard builder.spec.external == nil else { return builder.externalRestoreCommand(for: source) }
         var restore = EtcdRestore(metadata: ObjectMeta(name: ""), spec: EtcdRestoreSpec(clusterRef: builder.name))
         restore.spec.source = source
+        restore.spec.source.from = snapshot
         return restore.planCommand
     }
 

@@ -25,7 +25,7 @@ extension MaintenanceRules {
         var status = MaintenanceRequestStatus.blank
         status.value = value
         status.handled = self.status.maintenance.request?.handled ?? []
-        guard !status.handled.contains(value) else { return status }
+        guard !status.handled.contains(value), !self.cluster.hasAccepted(MaintenanceRequest.annotation) else { return status }
         guard let request = MaintenanceRequest(value) else {
             status.refusal = "the value must be `ID defragment` or `ID compact [REVISIONS TO KEEP]`"
             return status

@@ -24,7 +24,7 @@ extension MembershipRules {
         if isUnderWay, restart.waiting.isEmpty {
             self.event("RestartSucceeded", "The requested restarts are complete.")
         }
-        if order.isNew(after: self.status.restart) {
+        if order.isNew(after: self.status.restart), !self.cluster.hasAccepted(RestartRequest.annotation) {
             restart.order = order.text
             self.take(order, &restart)
         }
