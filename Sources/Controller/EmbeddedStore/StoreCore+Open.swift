@@ -73,6 +73,7 @@ extension StoreCore {
             throw EmbeddedStoreError(.corrupt, "\(place.database): \(message)")
         }
         do throws(WALError) {
+            try LogOrigin.requireWholeHistory(place.log, after: start.index, disk: place.disk, configuration: configuration.log)
             let (log, contents) = try WriteAheadLog.open(
                 place.log, after: start, disk: place.disk, configuration: configuration.log)
             guard contents.lastIndex >= store.appliedIndex else {

@@ -1,6 +1,7 @@
 import EtcdWire
 import Platform
 import Testing
+import WriteAheadLog
 
 @testable import MemberCore
 
@@ -25,6 +26,28 @@ struct RestartTests {
         }
         let isLeader = core.isLeader
         #expect(isLeader)
+    }
+
+    @Test("A member starts without its database only if its WAL is the whole history", arguments: [false, true])
+    func withoutDatabase(isRestored: Bool) throws {
+        var configuration = MemberConfiguration()
+        (configuration.name, configuration.dataDirectory) = ("a", "/a")
+        configuration.segmentBytes = CoreCluster.segmentBytes
+        let disk = SimulatedDisk(seed: 1)
+        try disk.makeDirectory("/a/member")
+        let log = try WriteAheadLog.create(
+            "/a/member/wal", metadata: WALMetadata(nodeID: 7, clusterID: 9).encoded(), disk: disk,
+            configuration: WALConfiguration(preallocates: false))
+        let member = #"{"id":7,"peerURLs":["http://a:2380"],"name":"a"}"#
+        let change = ConfChange(kind: .addNode, nodeID: 7, context: Array(member.utf8))
+        try log.append(
+            [RaftEntry(kind: .confChange, term: 1, index: 1, data: change.encoded())], HardState(term: 1, vote: 0, commit: 1))
+        if isRestored { try log.append(WALSnapshot(index: 1, term: 1, confState: ConfState(voters: [7]))) }
+        try log.append([RaftEntry(term: 2, index: 2, data: [])], HardState(term: 2, vote: 7, commit: 2))
+        try log.close()
+        var failure: MemberError?
+        do { _ = try Self.open(configuration, disk, run: 1) } catch { failure = error as? MemberError }
+        #expect(failure?.message.contains("began with a restore") == (isRestored ? true : nil))
     }
 
     @Test("Neither damaged states nor half a database that a peer was sending keep a member from starting")

@@ -16,8 +16,12 @@ public struct Timeline: Sendable, Hashable {
         /// The segments to read, in order, each from the copy that reaches furthest.
         public var segments: [SegmentSummary] = []
 
-        /// Whether it begins with the cluster's first entry, so that it needs no snapshot.
-        public var isFromStart: Bool { self.after == 0 && self.last > 0 }
+        /// Whether it begins with the cluster's first entry, so that it needs no snapshot. An entry makes at most one
+        /// revision, so a snapshot with more revisions than entries has data from before the WAL.
+        public var isFromStart: Bool {
+            self.after == 0 && self.last > 0
+                && self.snapshots.first.map { UInt64(clamping: $0.contents.reached - 1) <= $0.lastEntry } != false
+        }
     }
 
     /// Data that was backed up or written, and cannot be restored.

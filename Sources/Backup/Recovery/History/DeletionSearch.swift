@@ -132,6 +132,7 @@ struct DeletionSearch {
             end = database.index
         }
         // Before the oldest database, or without any: the WAL from its first entry.
+        guard part.evidence.databases.isEmpty || part.recordedEarlierData == nil else { return nil }
         guard let last = try log.lastCandidate(isLeased: false, after: 0, before: end) else { return nil }
         return try log.replay(through: last, DeletionTrace())
     }

@@ -85,15 +85,24 @@ struct HistoryPart {
     /// The last entry that the chosen log or any database has.
     var lastEntry: UInt64 { max(self.entries?.upperBound ?? 0, self.evidence.databases.map(\.index).max() ?? 0) }
 
+    /// Follows another remedy, and only if ``isWholeHistory()``.
+    static let wholeHistoryAdvice =
+        ". If there is none, give only the directory of *.wal files, which begin with the creation of the cluster"
+
     /// The bases that may reach a goal, best first; at least one.
     func bases(for goal: Replay.Goal) throws(RecoveryError) -> [ReplayBase] {
         let databases = self.evidence.databases.map(\.contents)
-        let bases = ReplayBase.choose(databases, entries: self.entries, goal: goal, term: self.term(at:))
-        guard let first = bases.first else { throw self.refusal(of: goal) }
-        // A restore without the unreadable database would lose nothing, but that is for the user to decide.
-        if first.database == nil, let finding = self.evidence.unreadable.first {
-            throw RecoveryError(
-                finding, "; the WAL is complete from its first entry, so give only the directory of *.wal files")
+        var bases = ReplayBase.choose(databases, entries: self.entries, goal: goal, term: self.term(at:))
+        guard let best = bases.first else { throw self.refusal(of: goal) }
+        // etcd leaves an empty database behind if it is started without one.
+        let applied = best.database.map { databases[$0].raftIndex } ?? 0
+        if let earlier = applied == 0 && best.replays ? try self.findEarlierData() : self.recordedEarlierData {
+            bases = ReplayBase.choose(databases, entries: self.entries, goal: goal, earlier: earlier, term: self.term(at:))
+            if bases.isEmpty { throw self.refusal(because: earlier) }
+        }
+        // A restore without the unreadable database seems to lose nothing, but that is for the user to decide.
+        if bases[0].database == nil, let finding = self.evidence.unreadable.first {
+            throw RecoveryError(finding, "; add a snapshot or another member's data directory\(Self.wholeHistoryAdvice)")
         }
         return bases
     }

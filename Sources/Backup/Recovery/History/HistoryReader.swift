@@ -102,6 +102,7 @@ package final class HistoryReader {
             input, backups: backups, scratch: self.scratch, disk: self.catalog?.disk ?? self.disk, progress: self.progress)
         try part.evidence.checkCluster(input, hasCatalogedSnapshot: backups?.path.snapshot != nil)
         try part.evidence.checkLogs()
+        try part.checkSnapshotsFollowRestore()
         if backups == nil { self.onlyPart = part }
         return part
     }

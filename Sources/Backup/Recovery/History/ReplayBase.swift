@@ -12,9 +12,11 @@ struct ReplayBase: Hashable {
     /// - Parameters:
     ///   - entries: The first and last entry of the WAL; nil if there is none.
     ///   - term: The term of an entry in that WAL. A database with another term there has a different history.
+    ///   - earlier: What the WAL lacks, although it has entry 1.
     /// - Returns: The bases that may reach the goal, best first.
     static func choose(
-        _ databases: [SnapshotContents], entries: ClosedRange<UInt64>?, goal: Replay.Goal, term: (UInt64) -> UInt64?
+        _ databases: [SnapshotContents], entries: ClosedRange<UInt64>?, goal: Replay.Goal, earlier: EarlierData? = nil,
+        term: (UInt64) -> UInt64?
     ) -> [ReplayBase] {
         let matching = databases.enumerated().filter { $1.raftTerm == 0 || term($1.raftIndex) ?? $1.raftTerm == $1.raftTerm }
         if goal == .latest, matching.isEmpty, !databases.isEmpty { return [] }
@@ -31,7 +33,7 @@ struct ReplayBase: Hashable {
         }
         // Without a database, the replay starts from an empty store, at entry 0.
         let applied = start?.element.raftIndex ?? 0
-        let hasGap = entries.map { applied < max($0.lowerBound, 1) - 1 } ?? false
+        let hasGap = entries.map { applied < max(max($0.lowerBound, 1) - 1, earlier?.lastEntry ?? 0) } ?? false
         let base = ReplayBase(database: start?.offset, replays: !hasGap && applied < entries?.upperBound ?? 0)
         guard case .revision(let revision) = goal else { return base.replays || start != nil && !hasGap ? [base] : [] }
         var bases = base.replays || start?.element.reached == revision ? [base] : []

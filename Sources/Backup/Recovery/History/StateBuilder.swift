@@ -281,8 +281,11 @@ struct StateBuilder {
                 copy, disk: self.part.disk, needsTotals: needsTotals, progress: self.part.progress)
             try facts.findings.requireNoDamage()
             if !self.part.input.skipsHashCheck, let damage = try self.disagreement(facts, copy) {
-                let remedy = "; give an older snapshot, or only the WAL of a data directory; --skip-hash-check uses it anyway"
-                throw RecoveryError(damage, remedy)
+                let advice = try self.part.isWholeHistory() ? HistoryPart.wholeHistoryAdvice : ""
+                throw RecoveryError(
+                    damage,
+                    "; give the directory of *.wal files with an older snapshot, or another member's data directory\(advice). "
+                        + "--skip-hash-check uses this database anyway")
             }
             return facts
         }
@@ -327,7 +330,9 @@ struct StateBuilder {
         return try LoggedRows(
             database: file, facts: facts, entries: EntryStream(self.part, after: entries.lowerBound - 1), disk: self.part.disk
         )
-        .disagreement(holdsAll: entries.lowerBound == 1 && self.evidence.logFacts.allSatisfy(\.isFromTheStart))
+        .disagreement(
+            holdsAll: entries.lowerBound == 1 && self.part.recordedEarlierData == nil
+                && !self.evidence.logFacts.contains(where: \.isArchive))
     }
 
     /// - Returns: False if the WAL ends before the goal's revision.
@@ -347,7 +352,7 @@ struct StateBuilder {
                 ? "it was built and checked earlier" : "the newest database at or before the target"
             self.report.choices.append("\(start), entry \(database.index): \(why)")
         } else {
-            self.report.choices.append("it starts from an empty store: the WAL is complete from its first entry")
+            self.report.choices.append("it starts from an empty store: the WAL begins with the creation of the cluster")
         }
         guard base.replays, let log = self.part.log, let last = self.part.entries?.upperBound else {
             try self.describeTime(0, last: self.report.index)

@@ -21,10 +21,19 @@ struct LoggedRows {
     private var index: UInt64 { self.facts.consistentIndex }
     private var revision: Int64 { self.facts.revision }
 
-    /// - Parameter holdsAll: Whether the log holds all that was ever applied to the database.
+    /// - Parameter holdsAll: Whether the log begins as that of a new cluster, so that it should explain every row.
     /// - Returns: The first row that none of the entries asks for.
     func disagreement(holdsAll: Bool) throws(RecoveryError) -> Finding? {
-        let after = holdsAll ? 1 : try self.lastBeforeLog()
+        if holdsAll {
+            guard let finding = try self.disagreement(after: 1) else { return nil }
+            // Rows from before the log are no damage.
+            let own = (path: self.database.path, index: self.index, revision: self.revision)
+            if try EarlierData.find(in: self.entries, databases: [own], judgesRequests: false) == nil { return finding }
+        }
+        return try self.disagreement(after: try self.lastBeforeLog())
+    }
+
+    private func disagreement(after: Int64) throws(RecoveryError) -> Finding? {
         guard after < self.revision else { return nil }
         let rows = try LoggedRevisions(self.database, after: after, disk: self.disk)
         var rest = self.entries

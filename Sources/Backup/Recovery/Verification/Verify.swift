@@ -2,6 +2,7 @@ public import Backups
 public import Platform
 internal import Domain
 internal import EtcdWire
+internal import WriteAheadLog
 
 /// The result of ``Verify``.
 public struct Verdict: Sendable, Hashable {
@@ -45,7 +46,7 @@ public enum Verify {
             of: [.init(source: 0, facts: log, stretch: stretch)],
             after: stretch.firstIndex - 1, disk: disk)
         return try LoggedRows(database: file, facts: database, entries: entries, disk: disk)
-            .disagreement(holdsAll: stretch.firstIndex == 1 && log.isFromTheStart)
+            .disagreement(holdsAll: stretch.firstIndex == 1 && log.origin == .newCluster)
     }
 
     /// Compares the facts with one another.

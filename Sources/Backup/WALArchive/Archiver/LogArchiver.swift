@@ -366,7 +366,8 @@ public final class LogArchiver {
         let contents = try LogReader.read(log, disk: self.disk)
         let first = try LogReader.segments(log, disk: self.disk)[0].index
         let known = try ArchivesElsewhere(root: self.root, disk: self.disk).all().union(self.archives.locations())
-        let isWhole = try Self.isComplete(log, self.disk)
+        // The database of a member that was restored, or that joined with the leader's, has more than its WAL.
+        let isWhole = try LogOrigin.read(log, disk: self.disk) ?? .newCluster == .newCluster
         let base = contents.validSnapshots.first { snapshot in
             (snapshot.index > 0 || isWhole) && snapshot.index + 1 >= first
                 && !known.contains(ArchiveLocation(clusterID: metadata.clusterID, base: snapshot.index))
@@ -377,21 +378,6 @@ public final class LogArchiver {
         return try OpenArchive(
             beginning: ArchiveLocation(clusterID: metadata.clusterID, base: base.index), after: base, metadata,
             of: self.cluster, in: self.root, self.disk, self.settings, now)
-    }
-
-    /// Whether all that the member's database holds came from entries of this log. The log of one that was restored, or that
-    /// joined with a database of the leader's, names a snapshot before any entry but changes of members.
-    private static func isComplete(_ log: String, _ disk: any Disk) throws(WALError) -> Bool {
-        var isWhole = true
-        try LogReader.forEach(log, disk: disk) { item in
-            switch item.kind {
-            case .entry(let entry): return entry.kind != .normal
-            case .snapshot(let snapshot): isWhole = snapshot.index == 0
-            default: break
-            }
-            return isWhole
-        }
-        return isWhole
     }
 }
 

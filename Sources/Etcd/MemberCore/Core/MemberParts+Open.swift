@@ -111,6 +111,8 @@ extension MemberParts {
         let start = logStart.snapshot
         let (log, contents): (WriteAheadLog, LogContents)
         do throws(WALError) {
+            try LogOrigin.requireWholeHistory(
+                place.log, after: start.index, disk: place.disk, configuration: place.logConfiguration)
             (log, contents) = try WriteAheadLog.open(
                 place.log, after: start, disk: place.disk, configuration: place.logConfiguration)
         } catch {

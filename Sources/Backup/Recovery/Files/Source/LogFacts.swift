@@ -58,6 +58,8 @@ public struct LogFacts: Sendable, Hashable {
     public var replaced: Int64 = 0
     public var end: LogEnd = .clean
     public var findings: [Finding] = []
+    /// Nil if it has no entries but changes of members.
+    var origin: LogOrigin?
 
     /// The entries of the last stretch.
     public var runs: [TermRun] { self.stretches.last?.runs ?? [] }
@@ -67,11 +69,8 @@ public struct LogFacts: Sendable, Hashable {
     public var lastTerm: UInt64 { self.runs.last?.term ?? 0 }
     public var isSound: Bool { !self.findings.contains(where: \.isDamage) }
 
-    /// Whether, where it holds the first entry, the cluster began with it. A cluster that was restored begins with a database,
-    /// of which its log has a snapshot record in the first term, when there is no leader yet. An archive does not tell.
-    package var isFromTheStart: Bool {
-        self.metadata.map { $0.nodeID != 0 } ?? false && !self.snapshots.contains { $0.index > 0 && $0.term <= 1 }
-    }
+    /// Whether it is a managed cluster's WAL archive, which belongs to no member.
+    var isArchive: Bool { self.metadata?.nodeID == 0 }
 
     /// The term of an entry; nil where it is not in the log.
     public func term(at index: UInt64) -> UInt64? { self.stretches.last?.term(at: index) }

@@ -13,6 +13,7 @@ package struct LogWalk {
     private let skipped: [String: ArchivedSegment]
     private var facts: LogFacts
     private var findings = FindingLog()
+    private var origin = LogOrigin.Scanner()
     /// The position at which progress was last reported.
     private var reported: (segment: Int, end: Int64) = (0, 0)
     /// The bytes of all segments.
@@ -40,6 +41,7 @@ package struct LogWalk {
         }
         try walk.read(visit)
         walk.facts.findings = walk.findings.all(of: directory)
+        walk.facts.origin = walk.origin.origin
         return walk.facts
     }
 
@@ -183,6 +185,7 @@ package struct LogWalk {
         _ item: LogItem, of segment: Int, _ visit: SourceFacts.EntryVisitor
     ) throws(WALError) {
         let path = self.facts.segments[segment].path
+        self.origin.add(item)
         switch item.kind {
         case .metadata(let bytes):
             guard self.facts.metadata == nil else { return }
