@@ -74,7 +74,7 @@ package struct ObjectHistoryReader {
         }
     }
 
-    /// One object, after notes on what it lacks.
+    /// One object, after notes on what it lacks. A failure follows it if it is meant for kubectl, and lacks fields.
     package static func events(
         showing stored: KeyValue, as key: StorageKey, _ request: ObjectRequest
     ) throws(RecoveryError) -> [ObjectEvent] {
@@ -85,9 +85,17 @@ package struct ObjectHistoryReader {
             throw RecoveryError(.unreachable, "", "\(key.argument) cannot be shown, but can be recovered: \(error)")
         }
         var notes = object.unknown
+        let isIncomplete = object.lacksContent
         if request.isForApply {
             let cleaned = object.cleanedForApply()
             object = cleaned.withoutIssuedToken()
+            // kubectl would store the placeholders, or fail after it has created the other objects.
+            if !request.showsSecrets, object.hidingSecretData() != object {
+                throw RecoveryError(
+                    .refused, "",
+                    "\(key.argument) cannot be applied with its data hidden; add --show-secrets"
+                        + (request.verb == .export ? ", or --exclude secrets" : ""))
+            }
             if object != cleaned { notes.append("ServiceAccount tokens are left out, so that Kubernetes issues valid ones") }
         }
         if !request.showsManagedFields { object = object.withoutManagedFields() }
@@ -95,7 +103,13 @@ package struct ObjectHistoryReader {
             object = object.hidingSecretData()
             notes.append("the Secret's data is hidden; add --show-secrets to print it")
         }
-        return notes.map { .note(text: $0) } + [.object(json: String(decoding: object.node.json(), as: UTF8.self))]
+        let json = String(decoding: object.node.json(), as: UTF8.self)
+        let events = notes.map { ObjectEvent.note(text: $0) } + [.object(json: json)]
+        guard request.isForApply, isIncomplete else { return events }
+        let message =
+            "\(key.argument) has fields that this version of Quorate does not know, and the output lacks them. Complete it "
+            + "before you apply it, or use `objects undelete`, which keeps them"
+        return events + [.failure(message: message, isRefusal: false)]
     }
 
     // MARK: Objects at a point
@@ -212,7 +226,7 @@ package struct ObjectHistoryReader {
         let notes: [ObjectEvent] =
             hidden == 0 ? [] : [.note(text: "encrypted objects are left out, because their labels cannot be read: \(hidden)")]
         found.sort { $0.summary.key < $1.summary.key }
-        guard self.request.verb == .list else { return notes + (try self.export(found, from: state)) }
+        guard self.request.verb == .list else { return notes + (try self.export(found, from: state, unmatched: hidden)) }
         let items = found.prefix(self.request.limit).map {
             ListReport.Item(
                 object: ReportedObject($0.summary.key), revision: $0.summary.modRevision, bytes: $0.summary.size)
@@ -245,8 +259,9 @@ package struct ObjectHistoryReader {
     }
 
     /// Namespaces and CRDs come first.
+    /// - Parameter unmatched: How many objects are encrypted, so that it is not known whether they were asked for.
     private func export(
-        _ found: [(summary: ObjectSummary, row: PastState.Row)], from state: PastState
+        _ found: [(summary: ObjectSummary, row: PastState.Row)], from state: PastState, unmatched: Int
     ) throws(RecoveryError) -> [ObjectEvent] {
         var objects = found.filter(\.summary.key.isContainer) + found.filter { !$0.summary.key.isContainer }
         var remarks: [String] = []
@@ -274,14 +289,30 @@ package struct ObjectHistoryReader {
         var (events, notes, failed) = ([ObjectEvent](), Set<ObjectEvent>(), [String]())
         events += remarks.map { .note(text: $0) }
         var keys = objects.map(\.summary.key)[...]
+        var (refusal, incomplete): (RecoveryError?, ObjectEvent?) = (nil, nil)
         try state.read(objects.map(\.row)) { stored in
             let key = keys.removeFirst()
-            guard let shown = try? Self.events(showing: stored, as: key, self.request) else {
-                return failed.append(key.argument)
+            do throws(RecoveryError) {
+                for event in try Self.events(showing: stored, as: key, self.request) {
+                    switch event {
+                    case .note: if notes.insert(event).inserted { events.append(event) }
+                    case .failure: incomplete = incomplete ?? event
+                    default: events.append(event)
+                    }
+                }
+            } catch {
+                if error.code == .refused { refusal = refusal ?? error } else { failed.append(key.argument) }
             }
-            events += shown.dropLast().filter { notes.insert($0).inserted } + shown.suffix(1)
         }
-        guard let first = failed.first else { return events }
+        // Nothing is printed, because kubectl may be reading the output already.
+        if let refusal { throw refusal }
+        if self.request.isForApply, unmatched > 0, failed.isEmpty {
+            let message =
+                "the output may lack objects that are encrypted at rest, because their labels cannot be read: \(unmatched). "
+                + "Leave their type out with --exclude; `objects undelete` can still restore them"
+            return events + [.failure(message: message, isRefusal: false)]
+        }
+        guard let first = failed.first else { return events + [incomplete].compactMap(\.self) }
         let message =
             "the output lacks the objects that are encrypted at rest or malformed: \(failed.count), such as \(first). Leave "
             + "them out with --exclude; `objects undelete` can still restore them"

@@ -187,7 +187,7 @@ struct CommandTests {
             return .ok(snapshot.json())
         } _: { controller, address in
             let recorder = Recorder()
-            let status = await recorder.run(["snapshot", "orders", "--wait"], at: address)
+            let status = await recorder.run(["snapshot", "orders"], at: address)
             #expect(status == (end == .succeeded ? .done : .failed))
             #expect(controller.requests[1].path == Self.snapshots)
             let made = try EtcdSnapshot(json: controller.requests[1].body)
@@ -227,7 +227,7 @@ struct CommandTests {
             let isNew = names.withLock { $0.insert(name).inserted }
             return isNew ? .ok(request.body) : .status(409, "AlreadyExists", "it is there")
         } _: { _, address in
-            for _ in 0..<3 { #expect(await Recorder().run(["snapshot", "orders"], at: address) == .done) }
+            for _ in 0..<3 { #expect(await Recorder().run(["snapshot", "orders", "--no-wait"], at: address) == .done) }
         }
         let part = Samples.now.namePart
         #expect(names.withLock { $0 } == ["orders-\(part)", "orders-\(part)-2", "orders-\(part)-3"])

@@ -1,9 +1,12 @@
 import ObjectRecovery
+import Recovery
 import Testing
 import YAML
 
 @Suite("Exporting objects for kubectl apply")
 struct ExportTests {
+    private struct UnexpectedEvent: Error {}
+
     @Test("A new namespace's default ServiceAccount is exported only if needed", arguments: ["plain", "edited", "token"])
     func defaultAccount(kind: String) async throws {
         try await ObjectCluster.run { cluster in
@@ -15,6 +18,37 @@ struct ExportTests {
             request.isForApply = true
             let count = try cluster.read(request).count { if case .object = $0 { true } else { false } }
             #expect(count == (kind == "plain" ? 2 : 3))
+        }
+    }
+
+    @Test(
+        "A Secret whose data would be hidden is refused, and nothing is printed", arguments: [ObjectRequest.Verb.export, .get])
+    func hiddenSecret(verb: ObjectRequest.Verb) async throws {
+        try await ObjectCluster.run { cluster in
+            try await cluster.put("namespaces/shop")
+            try await cluster.put("secrets/shop/password", "data: {password: b2xk}")
+            var request = ObjectRequest(verb)
+            request.namespace = "shop"
+            if verb == .get { (request.resource, request.name) = ("secrets", "password") }
+            #expect(try cluster.read(request).last?.isObject == true)
+            request.isForApply = true
+            let error = #expect(throws: RecoveryError.self) { try cluster.read(request) }
+            #expect(error?.code == .refused && error?.what.contains("--show-secrets") == true)
+            request.showsSecrets = true
+            #expect(try cluster.read(request).last?.isObject == true)
+        }
+    }
+
+    @Test("An export fails if encrypted objects may have the labels that it selects")
+    func unreadableLabels() async throws {
+        try await ObjectCluster.run { cluster in
+            try await cluster.put("configmaps/shop/web", "metadata: {labels: {app: web}}")
+            try await cluster.putEncrypted("secrets/shop/web")
+            var request = ObjectRequest(.export)
+            request.selector = "app=web"
+            request.isForApply = true
+            guard case .failure(let message, _)? = try cluster.read(request).last else { throw UnexpectedEvent() }
+            #expect(message.contains("labels cannot be read"))
         }
     }
 
@@ -49,4 +83,8 @@ struct ExportTests {
             for name in ["migrate", "once", "password", "data"] { #expect(notes.contains("/\(name) -n shop")) }
         }
     }
+}
+
+extension ObjectEvent {
+    fileprivate var isObject: Bool { if case .object = self { true } else { false } }
 }

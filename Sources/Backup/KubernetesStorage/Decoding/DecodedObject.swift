@@ -6,6 +6,8 @@ package struct DecodedObject: Sendable, Hashable {
     package var node: Node
     /// One sentence for each unknown kind or protobuf field, whose content is missing from ``node``.
     package var unknown: [String] = []
+    /// Whether any of that is outside the status, so that applying ``node`` would create another object.
+    package var lacksContent = false
 
     /// - Parameter revision: The key's mod revision. It is the object's `resourceVersion`, which is not stored in the value.
     package init(_ value: [UInt8], revision: Int64?) throws(ObjectDecodingError) {
@@ -18,6 +20,7 @@ package struct DecodedObject: Sendable, Hashable {
             var decoder = ProtobufDecoder()
             self.node = try decoder.decode(value)
             self.unknown = decoder.unknown
+            self.lacksContent = decoder.lacksContent
         }
         guard !self.type.apiVersion.isEmpty, !self.type.kind.isEmpty, self.node["metadata"]?.mapping != nil else {
             throw .notAnObject

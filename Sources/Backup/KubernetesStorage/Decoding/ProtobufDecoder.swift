@@ -9,6 +9,8 @@ struct ProtobufDecoder {
     private static let maxDepth = 32
 
     private(set) var unknown: [String] = []
+    /// Whether any of that is outside the object's status.
+    private(set) var lacksContent = false
     private var path: [String] = []
     private var nodes = 0
     /// Collects what is needed to encode the result again. If set, unknown fields become members of the result.
@@ -25,6 +27,7 @@ struct ProtobufDecoder {
             if type == nil {
                 let name = "\(pathComponent(envelope.kind)) of \(pathComponent(envelope.apiVersion))"
                 self.unknown.append("The kind \(name) is unknown, so only its metadata is shown.")
+                self.lacksContent = true
             }
             var object = try self.message(type ?? "UnknownKind", ProtoReader(envelope.object))
             object["apiVersion"] = .string(envelope.apiVersion)
@@ -149,6 +152,7 @@ struct ProtobufDecoder {
 
     private mutating func skipUnknown(_ number: Int, _ reader: inout ProtoReader) throws(WireError) {
         try reader.skip()
+        if self.path.first(where: { !$0.isEmpty }) != "status" { self.lacksContent = true }
         guard self.unknown.count <= Self.maxReports else { return }
         let path = self.path.filter { !$0.isEmpty }.joined(separator: ".")
         let report = "Field \(number) of \(path.isEmpty ? "the object" : path) is unknown, and is not shown."

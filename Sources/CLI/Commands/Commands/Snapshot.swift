@@ -9,11 +9,12 @@ struct Snapshot: ControllerCommand {
     static let configuration = CommandConfiguration(
         commandName: "snapshot", abstract: "Take a snapshot of a cluster now.",
         discussion: """
-            With --wait, Ctrl-C withdraws the request unless the snapshot has started.
+            Waits until the snapshot is stored, and exits with 1 if it fails. Ctrl-C withdraws the request unless the \
+            snapshot has started. With --no-wait, it only creates the request.
 
             Examples:
-              quorate snapshot orders --wait
-              quorate snapshot orders --pin --wait
+              quorate snapshot orders
+              quorate snapshot orders --pin
               quorate get es
             """)
 
@@ -21,7 +22,7 @@ struct Snapshot: ControllerCommand {
     var name: String
 
     @Flag(exclusivity: .chooseLast, help: "Wait until the snapshot is complete, and print its revision, size and hash.")
-    var waiting = WaitFlag.noWait
+    var waiting = WaitFlag.wait
 
     @Flag(name: .long, help: "Pin the snapshot, so that retention does not remove it.")
     var pin = false

@@ -40,11 +40,11 @@ extension ObjectsCommand {
             commandName: "export", abstract: "Print many objects as they were at a time or revision.",
             discussion: """
                 Selects objects as `list` does. With --for-apply, finished Jobs and the objects that controllers create are \
-                left out, and the rest is ordered for kubectl. It exits with 1 if an object is encrypted at rest, after \
-                printing the others.
+                left out, and the rest is ordered for kubectl. It then prints nothing if there are Secrets, unless you add \
+                --show-secrets. It exits with 1 if an object is encrypted at rest, after printing the others.
 
                 Examples:
-                  quorate objects export -n shop --from snapshot.db --for-apply
+                  quorate objects export -n shop --from snapshot.db --for-apply --show-secrets
                   quorate objects export configmaps -n shop --at-time 2h
                 """)
 
