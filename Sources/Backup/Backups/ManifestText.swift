@@ -64,6 +64,7 @@ extension SnapshotManifest {
             object["ancestorClusterIDs"] = .sequence(self.labels.ancestorClusterIDs.map { .string($0) })
         }
         if let id = self.labels.externalClusterID { object["externalClusterID"] = .string(id) }
+        if let users = self.labels.users { object["users"] = users.node }
         if let id = self.labels.rollbackID { object["rollbackID"] = .string(id) }
         if let id = self.labels.acceptedRollbackID { object["acceptedRollbackID"] = .string(id) }
         if !self.labels.divergences.isEmpty { object["divergences"] = .sequence(self.labels.divergences.map(\.node)) }
@@ -99,6 +100,7 @@ extension SnapshotManifest {
         self.labels.ancestorClusterIDs = reader.object["ancestorClusterIDs"]?.sequence?.compactMap(\.string) ?? []
         self.labels.completedRestores = reader.object["completedRestores"]?.sequence?.compactMap(\.string) ?? []
         self.labels.externalClusterID = reader.object["externalClusterID"]?.string
+        self.labels.users = UserFingerprint(reader.object["users"])
         self.labels.rollbackID = reader.object["rollbackID"]?.string
         self.labels.acceptedRollbackID = reader.object["acceptedRollbackID"]?.string
         for node in reader.object["divergences"]?.sequence ?? [] {

@@ -141,6 +141,8 @@ public struct SnapshotLabels: Sendable, Hashable {
     /// The ID of an external cluster's last ``Rollback``, and the same again if the user has accepted it.
     package var rollbackID: String?
     package var acceptedRollbackID: String?
+    /// The users of an external cluster, as they were read before the snapshot began; nil if they were not.
+    package var users: UserFingerprint?
     /// The periods whose backups cannot be trusted, as far as the store still has backups of them.
     package var divergences: [Divergence] = []
     /// Whether it was taken only because the WAL since the previous snapshot had outgrown the database. It shortens a restore

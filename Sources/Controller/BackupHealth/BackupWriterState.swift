@@ -24,6 +24,7 @@ package struct BackupWriterState {
     package var rollbackNotice: String?
     package var archiveDamage: Timeline.Gap?
     package var lacksBase = false
+    package var hasUnsavedUsers = false
     /// What is blocked because another site may be active too.
     package var splitBrain: [BlockedAction] = []
 
@@ -46,14 +47,19 @@ package struct BackupWriterState {
             + self.status.backup.copies.compactMap(self.verificationFailure)
     }
 
-    /// It is no failure, because an identity may be kept offline on purpose.
+    /// An identity that is kept offline on purpose is not named in the spec. A Secret may just not have been read yet.
     private var unreadableIdentity: BackupFinding? {
         guard ClusterPaths(self.cluster).identity != nil, self.observed.identityIDs == nil, !self.status.isPassive,
             self.status.backup.lastSnapshot != nil
         else { return nil }
+        let cause = "The identity that spec.backup.encryption names cannot be read"
+        guard self.spec.backup?.encryption?.recipients.isEmpty == false else {
+            return BackupFinding(.info, "IdentityMissing", "\(cause). Put it there before you restore an encrypted backup.")
+        }
         return BackupFinding(
-            .info, "IdentityMissing",
-            "The identity that spec.backup.encryption names cannot be read. Put it there before a restore.")
+            .unknown, "IdentityMissing",
+            "\(cause), so a restore would fail. Put it there or, if you keep it offline, remove it from the spec.",
+            condition: .backupReady)
     }
 
     // MARK: The first store
@@ -121,7 +127,16 @@ package struct BackupWriterState {
                 "It is not known whether the latest writes are in the backup store: the WAL archive has not started yet, or no "
                     + "member responds.")
         }
-        return nil
+        if self.hasUnsavedUsers {
+            return BackupFinding(
+                .critical, "UsersChanged",
+                "Users or roles have changed since the last snapshot, and a restore would bring back the earlier ones. The "
+                    + "controller takes a snapshot unless backups are suspended. To take it now: \(self.cluster.howTo(.snapshot))"
+            )
+        }
+        return self.observed.external?.usersFailure.map {
+            BackupFinding(.unknown, "UsersUnknown", "It is not known whether the backups have the current users: \($0)")
+        }
     }
 
     /// When a snapshot was due that is not even begun. It may have had to wait for another.

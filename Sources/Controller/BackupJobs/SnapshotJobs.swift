@@ -29,8 +29,10 @@ package struct SnapshotJobs: Sendable {
         _ report: @escaping ActionProgress.Report
     ) async throws -> SnapshotManifest {
         let target = try ClusterPaths(cluster).reading(copy: labels.destinationCopy)
+        // The replica of an external cluster has the users of an earlier snapshot.
         let mayUseReplica =
             labels.isCheckpoint && labels.destinationCopy == nil && cluster.status.backup.replica?.lastMismatch == nil
+            && labels.users?.hasUsers != true
         let manifest = try await self.takeSnapshot(
             name, labels, endpoint, of: cluster, target, mayUseReplica: mayUseReplica, report)
         if let copy = labels.destinationCopy { self.copies.add(manifest, to: copy) }

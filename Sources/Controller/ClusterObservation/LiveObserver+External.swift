@@ -30,6 +30,7 @@ extension LiveObserver {
             }
             observed.certificateFiles = access?.expiry ?? [:]
             for member in observed.members { self.credentials[member.endpoint] = access?.credentials }
+            await self.addUsers(of: cluster, to: &observed)
             return observed
         } catch {
             return ExternalProbe.failure(error.message, cluster.status)

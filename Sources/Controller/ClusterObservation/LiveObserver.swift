@@ -23,6 +23,8 @@ public struct LiveObserver: ClusterObserver {
     let clock: any WallClock
     /// Nil for those who look once.
     private(set) var clientScans: ClientScans?
+    /// Nil in a plan, which adds no entry to a cluster's WAL.
+    private(set) var userPoll: UserPollState?
     /// Nil if there is none to read WAL archives from.
     private(set) var disk: (any Disk)?
     /// False for a caller that lists the WAL archives itself.
@@ -84,6 +86,7 @@ public struct LiveObserver: ClusterObserver {
         self.credentials = members.credentials
         self.clock = stores.clock
         self.clientScans = ClientScans()
+        self.userPoll = UserPollState()
         self.externalTasks = externalTasks
     }
 

@@ -1,3 +1,5 @@
+package import Backups
+
 /// What is known of an external cluster besides its members' status and its member list.
 package struct ExternalObservation: Sendable, Hashable {
     /// The revision of a linearizable read, which shows that there is quorum; nil if none succeeded.
@@ -14,6 +16,10 @@ package struct ExternalObservation: Sendable, Hashable {
     package var isProxied = false
     /// Nil if it could not be read.
     package var identity: Identity?
+    /// As last read. Nil unless this controller writes the cluster's WAL archive.
+    package var users: UserFingerprint?
+    /// Why they keep failing to be read.
+    package var usersFailure: String?
     /// Nil if no election is held, or it has had no result.
     package var election: ElectionObservation?
     /// Why the lease keeps failing to be read or written.

@@ -315,6 +315,8 @@ private struct Alarm: Sendable {
                     "Free space in the backup store, or shorten spec.backup.retention and run: quorate backups \(name) --apply-retention"
                 case "StoreChanged":
                     "Check what else writes there, and give this cluster its own location in spec.backup.store."
+                case "IdentityMissing": "Put the age identity where spec.backup.encryption names it."
+                case "UsersUnknown": "Give the controller's etcd user the role root."
                 default: "Fix the backup store, then take a snapshot: quorate snapshot \(name)"
                 }
             }),
@@ -339,7 +341,8 @@ private struct Alarm: Sendable {
             },
             remedy: { name, condition in
                 switch condition.reason {
-                case "ArchiveInterrupted", "ArchiveDisagrees", "ArchiveIncomplete": "Take a snapshot: quorate snapshot \(name)"
+                case "ArchiveInterrupted", "ArchiveDisagrees", "ArchiveIncomplete", "UsersChanged":
+                    "Take a snapshot: quorate snapshot \(name)"
                 case "ExistingBackups", "StoreNotOwned", "StoreOwnershipLost", "ArchiveSourceUnreachable", "WriterLost": ""
                 case "HostFilesFailed":
                     "If the backup store failed, repair it. Otherwise correct the manifest or spec.external.hostFiles, or let the controller read the files."

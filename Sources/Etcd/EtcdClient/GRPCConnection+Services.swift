@@ -174,3 +174,12 @@ extension GRPCConnection: AuthClient {
         }
     }
 }
+
+extension GRPCConnection: UserListReader {
+    func userNames() async throws(EtcdError) -> [String] { try await self.call(Methods.userList, AuthUserListRequest()).users }
+    func roleNames() async throws(EtcdError) -> [String] { try await self.call(Methods.roleList, AuthRoleListRequest()).roles }
+
+    func authStatus() async throws(EtcdError) -> AuthStatusResponse {
+        try await self.call(Methods.authStatus, AuthStatusRequest())
+    }
+}

@@ -272,6 +272,8 @@ struct Scenario {
         }
         return policyProblems + [
             self.found("NotAccepted", "EtcdRolledBack", base) { $0.rollbackNotice = "It was restored." },
+            self.found("UsersChanged", Self.failed, base) { $0.hasUnsavedUsers = true },
+            Scenario("UsersUnknown", Self.failed, base) { $0.observed.external?.usersFailure = "permission denied" },
             Scenario("HostFilesFailed", Self.failed, base) { $0.observed.external?.hostFiles = .failed("unreadable") },
             Scenario("HostFilesPending", Self.failed, base) { $0.observed.external?.hostFiles = .pending },
             Scenario("NotBackedUp", Self.other, base) { $0.observed.external?.missingEncryptionKeys = "No backup has key1." },

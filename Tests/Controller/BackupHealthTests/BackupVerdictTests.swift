@@ -89,11 +89,13 @@ struct BackupVerdictTests {
         #expect(BackupAccount.report(self.input).newestMissingIdentities == ["new", "spare"])
     }
 
-    @Test("An identity that the spec names, and that cannot be read, is mentioned")
+    @Test("An identity that the spec names, and that cannot be read, is a failure if new backups are encrypted")
     mutating func unreadableIdentity() {
         self.input.cluster.spec.backup?.encryption = .init(recipients: [])
         self.input.cluster.spec.backup?.encryption?.identityFile = "/key.txt"
         #expect(self.findings.map(\.reason) == ["IdentityMissing"] && self.findings.map(\.severity) == [.info])
+        self.input.cluster.spec.backup?.encryption?.recipients = ["age1new"]
+        #expect(self.findings.map(\.reason) == ["IdentityMissing"] && self.findings.map(\.severity.isFailure) == [true])
     }
 
     @Test("Each store's recipients are reported, and unknown ones differ from none")

@@ -11,13 +11,14 @@ import Testing
 @testable import Planning
 
 /// Plays `decide` against an external cluster of one member, whose owner can put it at any position.
-private struct ExternalPlay {
+struct ExternalPlay {
     var cluster = EtcdCluster(metadata: ObjectMeta(name: "cp"), spec: EtcdClusterSpec())
     var clusterID: UInt64 = 7
     var revision: Int64 = 900
     var raftIndex: UInt64 = 1000
     var raftTerm: UInt64 = 3
     var timelineEnd: TimelineEnd?
+    var users: UserFingerprint?
     var snapshots: [SnapshotManifest] = []
     var events: [String] = []
     private var memory = ClusterMemory()
@@ -42,6 +43,7 @@ private struct ExternalPlay {
         var observed = ObservedCluster()
         observed.external = ExternalObservation()
         observed.external?.revision = self.revision
+        observed.external?.users = self.users
         observed.alarms = []
         observed.membership = ObservedMembership(clusterID: self.clusterID, members: [Member(id: 1, name: "m1")])
         let status = StatusResponse(

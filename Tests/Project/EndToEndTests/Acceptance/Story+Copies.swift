@@ -105,7 +105,7 @@ extension Story {
         let before = try #require(try await self.cluster().status.backup.lastSnapshot).takenAt + .seconds(1)
         try await waitUntil("the last snapshot is two seconds old") { SystemClock().now() > before + .seconds(1) }
         try await setReachable(false)
-        try await self.quorate("snapshot", Workspace.cluster)
+        try await self.quorate("snapshot", Workspace.cluster, "--no-wait")
         try await self.wait(until: "the copy has a new snapshot") {
             ($0.status.backup.copies.first?.lastSnapshotTime ?? before) > before
         }

@@ -35,6 +35,7 @@ extension DecisionBuilder {
         writer.rollbackNotice = self.rollbackNotice
         writer.archiveDamage = self.archiveDamage
         writer.lacksBase = self.lacksBase
+        writer.hasUnsavedUsers = self.hasUnsavedUsers
         writer.splitBrain = self.blocked.filter { $0.action == Self.splitBrainAction }
         return BackupVerdict.findings(in: writer.stores(self.catalog, divergences: self.divergences), writer: writer)
     }

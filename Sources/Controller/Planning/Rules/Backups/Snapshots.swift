@@ -44,6 +44,7 @@ extension BackupRules {
     /// Whether a snapshot is due whatever the schedule says.
     private var needsSnapshot: Bool {
         self.lacksBase || self.hasUnrecordedAcceptance || self.needsReadableSnapshot || self.isBehindCopy
+            || self.needsSnapshotOfUsers
     }
 
     var openSnapshots: [EtcdSnapshot] {
@@ -249,6 +250,8 @@ extension RuleContext {
         labels.ancestorClusterIDs = self.lineage.ancestorClusterIDs
         labels.completedRestores = self.status.completedRestores
         labels.externalClusterID = self.mode.archivesFromWatch ? self.status.clusterID : nil
+        // With a quorum, the job first waits until the member has applied all that was committed.
+        if self.view.isQuorate { labels.users = self.input.observed.external?.users }
         self.addRollback(to: &labels)
         labels.divergences = self.divergences
         return labels
