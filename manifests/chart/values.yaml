@@ -79,9 +79,10 @@ networkPolicy:
   # Where the API server's requests come from; kubectl quorate needs them.
   apiServerCIDRs: []
   # Namespaces in which the peer port is open only to members, and the agent's port only to the operator.
+  # helm uninstall, Argo CD and Flux keep their policies, also when you remove a namespace or disable networkPolicy.
   memberNamespaces: []
   # Who may reach the client port (2379) in those namespaces, besides members and the operator: items of a NetworkPolicy's
-  # `from`. When empty, every source may, even under a default-deny policy.
+  # `from`. When empty, the pods of the cluster's own namespace may; an existing policy that admits every source stays so.
   clients: []
   # Who may reach the metrics port (7303) of members and the operator, in the same form. When empty, every source may.
   metricsClients: []

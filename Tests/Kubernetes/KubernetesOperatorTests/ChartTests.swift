@@ -38,14 +38,32 @@ struct ChartTests {
         }
     }
 
-    @Test("With client selectors, no rule opens the client port to every source", arguments: [true, false])
+    @Test("The client port admits the named clients, or else the cluster's own namespace", arguments: [true, false])
     func clientPort(hasClients: Bool) async throws {
         let objects = try await self.render(Self.policy + (hasClients ? [Self.client] : []))
         let rules = objects.flatMap { $0["spec"]?["ingress"]?.sequence ?? [] }.filter { rule in
             (rule["ports"]?.sequence ?? []).contains { $0["port"]?.int == 2379 }
         }
         #expect(rules.count == 3, "clients, members and the operator")
-        #expect(rules.allSatisfy { $0["from"] != nil } == hasClients)
+        #expect(rules.allSatisfy { $0["from"]?.sequence?.count == 1 })
+        let clients = try #require(rules.first?["from"]?[0])
+        #expect(clients.mapping?.entries.map(\.key) == ["podSelector"])
+        #expect(clients["podSelector"]?.mapping?.entries.isEmpty == !hasClients)
+    }
+
+    @Test(
+        "Argo CD, which cannot look at an existing policy, leaves it alone until clients are named", arguments: [true, false])
+    func policyUnderArgoCD(hasClients: Bool) async throws {
+        let settings = (Self.policy + (hasClients ? [Self.client] : [])).flatMap { ["--set", $0] }
+        let output = try await Command.run(
+            try #require(Repository.tool("helm")),
+            ["template", "q", Repository.path("manifests/chart"), "--api-versions", "networking.k8s.io/v1/NetworkPolicy"]
+                + settings + ["--show-only", "templates/networkpolicy.yaml"])
+        let policies = Node.read(yaml: Array(output.text.utf8)).compactMap { $0.root?["metadata"] }
+            .filter { $0["namespace"] == "shop" }
+        let skipped = policies.filter { $0["annotations"]?["argocd.argoproj.io/hook"] == "Skip" }
+        #expect(skipped.compactMap { $0["name"]?.string } == (hasClients ? [] : ["quorate-members"]))
+        #expect(policies.count == skipped.count + 1 && policies.last?["name"] == "quorate-members-ingress")
     }
 
     @Test(
@@ -82,7 +100,7 @@ struct ChartTests {
     @Test("Argo CD and Flux keep what Helm keeps")
     func pruning() async throws {
         var kept: [String?] = []
-        for object in try await self.render(["crds.install=true"]) {
+        for object in try await self.render(["crds.install=true"] + Self.policy) {
             let annotations = object["metadata"]?["annotations"]
             let isKept = annotations?["helm.sh/resource-policy"] == "keep"
             #expect((annotations?["argocd.argoproj.io/sync-options"] == "Prune=false,Delete=false") == isKept)
@@ -90,6 +108,7 @@ struct ChartTests {
             if isKept { kept.append(object["kind"]?.string) }
         }
         #expect(kept.count { $0 == "CustomResourceDefinition" } == 4 && kept.contains("PersistentVolumeClaim"))
+        #expect(kept.count { $0 == "NetworkPolicy" } == 1, "the members', and not the operator's")
     }
 
     @Test func eachWatchedNamespaceHasOneBinding() async throws {
