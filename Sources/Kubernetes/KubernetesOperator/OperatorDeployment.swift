@@ -61,6 +61,7 @@ package final class OperatorDeployment: Sendable {
         log.info("the state is kept in Kubernetes", metadata: ["server": "\(access.server)", "namespace": "\(namespace)"])
         while true {
             do {
+                if try await InstalledDefinitions(client: client).update() { log.info("the CRDs are updated to this version") }
                 let key = place.isReachable ? try await OperatorAPIKey.ensure(client, namespace: namespace) : nil
                 var pod: Node?
                 if let name = ProcessEnvironment.variable("POD_NAME") { pod = try await client.get(.pod, namespace, name) }

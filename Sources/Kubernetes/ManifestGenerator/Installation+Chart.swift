@@ -1,6 +1,6 @@
 extension Installation {
-    /// The generated files of the Helm chart. With the default values it renders the objects of `install.yaml`, except the
-    /// namespace.
+    /// The generated files of the Helm chart. With the default values it renders the objects of `setup.yaml` and
+    /// `install.yaml`, except the namespace.
     public static func chartFiles(version: String) -> [CustomResourceDefinitions.File] {
         let description = """
             apiVersion: v2
@@ -128,6 +128,6 @@ extension Installation {
         return self.joined([self.account(own) + annotations])
             + self.chartRights
             + self.when(".Values.backupVolume.enabled", self.joined([self.kept(workload.claim)]))
-            + self.joined([workload.service, workload.deployment])
+            + self.joined(workload.documents)
     }
 }

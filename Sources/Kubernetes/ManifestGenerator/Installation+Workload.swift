@@ -28,7 +28,8 @@ extension Installation {
         var volumes = ""
         var volumeMounts = ""
 
-        var documents: [String] { [self.claim, self.service, self.deployment] }
+        /// Without the claim, which outlives them.
+        var documents: [String] { [self.service, self.deployment] }
 
         var claim: String { Installation.protectedFromPruning(self.plainClaim) }
 

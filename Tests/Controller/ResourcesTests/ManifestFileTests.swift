@@ -128,11 +128,16 @@ import YAML
         let roots = documents.compactMap(\.root)
         let kinds = roots.compactMap { $0["kind"]?.string }
         let isForAll = file.name == "install.yaml"
-        #expect(kinds.count == roots.count && kinds.count { $0 == "CustomResourceDefinition" } == (isForAll ? 4 : 0))
+        let definitions = kinds.count { $0 == "CustomResourceDefinition" }
+        #expect(kinds.count == roots.count && definitions == (file.name == "setup/setup.yaml" ? 4 : 0))
         if file.name == "roles.yaml" {
             #expect(kinds == ["ClusterRole", "ClusterRole"])
+        } else if file.name.hasPrefix("setup/") {
+            #expect(kinds.last == "PersistentVolumeClaim")
         } else {
-            #expect(isForAll || !kinds.contains { $0.hasPrefix("Cluster") || $0 == "Namespace" })
+            // `kubectl delete -f` of the operator must take no cluster and no backup with it.
+            #expect(kinds.allSatisfy { $0.contains("Role") || ["ServiceAccount", "Service", "Deployment"].contains($0) })
+            #expect(isForAll || !kinds.contains { $0.hasPrefix("Cluster") })
             let pod = roots.first { $0["kind"] == "Deployment" }?["spec"]?["template"]?["spec"]
             #expect(pod?["containers"]?[0]?["image"] == "quorate:1.2.3")
         }
@@ -150,7 +155,7 @@ import YAML
         let named = comments.flatMap { $0.split(separator: " ") }.filter { $0.hasPrefix("manifests/") }
         let all = Set((CustomResourceDefinitions.all + Installation.files(version: "1.2.3")).map { "manifests/\($0.name)" })
         #expect(named.allSatisfy { all.contains(String($0)) }, "\(named)")
-        #expect(file.name != "namespaced.yaml" || named.count == 6)
+        #expect(file.name != "namespaced.yaml" || named.count == 7)
     }
 
     @Test(arguments: ["alerts.yaml", "grafana.json"])

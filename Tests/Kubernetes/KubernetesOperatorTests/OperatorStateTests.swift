@@ -69,7 +69,7 @@ import YAML
 
     private static let helm = Repository.tool("helm")
 
-    @Test("With its defaults the chart renders install.yaml", .enabled(if: Self.helm != nil, "helm is not installed"))
+    @Test("With its defaults the chart renders the manifests", .enabled(if: Self.helm != nil, "helm is not installed"))
     func chart() async throws {
         let output = try await Command.run(
             try #require(Self.helm), ["template", "quorate", "\(Manifests.directory)/chart", "--namespace", "quorate-system"])
@@ -80,7 +80,10 @@ import YAML
             }
             return Set(documents.map { String(decoding: $0.json(), as: UTF8.self) })
         }
-        let install = try #require(Installation.files(version: Version.number).first)
-        #expect(objects(output.text).symmetricDifference(objects(install.text)).map { $0.prefix(200) } == [])
+        let files = Installation.files(version: Version.number).filter {
+            ["setup/setup.yaml", "install.yaml"].contains($0.name)
+        }
+        let installed = objects(files.map(\.text).joined(separator: "---\n"))
+        #expect(objects(output.text).symmetricDifference(installed).map { $0.prefix(200) } == [])
     }
 }

@@ -80,7 +80,7 @@ package final class ServiceProxyClient: Sendable {
                 .failed,
                 """
                 there is no operator in namespace \(place.namespace) of \(server.access.server): \(error.message)
-                  Is it installed?                 kubectl apply -f manifests/install.yaml
+                  Is it installed?                 kubectl apply -f manifests/install.yaml, after manifests/setup/setup.yaml
                   Does it run somewhere else?      --operator-namespace NAME, or --context NAME
                 """)
         case .forbidden:

@@ -153,7 +153,7 @@ extension KubernetesBackedStore {
             case .notFound:
                 let remedy =
                     scope == nil
-                    ? "kubectl apply -f manifests/install.yaml" : "see the first lines of manifests/namespaced.yaml"
+                    ? "kubectl apply -f manifests/setup/setup.yaml" : "see the first lines of manifests/namespaced.yaml"
                 throw KubernetesBackedStoreError(message: "Kubernetes has no \(type.plural) yet (\(error)): \(remedy)")
             default: throw error
             }
