@@ -131,7 +131,7 @@ let sources: KeyValuePairs<String, [Module]> = [
             "KubernetesOperator",
             "APIServer AdmissionRules Agents Backups Certificates ClusterOperator ClusterState ControllerRuntime Digests",
             "Domain EtcdAPI EtcdWire KubernetesClient MemberAccess PKI Planning Platform Resources Runtimes S3 StateStore",
-            "YAML Logging NIOCore NIOPosix"),
+            "ManifestGenerator YAML Logging NIOCore NIOPosix"),
     ],
     "Testing": [
         Module("Linearizability", "EtcdWire"),
@@ -320,7 +320,8 @@ let tests: KeyValuePairs<String, [Module]> = [
             "ControllerRuntime EmbeddedStore Platform RequestHistory Resources StateStore TestSupport Logging"),
         Module(
             "PKITests",
-            "Certificates ClusterState EmbeddedStore EtcdAPI EtcdWire PKI Platform Resources Runtimes TestSupport"),
+            "Certificates ClusterState EmbeddedStore EtcdAPI EtcdWire MemberAccess PKI Platform Resources Runtimes",
+            "StateStore TestSupport"),
         Module(
             "ExternalClustersTests",
             "Backups Codecs Domain ExternalBackups ExternalClusters FakeBackupStore Platform Resources YAML"),

@@ -26,6 +26,7 @@ REASONS = {
     ),
     "member": "the controller runs it wherever the engine is Native",
     "install-agent": _KUBERNETES,
+    "certificates forget": "it changes only a condition, and no client certificate comes near its end in a run",
     **dict.fromkeys(["backups --output", "backups --approve", "restore --approve", "restore-host --approve"], _OPTION),
     **dict.fromkeys([f"restore --{name}" for name in ("wait", "no-wait", "output", "deleted-until", "ended-leases")], _OPTION),
     **dict.fromkeys(["restore --timeline", "restore-host --before-delete", "restore-host --node-name"], _OPTION),

@@ -104,10 +104,19 @@ extension ControllerClient {
     }
 
     /// Has the controller certify the public key (PEM) of a cluster's client.
-    package func certify(_ name: String, publicKey: String, for cluster: String) async throws -> IssuedCertificate {
-        let body = Node.mapping(["name": .string(name), "publicKey": .string(publicKey)]).json()
+    /// - Parameter isTemporary: Whether the client ends before its certificate does, so that its expiry concerns nobody.
+    package func certify(
+        _ name: String, publicKey: String, for cluster: String, isTemporary: Bool = false
+    ) async throws -> IssuedCertificate {
+        let body = Node.mapping(["name": .string(name), "publicKey": .string(publicKey), "temporary": .bool(isTemporary)])
         let path = self.path(EtcdCluster.plural, cluster, "certificates")
-        return try Codec.certificate(await self.send(.POST, path, body: body))
+        return try Codec.certificate(await self.send(.POST, path, body: body.json()))
+    }
+
+    /// Has the controller stop announcing the expiry of client certificates.
+    package func forgetCertificates(_ ids: [String], of cluster: String) async throws {
+        let body = Node.mapping(["ids": .sequence(ids.map { Node.string($0) })]).json()
+        _ = try await self.send(.DELETE, self.path(EtcdCluster.plural, cluster, "certificates"), body: body)
     }
 
     /// What to type on a machine that is to join.

@@ -62,7 +62,7 @@ package final class DrillConnector: EtcdConnector {
         } else {
             // The data may have users although the spec has no password. etcd then takes the certificate's name as the user.
             let issued = try await client.certify(
-                user == nil ? "root" : "drill", publicKey: self.pair.publicKey, for: cluster.metadata.name)
+                user == nil ? "root" : "drill", publicKey: self.pair.publicKey, for: cluster.metadata.name, isTemporary: true)
             fresh = ClientCredentials(
                 certificate: issued.certificate, key: self.pair.privateKey, authorities: issued.authorities)
         }

@@ -46,6 +46,7 @@ struct API: Sendable {
                 scale: { Scale(metadata: $0.metadata, wanted: $0.spec.replicas, ready: $0.status.readyReplicas) },
                 plan: { try await planner.plan(for: $0, proposed: $1) },
                 certify: { try await authorities.certify($1, publicKey: $2, for: $0) },
+                clients: authorities as? any ClientCertificateRegistry,
                 undelete: { undeleter.undelete($1, in: $0) }),
             EtcdSnapshot.plural: ResourceEndpoint<EtcdSnapshot>(listing: listing, clock: clock),
             EtcdRestore.plural: ResourceEndpoint<EtcdRestore>(listing: listing, clock: clock),

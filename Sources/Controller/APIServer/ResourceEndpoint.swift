@@ -30,6 +30,8 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
     var plan: (@Sendable (Object, Object.Spec?) async throws -> Plan)?
     /// Certifies the public key (PEM) of a client by name; nil for types that have no clients.
     var certify: (@Sendable (Object, String, String) async throws -> ClientCertificate)?
+    /// Remembers the certificates that `certify` issues.
+    var clients: (any ClientCertificateRegistry)?
     /// Brings deleted keys back; nil for types that have none.
     var undelete: (@Sendable (Object, UndeleteRequest) -> AsyncStream<[UndeleteEvent]>)?
     /// Nil for types that cannot be scaled.
@@ -43,9 +45,11 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
         listing: Listing, clock: any WallClock, scale: (@Sendable (Object) -> Scale)? = nil,
         plan: (@Sendable (Object, Object.Spec?) async throws -> Plan)? = nil,
         certify: (@Sendable (Object, String, String) async throws -> ClientCertificate)? = nil,
+        clients: (any ClientCertificateRegistry)? = nil,
         undelete: (@Sendable (Object, UndeleteRequest) -> AsyncStream<[UndeleteEvent]>)? = nil
     ) {
         self.certify = certify
+        self.clients = clients
         self.undelete = undelete
         self.objects = ObjectStore(listing.store)
         self.rules = ResourceRules(objects: ObjectReader(listing.store), clock: clock)
@@ -87,6 +91,7 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
         case ("scale", _): return try await self.scale(request, target)
         case ("plan", "GET"), ("plan", "POST"): return try await self.plan(request, target)
         case ("certificates", "POST"): return try await self.certify(request, target)
+        case ("certificates", "DELETE"): return try await self.forgetCertificates(request, target)
         case ("undelete", "POST"): return try await self.undelete(request, target)
         case (nil, _), ("status", _): return try await self.change(request, target, isStatus: path.subresource != nil)
         default: throw StatusError.unknownPath(request.target)
@@ -221,7 +226,7 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
     }
 
     /// `{"name": "alice", "publicKey": "-----BEGIN PUBLIC KEY-----…"}`. The private key never comes here.
-    /// An empty name asks for a certificate without a common name.
+    /// An empty name asks for a certificate without a common name. With `"temporary": true`, its expiry is not announced.
     private func certify(_ request: APIRequest, _ target: ObjectPath) async throws -> APIResponse {
         guard let certify = self.certify else { throw StatusError.unknownPath(request.target) }
         if try request.isDryRun() { throw StatusError.badRequest("issuing a certificate does not support dryRun") }
@@ -230,7 +235,11 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
             throw StatusError.badRequest("the body must have a name and a publicKey")
         }
         do {
-            let issued = try await certify(try await self.rules.existing(target), name, key)
+            let object = try await self.rules.existing(target)
+            let issued = try await certify(object, name, key)
+            if body["temporary"]?.bool != true, let cluster = object as? EtcdCluster {
+                try await self.clients?.register(name, publicKey: key, ends: issued.ends, for: cluster)
+            }
             return .json(
                 201,
                 .mapping([
@@ -240,6 +249,23 @@ struct ResourceEndpoint<Object: ServedResource>: ResourceServing {
         } catch let error as ActionError {
             throw StatusError(409, "Conflict", error.message)
         }
+    }
+
+    /// `{"ids": ["5d41402abc4b2a76"]}`
+    private func forgetCertificates(_ request: APIRequest, _ target: ObjectPath) async throws -> APIResponse {
+        guard let clients = self.clients, let cluster = try await self.rules.existing(target) as? EtcdCluster else {
+            throw StatusError.unknownPath(request.target)
+        }
+        if try request.isDryRun() { throw StatusError.badRequest("forgetting a certificate does not support dryRun") }
+        let items = try request.document()["ids"]?.sequence ?? []
+        let ids = items.compactMap(\.string)
+        guard !ids.isEmpty, ids.count == items.count else {
+            throw StatusError.badRequest("the body must have ids, a list of strings")
+        }
+        do throws(ActionError) { try await clients.forget(ids, of: cluster) } catch {
+            throw StatusError(409, "Conflict", error.message)
+        }
+        return .json(200, .mapping(["ids": .sequence(items)]))
     }
 
     /// Answers line by line, since it may take long, and the keys may be many.

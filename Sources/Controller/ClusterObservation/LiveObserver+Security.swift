@@ -18,6 +18,9 @@ extension LiveObserver {
             observed.authorities = nil
             observed.authorityFailure = error.message
         }
+        if let registry = self.authorities as? any ClientCertificateRegistry {
+            observed.clientCertificates = try? await registry.clientCertificates(of: cluster)
+        }
         for files in [cluster.spec.tls?.client, cluster.spec.tls?.peer].compactMap(\.self) {
             let path = places.absolute(files).certFile
             // An unreadable file shows when a member is started with it.

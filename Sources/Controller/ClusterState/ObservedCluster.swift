@@ -85,6 +85,8 @@ public struct ObservedCluster: Sendable, Hashable {
     public var authorityFailure: String?
     /// When certificates that the spec names end, by file.
     public var certificateFiles: [String: Timestamp] = [:]
+    /// The certificates that clients must have renewed, the first to expire first; nil if they could not be read.
+    package var clientCertificates: [IssuedClientCertificate]? = []
     /// Why the processes are not known. Then nothing may be concluded from their absence.
     public var runtimeFailure: String?
     /// Why the snapshots are not known.

@@ -104,8 +104,8 @@ extension Alert {
         Alert(
             "EtcdCertificateExpiry", Self.holds(.certificateExpiry, "true"), minutes: 5, .warning,
             "A certificate expires soon, or has expired.",
-            advice: "Put a new one in the file that the condition names, or check what blocks the controller from "
-                + "issuing one.",
+            advice: "Renew the client certificate or replace the file that the condition names, or check what blocks the "
+                + "controller from issuing one.",
             part: ConditionKind.certificateExpiry),
     ]
 

@@ -18,6 +18,7 @@ extension AuthorityRecord {
         record.authorities = self.authorities.filter { $0.signsSince != nil }
         for index in record.authorities.indices { record.authorities[index].key = [] }
         record.identity = identity
+        record.clients = self.clients
         return record
     }
 }

@@ -23,7 +23,7 @@ package final class ClusterAuthorities: CertificateAuthorities {
     private let objects: ObjectStore
     private let keyFile: String
     private let disk: any Disk
-    private let clock: any WallClock
+    let clock: any WallClock
     /// Nil outside of Kubernetes.
     let readSecret: SecretReader?
     private let keysSecret: (any KeysBackup)?
@@ -258,6 +258,8 @@ package final class ClusterAuthorities: CertificateAuthorities {
             let signer = try self.open(record.authorities[index], of: record)
             let ends = min(now + tls.certificateLifetime, signer.facts.ends)
             record.authorities[index].neededUntil = max(record.authorities[index].neededUntil ?? 0, ends.seconds)
+            // From now on, `neededUntil` no longer stands for a client of its own.
+            record.clients = record.clients ?? []
             issued = ClientCertificate(
                 certificate: try signer.issue(.init(name: name, ends: ends), publicKey: publicKey, now: now),
                 authorities: record.authorities.map(\.certificate).joined(), ends: Timestamp(seconds: ends.seconds))
@@ -448,7 +450,7 @@ package final class ClusterAuthorities: CertificateAuthorities {
         }
     }
 
-    private func record(of cluster: EtcdCluster) async throws(ActionError) -> AuthorityRecord {
+    func record(of cluster: EtcdCluster) async throws(ActionError) -> AuthorityRecord {
         let fresh = AuthorityRecord(cluster: "\(cluster.metadata.namespace)/\(cluster.metadata.name)")
         do {
             return try await self.objects.get(AuthorityRecord.self, key: fresh.storeKey) ?? fresh
@@ -459,7 +461,7 @@ package final class ClusterAuthorities: CertificateAuthorities {
 
     /// Changes the record, unless somebody else changed it meanwhile: then the next look at the cluster decides anew.
     /// - Parameter isForced: Whether the change holds for any record. Then it is made to the newer one.
-    private func update(
+    func update(
         _ cluster: EtcdCluster, isForced: Bool = false, _ change: (inout AuthorityRecord) throws(CertificateError) -> Void
     ) async throws(ActionError) {
         while true {

@@ -31,12 +31,28 @@ public struct AuthorityRecord: StoredObject {
         }
     }
 
+    /// The newest certificate for one client's key. Times are seconds since 1970.
+    package struct Client: Codable, Sendable {
+        package var id: String
+        package var name: String
+        package var issuedAt: Int64
+        package var ends: Int64
+
+        package init(id: String, name: String, issuedAt: Int64, ends: Int64) {
+            self.id = id
+            self.name = name
+            self.issuedAt = issuedAt
+            self.ends = ends
+        }
+    }
+
     private struct Contents: Codable {
         var cluster: String
         var authorities: [Entry]
         var passwords: [[UInt8]]?
         var identity: [UInt8]?
         var earlierTerm: Int64?
+        var clients: [Client]?
     }
 
     /// `default/orders`
@@ -49,6 +65,8 @@ public struct AuthorityRecord: StoredObject {
     public var identity: [UInt8]?
     /// Of the machines' authority, where it was taken over: see ``AgentIssuer/earlierTerm()``.
     public var earlierTerm: Int64?
+    /// Nil until a client certificate is issued by a version that records them.
+    package var clients: [Client]?
     public var modRevision: Int64 = 0
 
     public var storeKey: String { Self.keyPrefix + self.cluster }
@@ -68,12 +86,13 @@ public struct AuthorityRecord: StoredObject {
         self.passwords = contents.passwords ?? []
         self.identity = contents.identity
         self.earlierTerm = contents.earlierTerm
+        self.clients = contents.clients
     }
 
     private var contents: Contents {
         Contents(
             cluster: self.cluster, authorities: self.authorities, passwords: self.passwords.isEmpty ? nil : self.passwords,
-            identity: self.isKeyLost ? self.identity : nil, earlierTerm: self.earlierTerm)
+            identity: self.isKeyLost ? self.identity : nil, earlierTerm: self.earlierTerm, clients: self.clients)
     }
 
     public func storedBytes() -> [UInt8] { sortedJSON(self.contents) }

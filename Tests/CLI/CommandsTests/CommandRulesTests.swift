@@ -52,7 +52,7 @@ struct CommandRulesTests {
             "describe", "apply", "scale", "endpoints", "logs", "dashboard", "run", "validate", "protect", "adopt", "agent",
             "certificates client", "certificates rotate", "host token", "release", "delete", "wait", "compact", "defragment",
             "replace", "restart", "pause", "resume", "cordon", "drain", "uncordon", "report", "restore-host", "member",
-            "simulate", "install-agent", "version", "completions",
+            "simulate", "install-agent", "version", "completions", "certificates forget",
         ]
         for command in Self.commands {
             #expect(withoutReport.contains(command.path) || command.options.contains("-o"), "\(command.path)")

@@ -20,7 +20,7 @@ struct CertificatesCommand: AsyncParsableCommand {
             Examples:
               quorate certificates client orders
               quorate certificates rotate orders
-            """, subcommands: [ClientCertificateCommand.self, RotateAuthority.self])
+            """, subcommands: [ClientCertificateCommand.self, ForgetCertificates.self, RotateAuthority.self])
 }
 
 struct ClientCertificateCommand: ControllerCommand {
@@ -29,9 +29,9 @@ struct ClientCertificateCommand: ControllerCommand {
         abstract: "Write a client certificate and key, and print how to use them.",
         discussion: """
             Writes ca.crt, client.crt and client.key. The key is generated locally, and never leaves this host. The \
-            certificate is valid for spec.tls.certificateLifetime; run the command again before it expires. Clients that read \
-            the files for each connection, such as etcdctl and the Go client, need no restart. Renewed files keep their owner \
-            and permissions.
+            certificate is valid for spec.tls.certificateLifetime; when the condition CertificateExpiry announces its end, run \
+            the command again with the same directory. Clients that read the files for each connection, such as etcdctl and \
+            the Go client, need no restart. Renewed files keep their owner and permissions.
 
             Examples:
               quorate certificates client orders
@@ -85,6 +85,34 @@ struct ClientCertificateCommand: ControllerCommand {
             "--cacert", "\(directory)/ca.crt", "--cert", "\(directory)/client.crt", "--key", "\(directory)/client.key",
         ]
         context.print("\(Caller.isSudo ? "sudo " : "")etcdctl --endpoints \(endpoints) \(shellCommand(paths))")
+    }
+}
+
+struct ForgetCertificates: ControllerCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "forget",
+        abstract: "Stop announcing the expiry of a client's certificate.",
+        discussion: """
+            Use it for a client that is gone, or has a new key. The certificate is not revoked, and counts again if it is \
+            renewed.
+
+            Examples:
+              quorate certificates forget orders 5d41402abc4b2a76
+            """)
+
+    @Argument(help: .cluster, completion: .names(.clusters), transform: clusterName)
+    var name: String
+
+    @Argument(help: ArgumentHelp("The IDs that the condition CertificateExpiry names.", valueName: "id"))
+    var ids: [String]
+
+    @OptionGroup var server: ServerOptions
+
+    func run(in context: Context) async throws {
+        let cluster = try await context.client.get(EtcdCluster.self, self.name)
+        try cluster.check(.clientCertificate)
+        try await context.client.forgetCertificates(self.ids, of: self.name)
+        context.print("\(cluster.reference): CertificateExpiry no longer counts \(self.ids.joined(separator: ", "))")
     }
 }
 

@@ -158,8 +158,12 @@ package final class Conditions {
         guard self.builder.spec.tls != nil || self.status.tls != nil else {
             return self.make(.certificateExpiry, .false, "NoCertificates", "The cluster uses plaintext.")
         }
-        if let problem = self.builder.certificateProblem {
-            return self.make(.certificateExpiry, .true, problem.reason, problem.message)
+        let problems = [self.builder.certificateProblem, self.builder.clientCertificateProblem].compactMap { $0 }
+        if let worst = problems.first(where: { $0.reason == "Expired" }) ?? problems.first {
+            return self.make(.certificateExpiry, .true, worst.reason, problems.map(\.message).joined(separator: " "))
+        }
+        guard self.builder.clientCertificates != nil else {
+            return self.make(.certificateExpiry, .unknown, "Unreadable", "The record of client certificates cannot be read.")
         }
         guard let end = self.status.tls?.certificateExpiry else {
             return self.make(.certificateExpiry, .unknown, "NoCertificates", "There are no certificates yet.")

@@ -17,15 +17,23 @@ internal import Runtimes
 //
 // Each of these steps takes a quorum. Without one, members start as they last ran: so they understood each other.
 
-extension SecurityRules {
+extension RuleContext {
     /// Whether the spec leaves certificates to the controller.
-    private var mayIssue: Bool { self.spec.tls.map { $0.client == nil || $0.peer == nil } ?? false }
+    fileprivate var mayIssue: Bool { self.spec.tls.map { $0.client == nil || $0.peer == nil } ?? false }
 
     /// Whether members take certificates that the controller issues: for as long as they run with some, also against the spec.
     var issuesCertificates: Bool {
         self.mayIssue || self.places.contains { $0.process?.security?.usesIssuedFiles == true }
     }
 
+    /// When the first certificate expires that members or the controller present; nil if none is observed.
+    fileprivate var memberCertificateExpiry: Timestamp? {
+        let issued = self.issuesCertificates ? self.places.compactMap { $0.process?.certificates?.ends } : []
+        return (issued + self.input.observed.certificateFiles.values).min()
+    }
+}
+
+extension SecurityRules {
     // MARK: Issued certificates
 
     /// Gives members the certificates that they need, before anything is started with them. Files alone change, so that this is
@@ -190,8 +198,9 @@ extension SecurityRules {
         guard self.spec.tls != nil || !self.input.observed.certificateFiles.isEmpty else { return self.state.tls = nil }
         var status = self.status.tls ?? TLSStatus()
         if let authorities = self.input.observed.authorities, self.lostAuthority == nil { status.authorities = authorities }
-        let issued = self.issuesCertificates ? self.places.compactMap { $0.process?.certificates?.ends } : []
-        status.certificateExpiry = (issued + self.input.observed.certificateFiles.values).min() ?? status.certificateExpiry
+        if let end = self.memberCertificateExpiry {
+            status.certificateExpiry = min(end, self.clientCertificates?.first?.ends ?? end)
+        }
         self.state.tls = status
         guard self.mayIssue, let signer = status.authorities.last(where: { $0.signsSince != nil }) else { return }
         // A status that names a new CA must not suggest that the members already use it.
@@ -270,11 +279,13 @@ extension RuleContext {
         return scheme + place.peerURL[separator.upperBound...]
     }
 
-    /// What is wrong with the certificates, or will be soon.
+    /// What is wrong with the certificates of members or the controller, or will be soon.
     var certificateProblem: (reason: String, message: String)? {
-        guard self.spec.tls != nil || !self.mode.runsMembers, let end = self.status.tls?.certificateExpiry else {
+        guard self.spec.tls != nil || !self.mode.runsMembers, let first = self.status.tls?.certificateExpiry else {
             return nil
         }
+        let isOfClient = self.clientCertificates?.first?.ends == first
+        guard let end = self.memberCertificateExpiry ?? (isOfClient ? nil : first) else { return nil }
         let file = self.input.observed.certificateFiles.min { $0.value < $1.value }
         let isGiven = file?.value == end
         let remedy =
