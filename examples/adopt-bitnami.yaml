@@ -6,7 +6,8 @@ metadata:
   name: routes
   namespace: shop
 spec:
-  replicas: 3
+  replicas: 3                                                                  # the chart's replicaCount
+  engine: {type: Etcd, version: "3.5"}                                         # it keeps running etcd; name its minor version
   auth:
     rootPasswordSecret: {name: etcd, key: etcd-root-password}
     jwt: {secretName: etcd-jwt-token, secretKey: jwt-token.pem, signMethod: RS256, ttl: 10m}   # tokens stay valid
@@ -16,4 +17,6 @@ spec:
       passwordSecret: {name: etcd, key: etcd-root-password}
       keepLastMember: true
   runtime:
-    kubernetes: {}
+    kubernetes:
+      image: registry.example.com/bitnami/etcd:3.5.21                          # the old pods' image
+      securityContext: {runAsUser: 1001, runAsGroup: 1001, fsGroup: 1001}      # and their user

@@ -8,7 +8,8 @@ metadata:
   name: carts                        # must differ from the names of the StatefulSet and its Services
   namespace: shop                    # the StatefulSet's namespace
 spec:
-  replicas: 3
+  replicas: 3                        # its number of voting members
+  engine: {type: Etcd, version: "3.5"}                         # it keeps running etcd; name its minor version
   tls: {}
   auth:
     rootPasswordSecret: {name: etcd-root}
@@ -24,4 +25,5 @@ spec:
       authoritySecret: {name: etcd-ca}                         # tls.crt and tls.key of the CA, to sign for new members
       passwordSecret: {name: etcd-root, key: password}         # the root password
   runtime:
-    kubernetes: {}
+    kubernetes:
+      image: registry.example.com/etcd:v3.5.21                 # the StatefulSet's image

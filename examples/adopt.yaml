@@ -7,6 +7,9 @@ metadata:
   name: adopted
 spec:
   replicas: 3                          # its number of voting members
+  engine: {type: Etcd, version: "3.5"} # it keeps running etcd; name its minor version
+  runtime:
+    hosts: {}                          # one member on each joined host; as many must have joined as it has now
   paused: false                        # true pauses the adoption between two steps
   tls: {}
   auth:

@@ -92,7 +92,7 @@ package struct AdoptionFinding: Sendable, Hashable {
         return [
             .warning(
                 "etcd \(first) can lose entries when it is killed under load.",
-                "Do not kill its members. New members run another version, unless the spec names this one.")
+                "Do not kill its members, and upgrade to etcd 3.5.3 or later after the adoption.")
         ]
     }
 

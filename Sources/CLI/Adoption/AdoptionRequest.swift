@@ -18,7 +18,7 @@ package struct AdoptionRequest: Sendable, Hashable {
     package var namespace = "default"
     /// Nil where the person did not say, and it does not follow from the old members either.
     package var place: Place?
-    /// Nil for the one that new clusters have, where it keeps the cluster's release.
+    /// Nil to keep etcd.
     package var engine: EngineType?
     /// Absolute paths, of files that the controller reads.
     package var client: CertificateFiles?
@@ -42,10 +42,12 @@ package struct AdoptionRequest: Sendable, Hashable {
         self.isInPlace = isInPlace
     }
 
-    /// Where the members run, if nothing was said: where the old ones are reached on this machine.
+    /// Where the members run, if nothing was said: on joined hosts if the old ones have several, else where those are
+    /// reached on this machine.
     package static func place(beside cluster: OldCluster) -> Place? {
         let hosts = Set(cluster.members.flatMap { $0.entry.peerURLs.map(\.hostOfURL) })
         if hosts.allSatisfy(\.isLoopback) { return .address("127.0.0.1") }
+        if hosts.count > 1, cluster.voters.contains(where: { $0.process == nil }) { return .machines([]) }
         let here = cluster.members.filter { $0.process != nil }.flatMap { $0.entry.peerURLs.map(\.hostOfURL) }
         return here.sorted().first { !$0.isLoopback }.map { .address($0) }
     }
@@ -103,8 +105,7 @@ package struct AdoptionRequest: Sendable, Hashable {
     private func chooseEngine(_ spec: inout EtcdClusterSpec, _ old: OldCluster) {
         let release = old.release
         spec.engine.version = release.description
-        let isKeptByNative = Engine.nativeVersions.contains(release.description)
-        spec.engine.type = self.isInPlace ? .etcd : self.engine ?? (isKeptByNative ? Engine.standard : .etcd)
+        spec.engine.type = self.engine ?? .etcd
     }
 
     /// The certificates that members have, where a spec can name them: they stay where they are.

@@ -17,6 +17,8 @@ package struct MemberUnit: Sendable, Hashable {
     var dataDirectory: String
     /// Where its relative paths begin.
     var workingDirectory = "/"
+    /// The numbers of its supplementary groups.
+    var groups: [Int] = []
 
     /// Where the commands that are printed install the environment.
     static let environmentDirectory = "/etc/etcd"
@@ -63,9 +65,19 @@ package struct MemberUnit: Sendable, Hashable {
     /// What stands in the environment file, where a person can edit it.
     var settings: [String: String] { self.variables.filter { name, _ in !Self.flags.contains { $0.1 == name } } }
 
+    /// What comes before the program of a member that reaches its files through its working directory. Only root can enter
+    /// that, and systemd would change the user first.
+    private var userSwitch: [String] {
+        guard self.arguments.contains(where: { $0.contains("=/proc/self/cwd/") }) else { return [] }
+        let groups = self.groups.isEmpty ? "--clear-groups" : "--groups=\(self.groups.map { "\($0)" }.joined(separator: ","))"
+        return ["setpriv", "--reuid=\(self.user)", "--regid=\(self.group)", groups]
+    }
+
     private var command: [String] {
         let variables = self.variables
-        return [self.program] + self.parted.words
+        // A member of another user has a second --data-dir, by which that user reaches the first.
+        let hasTwo = self.arguments.contains(self.dataDirectory) && variables["ETCD_DATA_DIR"] != self.dataDirectory
+        return self.userSwitch + [self.program] + self.parted.words + (hasTwo ? ["--data-dir", self.dataDirectory] : [])
             + Self.flags.flatMap { flag, name in variables[name].map { [flag, $0] } ?? [] }
     }
 
@@ -88,7 +100,7 @@ package struct MemberUnit: Sendable, Hashable {
             # It is ready once it has found a quorum, however long the others take.
             Type=notify
             TimeoutStartSec=infinity
-            User=\(self.user)
+            User=\(self.userSwitch.isEmpty ? self.user : 0)
             Group=\(self.group)
             WorkingDirectory=\(Self.plain(self.workingDirectory))
             EnvironmentFile=\(Self.environmentDirectory)/\(Self.plain(self.environmentFile))

@@ -38,6 +38,8 @@ extension MemberUnit {
             cluster: cluster, member: member.name, program: program, arguments: Array(try words("cmdline").dropFirst()),
             environment: environment, user: user, group: group, dataDirectory: member.dataDirectory.pathOnMachine,
             workingDirectory: directory)
+        let groups = status.split(separator: "\n").first { $0.hasPrefix("Groups:") } ?? ""
+        self.groups = groups.split(whereSeparator: \.isWhitespace).compactMap { Int($0) }
     }
 
     /// Where a link leads. A file that was replaced since, as a program by an upgrade, has the same path.

@@ -57,7 +57,7 @@ package enum PlanView {
     private static func colour(of risk: PlanStep.Risk) -> Style.Colour? {
         switch risk {
         case .none: .green
-        case .leaderChange, .memberRestart, .dataMove: .yellow
+        case .leaderChange, .memberRestart, .dataMove, .memberRemoval: .yellow
         case .dataLoss: .red
         }
     }

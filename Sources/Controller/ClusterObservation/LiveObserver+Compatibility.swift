@@ -48,9 +48,11 @@ extension LiveObserver {
         }
     }
 
-    /// Reads the pods of the old members, if the new ones run in pods.
+    /// Reads the pods of the old members, if the new ones run in pods. Otherwise finds their processes, until the adoption
+    /// begins.
     func addOldPods(_ place: RuntimeConfiguration, _ observed: inout ObservedCluster) async {
-        guard place.pods != nil, let members = observed.adopted?.members, !members.isEmpty else { return }
+        guard let members = observed.adopted?.members, !members.isEmpty else { return }
+        guard place.pods != nil || place.clusterID == nil && observed.found.isEmpty else { return }
         var place = place
         place.adoptedPeerURLs = members.compactMap(\.entry.peerURLs.first)
         do throws(RuntimeError) { observed.found = try await self.runtime.found(for: place) } catch {

@@ -80,6 +80,7 @@ public struct ClusterPaths: Sendable, Hashable {
         self.cluster.token = cluster.status.token
         if !cluster.status.completedRestores.isEmpty { self.cluster.completedRestores = cluster.status.completedRestores }
         self.cluster.term = cluster.metadata.annotations[termAnnotation].flatMap { Int64($0) }
+        self.cluster.adoptedPeerURLs = cluster.status.activeAdoption?.members.compactMap(\.peerURLs.first)
         self.cluster.ports = spec.runtime.ports
         self.cluster.usesHosts = spec.runtime.hosts != nil
         self.cluster.pods = spec.runtime.kubernetes.map { PodConfiguration($0) }

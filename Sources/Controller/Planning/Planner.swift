@@ -62,7 +62,8 @@ public enum Planner {
                 continue
             }
             idle = 0
-            let before = ClusterView(input).tolerance
+            let view = ClusterView(input)
+            let before = view.tolerance
             guard start.cluster.mode.runsMembers else {
                 let tolerance = max(before, -1)
                 steps = [
@@ -98,7 +99,8 @@ public enum Planner {
             }
             steps.append(
                 PlanStep(
-                    action: action.description, why: decision.why, risk: action.risk, toleranceBefore: max(before, -1),
+                    action: action.description, why: decision.why, risk: action.risk(in: view),
+                    toleranceBefore: max(before, -1),
                     toleranceAfter: max(ClusterView(input).tolerance, -1)))
             if action.startsMembers, let refusal = start.observed.engineRefusal {
                 warning = warning ?? " \(action.description) is expected to fail: \(refusal)."
@@ -111,6 +113,11 @@ public enum Planner {
         var summary = self.summary(steps, blocked, incomplete, isAsFile: synced?.status != .false) + (warning ?? "")
         if steps.isEmpty, blocked.isEmpty, incomplete == nil, synced?.status != .false {
             summary = self.pending(input.cluster.status.conditions) ?? summary
+        }
+        if start.cluster.status.activeAdoption == nil, start.cluster.adoptee != nil, !steps.isEmpty,
+            start.observed.adopted?.members.isEmpty == false, start.cluster.metadata.deletionTimestamp == nil
+        {
+            summary += DecisionBuilder(start).adoptionOutlook
         }
         let isRestored = input.cluster.status.lastRestore != nil || input.cluster.status.operation?.type == .restore
         if start.cluster.status.clusterID == nil, isRestored { summary += self.assumption(DecisionBuilder(start)) }
@@ -217,6 +224,11 @@ extension PlanStep.Risk {
 
 extension Action {
     fileprivate var startsMembers: Bool { self.id.kind == .start || self.id.kind == .restart }
+
+    fileprivate func risk(in view: ClusterView) -> PlanStep.Risk {
+        guard case .removeMember(let name, _, _) = self, view[name]?.isAdopted == true else { return self.risk }
+        return .memberRemoval
+    }
 
     /// What carrying it out may cost.
     public var risk: PlanStep.Risk { self.traits.risk }

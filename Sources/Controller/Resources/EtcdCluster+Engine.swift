@@ -74,6 +74,20 @@ extension Engine {
 }
 
 extension EtcdCluster {
+    /// Sets the engine of a cluster that adopts another and names none: it keeps running etcd. Once an adoption or the cluster
+    /// has begun, ``Engine/complete(from:)`` keeps what it has.
+    package mutating func completeAdoptedEngine(from existing: EtcdCluster?) {
+        guard self.spec.engine.type == nil else { return }
+        if let status = existing?.status, status.clusterID != nil || status.token != nil || status.adoption != nil { return }
+        let (adopts, adopted) = (self.spec.bootstrap?.adopt != nil, existing?.spec.bootstrap?.adopt != nil)
+        if adopts, !adopted {
+            self.spec.engine.type = .etcd
+        } else if adopted, !adopts, existing?.spec.runtime.kind == .pods, self.spec.runtime.kubernetes?.image == nil {
+            // It no longer adopts anything, and the operator's image has no etcd.
+            self.spec.engine.complete(from: nil)
+        }
+    }
+
     /// `Native 3.5`, and while members run another engine how many run this one: `Native 3.5 (1 of 3)`.
     public var engineDescription: String {
         if self.spec.external != nil {

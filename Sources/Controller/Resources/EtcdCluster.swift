@@ -166,7 +166,7 @@ public struct Engine: Sendable, Hashable, DefaultFielded {
         list.field(
             "type", &self.type, .choice,
             "Native, which is Quorate's own implementation, or Etcd. The default is \(Engine.standard.rawValue) "
-                + "for a new cluster; an existing cluster keeps its engine."
+                + "for a new cluster, and Etcd for an adopted one; an existing cluster keeps its engine."
         )
         list.field(
             "version", &self.version, .engineVersion,

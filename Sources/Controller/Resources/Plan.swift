@@ -37,6 +37,8 @@ public struct PlanStep: Sendable, Hashable {
         case leaderChange = "LeaderChange"
         case memberRestart = "MemberRestart"
         case dataMove = "DataMove"
+        /// An old member of an adopted cluster is removed for good, and clients lose its URL.
+        case memberRemoval = "MemberRemoval"
         case dataLoss = "DataLoss"
     }
 

@@ -63,7 +63,8 @@ struct FoundCommand: Sendable, Hashable {
     func absolute(_ path: String) -> String { Self.absolute(path, in: self.workingDirectory) }
 
     private static func absolute(_ path: String, in directory: String) -> String {
-        path.hasPrefix("/") ? path : (directory == "/" ? "" : directory) + "/" + path
+        let path = String(path.trimmingPrefix(UnixUser.workingDirectory + "/"))
+        return path.hasPrefix("/") ? path : (directory == "/" ? "" : directory) + "/" + path
     }
 
     func urls(_ flag: String, _ otherwise: String) -> [String] {

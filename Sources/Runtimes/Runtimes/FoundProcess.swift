@@ -31,6 +31,10 @@ public struct FoundProcess: Sendable, Hashable, Codable {
     /// True if its environment or configuration file could not be read. Its name and URLs may then be etcd's defaults instead
     /// of its own, and ``obstacle`` has the cause.
     package var hasUnreadSettings: Bool?
+    /// The ID of its Unix user, and of the one that a member in its place would run as. They differ if the controller or
+    /// agent is neither root nor that user, or does not see its files. Nil for pods, and from agents of earlier versions.
+    package var uid: UInt32?
+    package var successorUID: UInt32?
     /// Set if it was read from the spec of a pod. Then only its name, peer URL and settings are known.
     package var pod: FoundPod?
     /// The machine; nil for the controller's own.
@@ -70,6 +74,12 @@ package struct FoundPod: Sendable, Hashable, Codable {
     /// The Secret with the private key of `--auth-token jwt`, and its key there.
     package var tokenSecretName: String?
     package var tokenSecretKey: String?
+    /// The image of its etcd container.
+    package var image: String?
+    /// Nil until it is scheduled.
+    package var nodeName: String?
+    /// The `runAsUser` of its etcd container; nil if the image chooses.
+    package var runAsUser: Int?
 
     package init() {}
 }

@@ -30,6 +30,10 @@ struct MemberRecord: Codable, Hashable, Sendable {
     var lastStart: Start?
     /// What it keeps of the time before it was taken over; nil for a member that was made here.
     var taken: TakenMember?
+    /// The user that root starts it as, which is that of the adopted members. Nil for the user of the controller or agent.
+    var user: UnixUser?
+    /// The etcd binary of the adopted member that it replaced on this host, in case `PATH` has none of that version.
+    var program: String?
 
     struct Start: Codable, Hashable, Sendable {
         var cluster: RuntimeConfiguration

@@ -45,10 +45,12 @@ extension ProcessRuntime {
             record.security = security
             record.taken = former.taken
             record.taken?.dataDirectory = directory.data
+            record.user = former.user
             try directory.write(record, on: self.disk)
             try registry.renew(record, of: directory)
             return record
         }
+        let inheritance = try self.inheritance(in: cluster)
         let ports: (client: Int, peer: Int)?
         if let wanted = cluster.ports {
             let next = wanted.next(besides: Set(try self.allPlaces(of: cluster).map(\.record.clientPort)))
@@ -64,6 +66,8 @@ extension ProcessRuntime {
             peerPort: ports?.peer ?? listenAddresses?.peer ?? 0,
             created: self.clock.now().description, owner: cluster.owner)
         record.security = security
+        record.user = inheritance.user
+        record.program = inheritance.program
         try directory.write(record, on: self.disk)
         return record
     }
@@ -105,14 +109,14 @@ extension ProcessRuntime {
             throw RuntimeError(
                 .refused, "\(member) needs a certificate, but the CA's key is lost: replace the CA first")
         }
-        try RuntimeError.onDisk { () throws(DiskError) in
-            try self.disk.makeDirectory(directory.certificates)
-            // A process that is to use the new certificates must find the authorities that come with them.
-            let files = [
-                (directory.authorities(certificates.mark.trust), certificates.authorities),
-                (directory.serverCertificate, certificates.server), (directory.peerCertificate, certificates.peer),
-            ]
-            for (path, text) in files where !text.isEmpty { try self.disk.replace(path, with: Array(text.utf8)) }
+        try RuntimeError.onDisk { () throws(DiskError) in try self.disk.makeDirectory(directory.certificates) }
+        // A process that is to use the new certificates must find the authorities that come with them.
+        let files = [
+            (directory.authorities(certificates.mark.trust), certificates.authorities),
+            (directory.serverCertificate, certificates.server), (directory.peerCertificate, certificates.peer),
+        ]
+        for (path, text) in files where !text.isEmpty {
+            try self.replace(path, with: text, for: record.user?.ifSwitchable)
         }
         record.certificates = certificates.mark
         try directory.write(record, on: self.disk)

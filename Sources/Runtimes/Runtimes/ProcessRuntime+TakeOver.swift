@@ -51,13 +51,17 @@ extension ProcessRuntime {
         if let directory { isPlaced = try self.isPlaced(directory, port, for: cluster) }
         let restarter = try await self.restarter(of: pid, isPlaced: isPlaced)
         if isPlaced, restarter == nil { return nil }
+        guard let user = try UnixUser(of: pid) else { return nil }
         var process = FoundProcess(
             pid: pid, program: executable(of: "\(pid)") ?? "etcd",
-            version: directory == nil ? nil : await self.version(of: pid),
+            version: directory == nil ? nil : await self.version(of: pid, as: user),
             name: command.name, dataDirectory: directory ?? command.dataDirectory, clientURLs: clientURLs,
             peerURLs: command.urls("initial-advertise-peer-urls", "http://localhost:2380"), arguments: command.arguments,
             environment: command.environment)
         process.settings = command.settings
+        process.uid = user.uid
+        process.successorUID = (directory == nil ? nil : user.ifSwitchable?.uid) ?? geteuid()
+        if process.version != nil, isOurs(process.program) { self.remember(program: process.program) }
         if command.isHidden || command.unreadFile != nil { process.hasUnreadSettings = true }
         for name in process.settings.keys where name.hasSuffix("-file") {
             process.settings[name] = process.settings[name].map(command.absolute)
@@ -66,6 +70,12 @@ extension ProcessRuntime {
         if case .unit(let unit)? = restarter { process.unit = unit.name }
         process.obstacle = command.obstacle(visible: directory, restarter)
         if process.obstacle == nil { process.obstacle = try self.obstacle(in: process) }
+        if process.obstacle == nil, command.settings["data-dir"]?.hasPrefix(UnixUser.workingDirectory) != true,
+            let closed = user.ifSwitchable?.closedAncestor(of: process.dataDirectory)
+        {
+            process.obstacle =
+                "uid \(user.uid) could not reach \(process.dataDirectory) after a restart: allow it to search \(closed)"
+        }
         return (process, command)
     }
 
@@ -82,13 +92,14 @@ extension ProcessRuntime {
         return record.isKept
     }
 
-    private func version(of pid: Int32) async -> String? {
+    /// Any user can start a process named etcd, so its program gets no more privileges than the process has.
+    private func version(of pid: Int32, as user: UnixUser) async -> String? {
         let program = "/proc/\(pid)/exe"
         guard let info = try? self.disk.stat(program) else { return nil }
         // The file stays the same whichever process runs it.
         let question = VersionQuestion(program: ProgramFile(path: "", info: info), arguments: ["--version"])
         if let version = self.versions[question] { return version }
-        let result = try? await self.run(program, ["--version"], timeLimit: .seconds(10))
+        let result = try? await self.run(program, ["--version"], as: user.ifSwitchable, timeLimit: .seconds(10))
         let version = result.flatMap { $0.ending == .exited(0) ? EngineProgram.version(in: $0.output) : nil }
         self.versions[question] = version
         return version
@@ -156,6 +167,9 @@ extension ProcessRuntime {
             let peer = now.peerURLs.first.flatMap({ MemberAddress($0) })
         else { throw RuntimeError(.refused, "\(process.name) has no URL") }
         let taken = TakenMember(now, command)
+        guard let user = try UnixUser(of: now.pid) else {
+            throw RuntimeError(.refused, "\(process.name) has exited since it was found: try again")
+        }
 
         let lock = try await self.lock(registry)
         // Another controller may have made the place while it held the lock.
@@ -168,6 +182,7 @@ extension ProcessRuntime {
         record.engineVersion = now.version
         record.security = taken.security
         record.taken = taken
+        record.user = user.ifSwitchable
         try directory.write(record, on: self.disk)
         // The next look does it where this cannot.
         try? registry.renew(record, of: directory)

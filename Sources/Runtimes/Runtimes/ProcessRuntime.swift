@@ -65,7 +65,7 @@ public actor ProcessRuntime: Runtime {
     var comparisons: [[FileInfo]: Bool] = [:]
     /// The processes started from here that were not reaped yet, with their data directories.
     private var children: [Int32: String] = [:]
-    /// What members ran that were taken over, in the order in which their places were seen.
+    /// The etcd binaries of adopted members, in the order in which they were seen.
     var takenPrograms: [String] = []
     /// How the last process on a data directory ended, of those started from here.
     private var endings: [String: Ending] = [:]
@@ -169,7 +169,7 @@ public actor ProcessRuntime: Runtime {
         for name in names {
             guard let directory = try? cluster.memberDirectory(name), let record = try directory.record(on: self.disk)
             else { continue }
-            if let program = record.taken?.program, !self.takenPrograms.contains(program) { self.takenPrograms.append(program) }
+            self.remember(program: record.program ?? record.taken?.program)
             places.append((directory, record))
         }
         return places
@@ -297,12 +297,13 @@ public actor ProcessRuntime: Runtime {
         if try directory.record(on: self.disk) != record { try directory.write(record, on: self.disk) }
 
         let place = record.place(in: directory)
-        let command = Command(
+        var command = Command(
             program: engine.path,
             arguments: engine.subcommand
                 + etcdArguments(place, options, engine, in: directory, at: self.settings.listenAddresses, as: record.taken),
             environment: memberEnvironment(self.environment, engine: engine), directory: directory.path,
             output: .file(directory.log))
+        if let user = record.user?.ifSwitchable { try self.prepare(&command, in: directory, for: user) }
         let words = ([engine.path] + command.arguments).joined(separator: " ")
         try RuntimeError.onDisk { () throws(DiskError) in
             try self.log(of: directory).rotate()

@@ -16,6 +16,8 @@ struct Command: Sendable {
     var environment: [String: String]
     var directory: String
     var output: Output
+    /// Nil for the user of this process.
+    var user: UnixUser?
 
     /// Starts it and returns its process number. It is this process's child until it ends, and must then be reaped.
     func spawn() throws(RuntimeError) -> Int32 {
@@ -29,15 +31,23 @@ struct Command: Sendable {
         defer {
             if case .file = self.output { close(output) }
         }
-        let environment = self.environment.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }
+        // Another user must not learn this process's credentials.
+        let visible = self.environment.filter { self.user == nil || UnixUser.inherits(variable: $0.key) }
+        let environment = visible.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }
         var pid: Int32 = 0
         let code = unsafe withCStrings([self.program] + self.arguments) { arguments in
-            unsafe withCStrings(environment) { environment in
-                unsafe quorate_spawn(self.program, arguments, environment, self.directory, output, &pid)
+            unsafe withCStrings(environment) { environment -> Int32 in
+                guard let user = self.user else {
+                    return unsafe quorate_spawn(self.program, arguments, environment, self.directory, output, &pid)
+                }
+                return unsafe quorate_spawn_as(
+                    self.program, arguments, environment, self.directory, output, user.uid, user.gid, user.groups,
+                    Int32(user.groups.count), &pid)
             }
         }
         guard code == 0 else {
-            throw RuntimeError(.startFailed, "\(self.program) could not be started: \(systemError(code))")
+            let user = self.user.map { " as uid \($0.uid)" } ?? ""
+            throw RuntimeError(.startFailed, "\(self.program) could not be started\(user): \(systemError(code))")
         }
         return pid
     }

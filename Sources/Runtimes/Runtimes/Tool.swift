@@ -12,7 +12,8 @@ struct ToolResult: Sendable {
 extension ProcessRuntime {
     /// Runs a program to its end. It is killed when the time is over or the task is cancelled.
     func run(
-        _ program: String, _ arguments: [String], extra: [String: String] = [:], timeLimit: Duration
+        _ program: String, _ arguments: [String], extra: [String: String] = [:], as user: UnixUser? = nil,
+        timeLimit: Duration
     ) async throws(RuntimeError) -> ToolResult {
         // The output goes to memory, not to a pipe, so that nothing has to read it meanwhile.
         let output = quorate_memory_file()
@@ -20,7 +21,8 @@ extension ProcessRuntime {
         defer { close(output) }
         let environment = self.environment.filter { !$0.key.hasPrefix("ETCD") }.merging(extra) { $1 }
         let command = Command(
-            program: program, arguments: arguments, environment: environment, directory: "/", output: .descriptor(output))
+            program: program, arguments: arguments, environment: environment, directory: "/", output: .descriptor(output),
+            user: user)
         let pid = try command.spawn()
         // A child keeps its number until it is reaped, so this is the right process.
         guard let process = try ProcessHandle(pid) else { throw RuntimeError(.other, "\(program) was reaped elsewhere") }

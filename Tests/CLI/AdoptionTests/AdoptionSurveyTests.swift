@@ -119,7 +119,7 @@ struct AdoptionSurveyTests {
             spec:
               replicas: 3
               engine:
-                type: Native
+                type: Etcd
               runtime:
                 hosts: {}
               storage:
@@ -134,6 +134,15 @@ struct AdoptionSurveyTests {
                   - http://10.0.0.3:2379
                   clusterID: cdf818194e3a8c32
             """)
+    }
+
+    @Test("Members of several hosts go to joined hosts, also if one of them runs here")
+    func place() async throws {
+        let etcd = OldEtcd()
+        let process = Self.process(etcd)
+        #expect(AdoptionRequest.place(beside: try await Self.look(etcd) { $0.processes = [process] }) == .machines([]))
+        let single = try await Self.look(OldEtcd(1)) { $0.processes = [process] }
+        #expect(AdoptionRequest.place(beside: single) == .address("10.0.0.1"))
     }
 
     @Test("What is printed is what is stored", arguments: ["http", "https"])

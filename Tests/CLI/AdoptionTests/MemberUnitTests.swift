@@ -15,6 +15,16 @@ struct MemberUnitTests {
         environment: ["ETCD_NAME": "older", "ETCD_UNSUPPORTED_ARCH": "arm64"], user: 1000, group: 100,
         dataDirectory: "/srv/100%/orders-1/data")
 
+    @Test("A member that reaches its files through its working directory changes its user after it has entered that")
+    func otherUser() {
+        var unit = Self.unit
+        unit.dataDirectory = "/q/orders-1/data"
+        unit.arguments = ["--data-dir", unit.dataDirectory, "--data-dir=/srv/etcd"]
+        #expect(unit.unitText.contains("User=1000") && unit.unitText.contains("--data-dir /q/orders-1/data --name"))
+        unit.arguments[2] = "--data-dir=/proc/self/cwd/data"
+        #expect(unit.unitText.contains("User=0") && unit.unitText.contains("setpriv --reuid=1000 --regid=100 --clear-groups"))
+    }
+
     @Test("Flags that a person wrote are read as etcd does, and a cluster is forced once at most")
     func takenOver() {
         var unit = Self.unit

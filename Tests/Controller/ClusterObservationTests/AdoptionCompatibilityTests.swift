@@ -76,11 +76,13 @@ struct AdoptionCompatibilityTests {
 
     @Test("The member at the first endpoint stays until keepLastMember is false", arguments: [1, 2, 3, 5], [1, 3, 5])
     func keepLastMember(old: Int, replicas: Int) {
-        var play = Play.adopting(old, replicas: replicas) { spec in
+        var play = Play.adopting(old, replicas: old) { spec in
             spec.bootstrap?.adopt?.endpoints = ["http://10.0.0.5:\(2369 + old * 10)"]
             spec.bootstrap?.adopt?.keepLastMember = true
         }
         #expect(Planner.plan(play.input).adoptionBlockers.isEmpty)
+        #expect(play.run { $0.status.adoption != nil })
+        play.cluster.spec.replicas = replicas
         #expect(play.run { self.isWaiting($0) })
         for _ in 0..<30 { play.step() }
         #expect(play.voters.count == replicas + 1 && play.voters.contains { $0.name == "etcd-\(old)" })

@@ -27,7 +27,9 @@ struct AdoptionTests {
 
     @Test("Every old member is replaced, with no moment of less margin", arguments: [1, 2, 3, 4, 5], [1, 3, 5])
     func replace(old: Int, replicas: Int) {
-        var play = Play.adopting(old, replicas: replicas)
+        var play = Play.adopting(old, replicas: old)
+        #expect(play.run { $0.status.adoption != nil })
+        play.cluster.spec.replicas = replicas
         let id = play.model.agreements[0].id
         let least = min(Self.margin(play), (replicas - 1) / 2)
         for _ in 0..<600 where !Play.isAdopted(play) {
@@ -167,7 +169,7 @@ struct AdoptionTests {
 
     @Test("An old member that somebody else removes stops it too")
     func foreignRemoval() throws {
-        var play = Play.adopting(5)
+        var play = Play.adopting(5, replicas: 5)
         #expect(play.run { $0.voters.count == 6 && $0.status.operation == nil })
         let gone = try #require(play.voters.first { $0.name.hasPrefix("etcd-") && $0.id != play.model.agreements[0].leader })
         play.model.changeForeign { agreement in

@@ -135,6 +135,7 @@ extension EndToEnd {
                         "replicas": .int(1), "tls": .mapping([:]),
                         "auth": .mapping(["rootPasswordSecret": named("etcd-root")]),
                         "bootstrap": .mapping(["adopt": adopt]),
+                        "runtime": .mapping(["kubernetes": .mapping(["image": "members"])]),
                     ]),
                 ]))
         }

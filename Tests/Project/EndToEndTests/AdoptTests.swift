@@ -43,6 +43,7 @@ extension EndToEnd {
                     return cluster
                 }
                 #expect(cluster.status.clusterID == old.id, "it is the same cluster")
+                #expect(cluster.status.members.allSatisfy { $0.engine == "Etcd" }, "it keeps its engine")
                 let now = try await old.list(at: cluster.endpoints)
                 #expect(Set(now.map(\.id)).isDisjoint(with: before.map(\.id)), "before: \(before); now: \(now)")
                 #expect(now.count == shape.size && !now.contains(where: \.isLearner), "now: \(now)")

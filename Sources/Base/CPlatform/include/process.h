@@ -7,6 +7,16 @@
 int quorate_spawn(const char *program, char *const arguments[], char *const environment[], const char *directory,
                   int output, int *pid);
 
+/// Like `quorate_spawn`, but as another user, which only root may do. The child enters `directory` and opens the program's
+/// directory while it is still root, so the user needs no access to their ancestors.
+int quorate_spawn_as(const char *program, char *const arguments[], char *const environment[], const char *directory,
+                     int output, unsigned user, unsigned group, const unsigned *groups, int count, int *pid);
+
+/// Gives a user everything in a directory tree that belongs to root, the top directory last. It follows no symbolic link, and
+/// leaves out files with several names. Returns 0, or an error number.
+/// With `must_own`, nothing changes unless the top directory is already the user's.
+int quorate_hand_over(const char *path, unsigned user, unsigned group, int must_own);
+
 /// A descriptor of a process that no later process of the same number can be mistaken for (`pidfd_open`), closed on
 /// exec; readable once the whole process has ended. Returns -1 and sets `errno` when there is none.
 int quorate_process_open(int pid);

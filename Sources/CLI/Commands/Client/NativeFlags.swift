@@ -12,7 +12,9 @@ extension ManifestFiles {
         for document in self.documents {
             guard case .cluster(let cluster)? = document.resource, !cluster.spec.options.extraArgs.isEmpty else { continue }
             let spec = cluster.spec
-            var engine = spec.engine
+            var new = cluster
+            new.completeAdoptedEngine(from: nil)
+            var engine = new.spec.engine
             engine.complete(from: nil)
             guard engine.kind == .native else { continue }
             do throws(MemberConfigurationError) {

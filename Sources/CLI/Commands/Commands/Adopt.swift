@@ -20,6 +20,9 @@ struct Adopt: ControllerCommand {
             time: a new member joins as a learner, catches up and is promoted, and an old one is removed, the leader last. The \
             old data is left in place.
 
+            The cluster keeps running etcd, with as many members on as many hosts. A controller or agent that runs as root \
+            keeps the Unix user of the old member on its host.
+
             With --keep-last-member, the old member at the first endpoint stays. Give the clients the new endpoints, then run \
             `quorate adopt NAME --finish`.
 
@@ -33,10 +36,10 @@ struct Adopt: ControllerCommand {
             and needs them until the last old member is removed.
 
             Examples:
-              quorate adopt orders --endpoints http://10.0.0.5:2379 --machines all
+              quorate adopt orders --endpoints http://10.0.0.5:2379
               quorate adopt orders --endpoints https://10.0.0.5:2379 --cacert ca.crt \\
                 --cert client.crt --key client.key --authority-key ca.key \\
-                --address 10.0.0.9 --keep-last-member --approve
+                --keep-last-member --approve
               quorate adopt orders --finish
               quorate adopt orders --endpoints http://127.0.0.1:2379 --in-place
               quorate adopt orders --endpoints http://127.0.0.1:2379 -o yaml > orders.yaml

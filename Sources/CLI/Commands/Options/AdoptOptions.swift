@@ -13,17 +13,18 @@ struct AdoptRuntimeOptions: ParsableArguments {
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "Run new members on the controller's host, at this address. The old members must be able to reach it.",
+            "Run new members on the controller's host, at this address. For a cluster that has only one host.",
             valueName: "address"))
     var address: String?
 
     @Option(
         name: .long,
         help: ArgumentHelp(
-            "Run new members on joined hosts: all, or comma-separated names.", valueName: "names"))
+            "Run new members on joined hosts: all, or comma-separated names. The default for a cluster on several hosts is "
+                + "all.", valueName: "names"))
     var machines: String?
 
-    @Option(name: .long, help: "native or etcd. The default is native, if it supports the cluster's version.")
+    @Option(name: .long, help: "etcd or native. The default is etcd, which the cluster runs now.")
     var engine: EngineType?
 
     var place: AdoptionRequest.Place? {

@@ -187,6 +187,7 @@ extension EtcdCluster: AdmittedResource {
     public static var finalizers: [String] { [membersFinalizer] }
 
     public mutating func complete(from existing: EtcdCluster?) {
+        self.completeAdoptedEngine(from: existing)
         self.spec.engine.complete(from: existing?.spec.engine)
         self.spec.runtime.complete(from: existing?.spec.runtime)
         // Clusters of one name in two namespaces do not share a directory. Those that are there stay where they are.

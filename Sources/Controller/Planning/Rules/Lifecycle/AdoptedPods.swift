@@ -44,10 +44,26 @@ extension MembershipRules {
         )
     }
 
+    /// The image and the user of the old pods. The operator's image has no etcd.
+    private var missingPodFields: [String] {
+        guard let pods = self.spec.runtime.kubernetes else { return [] }
+        let old = self.oldPods.compactMap(\.pod)
+        var fields: [String] = []
+        if self.spec.engine.kind == .etcd, pods.image == nil {
+            let image = old.lazy.compactMap(\.image).first ?? "an image with etcd \(self.spec.engine.version) on its PATH"
+            fields.append("runtime.kubernetes.image: \(image) (or engine.type: Native, which replaces etcd)")
+        }
+        // Root is not carried over: the default has fewer privileges.
+        if pods.securityContext == nil, let user = old.lazy.compactMap(\.runAsUser).first, user != 0 {
+            fields.append("runtime.kubernetes.securityContext: {runAsUser: \(user), runAsGroup: \(user), fsGroup: \(user)}")
+        }
+        return fields
+    }
+
     private var missingSettings: [String] {
         let settings = AdoptedSettings(self.oldPods.map(\.settings))
         let (old, new, defaults) = (settings.options, self.spec.options, EtcdOptions())
-        var fields: [String] = []
+        var fields = self.missingPodFields
         func compare<Value: Equatable>(_ name: String, _ path: KeyPath<EtcdOptions, Value>, _ text: String?) {
             guard old[keyPath: path] != defaults[keyPath: path], new[keyPath: path] == defaults[keyPath: path] else { return }
             fields.append("options.\(name): \(text ?? "")")

@@ -52,7 +52,7 @@ extension MembershipRules {
             let reason =
                 wanted.clusterID.map { "\($0) is approved, but the cluster at the endpoints is \(id)" }
                 ?? "the adoption has not been approved: \(Self.message(for: seen, membership))"
-            let note = self.settingsNote.isEmpty ? "" : ".\(self.settingsNote.dropLast())"
+            let note = ".\((self.adoptionOutlook + self.settingsNote).dropLast())"
             return self.withholdAdoption(reason + note, until: "spec.bootstrap.adopt.clusterID is \"\(id)\"")
         }
         return self.beginAdoption(of: wanted, seen, membership)
@@ -76,7 +76,8 @@ extension MembershipRules {
         self.followClients()
         self.event(
             "AdoptionBegan",
-            "\(self.name) is adopting the cluster \(id): \(Self.message(for: seen, membership)).\(self.settingsNote)")
+            "\(self.name) is adopting the cluster \(id): \(Self.message(for: seen, membership))."
+                + self.adoptionOutlook + self.settingsNote)
         return self.wait("The cluster \(id) is being adopted, one member at a time.", for: .milliseconds(10))
     }
 
@@ -132,6 +133,7 @@ extension MembershipRules {
         if wanted.inPlace, !self.runtime.allowsUnmanagedMembers {
             return ("in-place adoption is not possible for members in pods", "spec.bootstrap.adopt.inPlace is false")
         }
+        if let loss = self.unrequestedChange(from: seen) { return loss }
         let speaksTLS = membership.members.flatMap(\.peerURLs).contains { $0.hasPrefix("https://") }
         let isBelieved = self.spec.tls.map { $0.peer != nil || wanted.namesAuthority } ?? false
         return speaksTLS && !isBelieved
