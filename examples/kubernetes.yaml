@@ -6,7 +6,7 @@ metadata:
   namespace: shop
 spec:
   replicas: 3
-  tls:                               # {} is enough; without it, any pod that reaches the members can read and write
+  tls:                               # on by default; allowClearText: true admits plaintext clients
     clientSecret: {name: orders-server}   # your own certificates, such as cert-manager's; default: issued by the operator
     peerSecret: {name: orders-peer}
   auth:                              # enables etcd's authentication

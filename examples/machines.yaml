@@ -8,7 +8,7 @@ spec:
   runtime:
     hosts: {}                        # any joined host; names: [a, b, c] selects some
     ports: {client: 2379, peer: 2380}
-  tls:                               # required with hosts; with {}, the controller issues the certificates
+  tls:                               # always on with hosts; the controller issues the certificates
     dnsNames: [etcd.example.com]     # optional: further addresses that clients dial, such as a load balancer's
     ipAddresses: [10.0.0.100]
   bootstrap: {mode: Auto}            # retained data, else the latest backup, else empty

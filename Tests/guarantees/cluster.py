@@ -139,6 +139,11 @@ class Cluster:
         requests = {name: value for name, value in metadata.get("annotations", {}).items() if name.startswith("requests.")}
         return {"uid": metadata["uid"], "generation": metadata["generation"], "annotations": requests}
 
+    @property
+    def uses_tls(self) -> bool:
+        """Members on several hosts have TLS whatever the spec says. The others listen on loopback."""
+        return "tls" in self.spec or "hosts" in self.spec.get("runtime", {})
+
     def renew_client_certificate(self) -> None:
         directory = SHARED / "secrets" / f"client-{self.label}"
         if self.quorate("certificates", "client", self.name, "--no-common-name", "--output", str(directory)).code == 0:

@@ -185,5 +185,5 @@ def _follow(world: World, cluster: Cluster, remedy: str) -> None:
 
         cluster.pending_permits.append(cluster.ledger.permit(cluster.label, "remedy", f"anything from {stored} on", accepts))
     world.log(f"  remedy at {cluster.label}: {remedy}: {str(cluster.quorate(*words, timeout=90))[:300]}")
-    if "tls" in cluster.spec:
+    if cluster.uses_tls:
         cluster.renew_client_certificate()

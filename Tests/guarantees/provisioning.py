@@ -133,7 +133,7 @@ def _build_managed_sites(world: World) -> None:
     for cluster in world.clusters.values():
         for condition in ["StandbyReady"] if "standby" in cluster.spec else ["Ready", "BackupReady"]:
             _require(cluster, condition)
-        if "tls" in cluster.spec:
+        if cluster.uses_tls:
             cluster.renew_client_certificate()
     if layout.standbys:
         source = world.clusters["a"]

@@ -62,6 +62,7 @@ extension EtcdCluster {
     private func copy(store: String, from snapshot: String?, resolve: (String) -> String) -> (EtcdCluster, [String]) {
         var notes: [String] = []
         var copy = EtcdCluster(metadata: ObjectMeta(name: self.metadata.name), spec: self.spec)
+        copy.spec.tls = self.effective.spec.tls
         copy.spec.engine.binaryDirectory = self.spec.engine.binaryDirectory.map(resolve)
         // Such a flag may name a file or a port that the cluster itself uses.
         copy.spec.options.extraArgs.removeAll { ExtraArgument($0)?.isAllowedFromAPI != true }

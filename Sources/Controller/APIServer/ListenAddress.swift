@@ -1,3 +1,5 @@
+internal import Resources
+
 /// Where the API listens.
 public enum ListenAddress: Sendable, Hashable, CustomStringConvertible {
     case tcp(host: String, port: Int)
@@ -33,12 +35,7 @@ public enum ListenAddress: Sendable, Hashable, CustomStringConvertible {
         self = .tcp(host: host, port: Int(port))
     }
 
-    /// Whether a host name or address stays on this machine.
-    static func isLoopback(_ host: String) -> Bool {
-        if host == "::1" || host.lowercased() == "localhost" { return true }
-        let parts = host.split(separator: ".", omittingEmptySubsequences: false)
-        return parts.count == 4 && parts[0] == "127" && parts.allSatisfy { UInt8($0) != nil && $0.first != "+" }
-    }
+    static func isLoopback(_ host: String) -> Bool { isLoopbackHost(host) }
 
     public var description: String {
         switch self {

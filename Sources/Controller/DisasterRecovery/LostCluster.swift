@@ -198,7 +198,7 @@ extension LostCluster {
 
     /// `3 replicas, etcd 3.5, TLS, backups`
     private var words: String {
-        let spec = self.cluster.spec
+        let spec = self.cluster.effective.spec
         let engine = spec.engine.kind == .native ? "native" : "etcd"
         let parts = [
             "\(spec.replicas) \(spec.replicas == 1 ? "replica" : "replicas")", "\(engine) \(spec.engine.version)",

@@ -5,7 +5,9 @@ internal import Resources
 /// `quorate plan`, and in a simulation.
 public func decide(_ input: DecisionInput) -> Decision {
     var builder = DecisionBuilder(input)
+    let specChange = builder.security { $0.chooseDefaults() }
     builder.recordObservations()
+    if let specChange { return builder.decision(specChange) }
     // The mode is read for each list. A rule that changes it must return a result, which skips the rest of its list.
     if let result = builder.firstResult(of: builder.rules.availability) { return builder.decision(result) }
     var result = builder.firstResult(of: builder.rules.changes)

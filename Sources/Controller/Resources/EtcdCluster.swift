@@ -30,7 +30,7 @@ public struct EtcdClusterSpec: Sendable, Hashable, DefaultFielded {
     }
     public var storage = StorageSpec()
     public var options = EtcdOptions()
-    /// Nil for clear text.
+    /// Nil for the default: TLS for a new cluster on a network address, else plaintext.
     public var tls: TLSSpec? {
         get { self.storedTLS }
         set { self.storedTLS = newValue }
@@ -78,7 +78,9 @@ public struct EtcdClusterSpec: Sendable, Hashable, DefaultFielded {
         list.field("storage", &self.storage, .object, "Storage limits of each member.")
         list.field("options", &self.options, .object, "Options of etcd. A change causes a rolling restart.")
         list.field(
-            "tls", &self.tls, .object, "TLS for clients and peers. With {}, the controller issues the certificates.")
+            "tls", &self.tls, .object,
+            "TLS for clients and peers. With {}, the controller issues the certificates. That is the default for a new "
+                + "cluster, unless it is on loopback.")
         list.field(
             "auth", &self.auth, .object,
             "Enables etcd's authentication, and has the controller authenticate as root. Without it, you manage "
@@ -113,15 +115,12 @@ public struct EtcdClusterSpec: Sendable, Hashable, DefaultFielded {
         self.checkExternal(&list)
         list.rule(
             "runtime", "tls",
-            message: self.runtime.hosts != nil && self.tls == nil && self.external == nil
-                ? "members on several hosts require TLS: add tls: {} to the spec" : nil)
-        list.warning(
-            "runtime", "tls",
-            message: self.runtime.kubernetes != nil && self.tls == nil && self.external == nil
-                ? "any pod that can reach the members can read and write their keys: add tls: {} to the spec" : nil)
+            message: self.runtime.hosts != nil && self.tls == nil && self.bootstrap?.adopt != nil
+                ? "members on several hosts require TLS: add tls: {}, or tls: {allowClearText: true} for plaintext clients"
+                : nil)
         list.warning(
             "auth", "tls",
-            message: self.auth != nil && self.tls == nil
+            message: self.auth != nil && self.tls == nil && !self.listensOnNetwork
                 ? "passwords are sent in plaintext: add tls: {} to the spec" : nil)
         list.rule("auth", "runtime", message: self.misplacedPassword ?? self.misplacedJWT)
         list.rule(

@@ -30,6 +30,8 @@ public struct EtcdClusterStatus: Sendable, Hashable {
     /// Fingerprints of the request annotations that were valid when they were seen, oldest first. Nil in a status that an
     /// earlier version wrote.
     package var acceptedRequests: [String]?
+    /// Nil until the first reconciliation, and in a status that an earlier version wrote.
+    package var defaults: [ClusterDefault]?
     public var backup: BackupStatus {
         get { self.storedBackup }
         set { self.storedBackup = newValue }

@@ -24,7 +24,7 @@ public struct TLSSpec: Sendable, Hashable, DefaultFielded {
     package mutating func fields(_ list: inout Fields) {
         list.field(
             "allowClearText", &self.allowClearText, .bool,
-            "While true, clients may also connect in plaintext on the same port. Use it while they migrate to TLS.")
+            "While true, clients may also connect in plaintext on the same port, without a certificate.")
         list.field(
             "certificateLifetime", &self.certificateLifetime, .duration(.seconds(10)...longest),
             "The lifetime of issued certificates. They are renewed after two thirds of it.")

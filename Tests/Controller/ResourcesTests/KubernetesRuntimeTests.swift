@@ -95,8 +95,7 @@ import YAML
         let warnings = Self.read("resources: {limits: {memory: 512m}}").warnings
         #expect(warnings.count == 1 && warnings[0].contains("did you mean 512Mi?"), "\(warnings)")
         #expect(Self.read("storage: {size: 3Gi}").warnings.first?.contains("PVCs of 3Gi are too small") == true)
-        let open = Manifest.read(manifest("runtime: {kubernetes: {}}")).warnings
-        #expect(open.count == 1 && open[0].description.contains("add tls: {}"))
+        #expect(Manifest.read(manifest("runtime: {kubernetes: {}}")).warnings.isEmpty)
         let kept = Manifest.read(manifest("tls: {}\nruntime: {kubernetes: {}}\nbackup: {}")).warnings
         #expect(kept.count == 1 && kept[0].description.contains("prefer a bucket"))
     }

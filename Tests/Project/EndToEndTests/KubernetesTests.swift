@@ -145,7 +145,7 @@ struct PodStage: Sendable {
             Self.clusters,
             .mapping([
                 "metadata": .mapping(["name": "orders", "namespace": "default"]),
-                "spec": .mapping(["replicas": .int(replicas)]),
+                "spec": .mapping(["replicas": .int(replicas), "tls": .mapping(["allowClearText": true])]),
             ]))
     }
 

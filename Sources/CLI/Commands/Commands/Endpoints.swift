@@ -38,7 +38,7 @@ struct Endpoints: ControllerCommand {
                 """)
         }
         context.print(urls.joined(separator: ","))
-        if let tls = cluster.spec.tls, context.terminal.isTerminal {
+        if let tls = cluster.effective.spec.tls, context.terminal.isTerminal {
             context.note(
                 tls.client == nil
                     ? "Clients need a certificate. To get one:  quorate certificates client \(self.name)\n"

@@ -6,12 +6,15 @@ package typealias SecurityRules = RuleContext<SecurityState>
 /// What ``SecurityRules`` may change.
 package struct SecurityState: AreaState {
     package var tls: TLSStatus?
+    package var defaults: [ClusterDefault]?
 
     package init(_ all: PlanningState) {
         self.tls = all.status.tls
+        self.defaults = all.status.defaults
     }
 
     package func store(in all: PlanningState) {
         all.status.tls = self.tls
+        all.status.defaults = self.defaults
     }
 }

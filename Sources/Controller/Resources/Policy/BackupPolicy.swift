@@ -142,8 +142,15 @@ extension EtcdCluster {
         self.spec.external != nil && self.spec.backup != nil && self.spec.runtime.kubernetes == nil
     }
 
-    /// The cluster with the spec that is in force. Nothing else substitutes the shared policy. Store only ``declared``.
+    /// The cluster with the spec that is in force. Nothing else substitutes the shared policy, or the default of `tls`.
+    /// Store only ``declared``.
     package var effective: EtcdCluster {
+        if self.declaredSpec == nil, self.hasDefaultTLS {
+            var cluster = self
+            cluster.declaredSpec = self.spec
+            cluster.spec.tls = TLSSpec()
+            return cluster
+        }
         guard self.declaredSpec == nil, self.sharesPolicy, let policy = self.status.backup.policy else { return self }
         var cluster = self
         cluster.declaredSpec = self.spec

@@ -35,6 +35,9 @@ extension EtcdClusterStatus: DefaultFielded {
         list.field(
             "acceptedRequests", &self.acceptedRequests, .list(of: .text),
             "Fingerprints of the request annotations that were accepted, and are not reported as ignored afterwards.")
+        list.field(
+            "defaults", &self.defaults, .list(of: .choice),
+            "The defaults for new clusters that apply to this one. A restored cluster keeps those of its ancestor.")
         list.field("backup", &self.backup, .object, "Snapshots and the WAL archive.")
         list.field("maintenance", &self.maintenance, .object, "The last compaction and defragmentation.")
         list.field("tls", &self.tls, .object, "Certificates and their expiry. Absent without TLS.")

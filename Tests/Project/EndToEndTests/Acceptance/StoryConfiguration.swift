@@ -33,6 +33,6 @@ struct StoryConfiguration: Sendable, CustomStringConvertible {
     ]
 
     func has(_ option: Option) -> Bool { self.options.contains(option) }
-    var usesTLS: Bool { self.has(.users) || self.runtime == .hosts }
+    var usesTLS: Bool { self.has(.users) || self.runtime == .hosts || self.runtime == .pods }
     var description: String { ([self.runtime.rawValue] + self.options.map(\.rawValue)).joined(separator: "-") }
 }

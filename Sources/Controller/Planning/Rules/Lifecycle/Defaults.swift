@@ -1,0 +1,65 @@
+internal import Backups
+internal import ClusterState
+internal import PlanningCore
+internal import Platform
+internal import Resources
+internal import Runtimes
+
+// A manifest does not say how old it is: the one that is applied after a total loss looks like a new one. So a new object begins
+// with every ``ClusterDefault``, and gives up those that the data it starts with did not have. That is final once its first member
+// exists: a later restore changes nothing.
+
+extension SecurityRules {
+    /// - Returns: A wait if the spec in force changes, so that nothing is started with the one that this turn began with.
+    mutating func chooseDefaults() -> RuleResult? {
+        var defaults = self.status.defaults ?? self.initialDefaults
+        if self.status.token == nil, self.status.clusterID == nil { defaults.removeAll { !self.inherits($0) } }
+        guard defaults != self.status.defaults else { return nil }
+        self.state.defaults = defaults
+        var next = self.cluster
+        next.status.defaults = defaults
+        guard next.hasDefaultTLS != self.cluster.hasDefaultTLS else { return nil }
+        return self.wait(next.hasDefaultTLS ? "The cluster uses TLS." : "The cluster keeps plaintext.", for: .milliseconds(10))
+    }
+
+    /// For a status without the list: that of a new object, or one that an earlier version wrote.
+    private var initialDefaults: [ClusterDefault] {
+        let status = self.status
+        let isNew =
+            status.acceptedRequests == nil && status.token == nil && status.clusterID == nil && status.standby == nil
+            && status.site == nil
+        if isNew { return ClusterDefault.allCases }
+        // An outdated CRD drops the list. That must not open a cluster.
+        return status.tls != nil && self.spec.tls == nil && self.spec.listensOnNetwork ? [.tls] : []
+    }
+
+    /// Whether a default suits the data that the cluster is about to start with.
+    private func inherits(_ rule: ClusterDefault) -> Bool {
+        let recorded = self.ancestor.map { $0.labels.defaults.contains(rule.rawValue) }
+        let retained = self.retainedMembers.compactMap(\.process).filter { $0.data == .present }
+        switch rule {
+        case .tls:
+            if self.spec.bootstrap?.adopt != nil { return false }
+            guard !retained.isEmpty, self.spec.listensOnNetwork else { return recorded ?? true }
+            return retained.contains { ($0.security?.clients ?? .clearText) != .clearText }
+        }
+    }
+
+    /// The newest snapshot of the cluster that this one continues; nil if it starts empty, or as a clone under another name.
+    private var ancestor: SnapshotManifest? {
+        let askers = [""] + self.input.requests.restores.filter(\.spec.approved).map(\.metadata.name)
+        let restores = askers.compactMap { asker -> ResolvedTarget? in
+            guard case .restorable(let resolved)? = self.memory.resolved[asker]?.resolution else { return nil }
+            return resolved
+        }
+        let isStandby = self.spec.standby != nil
+        if isStandby, let source = self.sourceHead?.snapshots.last { return source }
+        guard !restores.isEmpty || !self.retainedMembers.isEmpty else { return nil }
+        // Whichever point is restored, the clients are those of the last cluster that had this store.
+        let stored = self.input.observed.snapshots.map { $0.snapshots + $0.others } ?? []
+        if let last = stored.filter({ $0.labels.cluster == self.name }).max(by: { $0.labels.takenAt < $1.labels.takenAt }) {
+            return last
+        }
+        return restores.compactMap(\.snapshot).first { isStandby ? !$0.labels.cluster.isEmpty : $0.labels.cluster == self.name }
+    }
+}

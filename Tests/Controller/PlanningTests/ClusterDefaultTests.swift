@@ -1,0 +1,151 @@
+import Backups
+import Platform
+import Resources
+import Runtimes
+import Testing
+
+@testable import ClusterModel
+@testable import ClusterState
+@testable import Planning
+@testable import PlanningTestSupport
+
+@Suite("New clusters get the defaults, and older ones and their successors keep what they had")
+struct ClusterDefaultTests {
+    /// How a cluster gets the data of an earlier one.
+    enum Origin: CaseIterable { case auto, bootstrapRestore, request, retainedData }
+
+    /// A cluster of one, on a network address, whose spec does not mention TLS.
+    static func play(_ name: String = "orders", _ change: (inout EtcdClusterSpec) -> Void = { _ in }) -> Play {
+        Play(name, replicas: 1) {
+            $0.runtime.process.host = "192.0.2.10"
+            $0.backup = BackupSpec()
+            change(&$0)
+        }
+    }
+
+    /// A running cluster with a snapshot.
+    /// - Parameter isOld: Whether an earlier version created it.
+    static func running(isOld: Bool) -> Play {
+        var play = Self.play()
+        if isOld { play.cluster.status.defaults = [] }
+        #expect(play.runInForce { $0.isSettled })
+        play.model.put()
+        play.requestSnapshot("last")
+        #expect(play.runInForce { $0.requests.snapshots.isEmpty })
+        if isOld { play.cluster.status.defaults = nil }
+        return play
+    }
+
+    static func successor(of old: Play, _ origin: Origin, name: String = "orders") -> Play {
+        let source = RestoreSource(from: old.model.snapshots.last?.uri)
+        var play = Self.play(name) { spec in
+            spec.bootstrap = BootstrapSpec()
+            if origin == .auto { spec.bootstrap?.mode = .auto }
+            if origin == .bootstrapRestore { spec.bootstrap?.restore = source }
+        }
+        play.now = old.now + .seconds(3600)
+        play.cluster.metadata.creationTimestamp = play.now
+        play.model.snapshots = old.model.snapshots
+        if origin == .retainedData {
+            play.model = old.model
+            play.model.change("orders-1") { $0.pid = nil }
+        }
+        if origin == .request {
+            var restore = EtcdRestore(metadata: ObjectMeta(name: "back"), spec: EtcdRestoreSpec(clusterRef: name))
+            restore.metadata.creationTimestamp = play.now
+            (restore.spec.source, restore.spec.approved) = (source, true)
+            play.requests.restores = [restore]
+        }
+        return play
+    }
+
+    private static func clients(of play: Play) -> [MemberSecurity.Clients] {
+        play.input.observed.processes.map { $0.security?.clients ?? .clearText }
+    }
+
+    @Test(arguments: [("192.0.2.10", MemberSecurity.Clients.tls), ("127.0.0.1", .clearText), ("localhost", .clearText)])
+    func aNewClusterHasTLSUnlessItIsOnLoopback(host: String, expected: MemberSecurity.Clients) {
+        var play = Self.play { $0.runtime.process.host = host }
+        let plan = Planner.plan(play.input)
+        #expect(plan.steps.contains { $0.action.hasPrefix("IssueCertificates") } == (expected == .tls))
+        #expect(play.runInForce { $0.isSettled })
+        #expect(Self.clients(of: play) == [expected] && !play.actionNames.contains("Restart"))
+        #expect(play.cluster.declared.spec.tls == nil)
+    }
+
+    @Test func everyRuntimeHasTheDefault() {
+        var cluster = Play().cluster
+        cluster.spec.runtime.hosts = HostsSpec()
+        #expect(cluster.effective.spec.tls == TLSSpec(), "whatever the status says")
+        cluster.spec.runtime.hosts = nil
+        cluster.spec.runtime.kubernetes = KubernetesRuntimeSpec()
+        cluster.status.defaults = [.tls]
+        #expect(cluster.effective.spec.tls == TLSSpec())
+        cluster.spec.external = ExternalSpec.blank
+        #expect(cluster.effective.spec.tls == nil)
+    }
+
+    @Test func allowClearTextAdmitsPlaintext() {
+        var play = Self.play { spec in
+            spec.tls = TLSSpec()
+            spec.tls?.allowClearText = true
+        }
+        #expect(play.runInForce { $0.isSettled })
+        #expect(Self.clients(of: play) == [.either])
+    }
+
+    @Test("A status without the list changes no member", arguments: [true, false])
+    func statusWithoutDefaults(isOld: Bool) {
+        var play = Self.running(isOld: isOld)
+        play.cluster.status.defaults = nil
+        play.actions = []
+        let end = play.now + .seconds(30)
+        #expect(play.runInForce { $0.now > end })
+        #expect(play.status.defaults == (isOld ? [] : [.tls]))
+        #expect(Self.clients(of: play) == [isOld ? .clearText : .tls] && !play.actionNames.contains("Restart"))
+    }
+
+    @Test("The same manifest gives clients the cluster that they had", arguments: Origin.allCases, [true, false])
+    func successor(origin: Origin, isOld: Bool) {
+        var play = Self.successor(of: Self.running(isOld: isOld), origin)
+        #expect(play.runInForce { $0.isSettled && $0.requests.restores.isEmpty })
+        #expect((play.status.lastRestore == nil) == (origin == .retainedData))
+        #expect(Self.clients(of: play) == [isOld ? .clearText : .tls])
+        #expect(play.status.applies(.tls) == !isOld)
+    }
+
+    @Test func aCloneUnderAnotherNameIsNew() {
+        var play = Self.successor(of: Self.running(isOld: true), .bootstrapRestore, name: "staging")
+        #expect(play.runInForce { $0.isSettled })
+        #expect(play.status.lastRestore != nil && Self.clients(of: play) == [.tls])
+    }
+
+    @Test(arguments: [true, false])
+    func aStandbyFollowsItsSource(isOld: Bool) {
+        var play = Self.play("elsewhere") { $0.standby = StandbySpec.blank }
+        play.sites = ModelSites()
+        play.sites?.source.snapshots = Self.running(isOld: isOld).model.snapshots
+        #expect(play.runInForce { $0.status.phase == .standby })
+        #expect((play.cluster.effective.spec.tls == nil) == isOld)
+    }
+
+    @Test func anAdoptedClusterKeepsPlaintext() {
+        var play = Play.adopting(3) { $0.runtime.process.host = "192.0.2.10" }
+        #expect(play.runInForce(until: Play.isAdopted))
+        play.cluster.spec.bootstrap = nil
+        play.step()
+        #expect(play.cluster.effective.spec.tls == nil && Self.clients(of: play).allSatisfy { $0 == .clearText })
+    }
+}
+
+extension Play {
+    /// As ``run(until:)``, with the spec in force in each turn, as the reconciler has it.
+    mutating func runInForce(until isDone: (Play) -> Bool) -> Bool {
+        for _ in 0..<300 where !isDone(self) {
+            self.cluster = self.cluster.effective
+            self.step()
+            self.cluster = self.cluster.declared
+        }
+        return isDone(self)
+    }
+}
