@@ -6,6 +6,8 @@
 package enum ClusterDefault: String, Sendable, Hashable, CaseIterable {
     /// Members on a network address have `tls: {}`.
     case tls = "TLS"
+    /// Data that was moved aside expires.
+    case keepRemoved = "KeepRemoved"
 }
 
 extension EtcdClusterStatus {

@@ -112,6 +112,7 @@ struct ClusterDefaultTests {
         #expect((play.status.lastRestore == nil) == (origin == .retainedData))
         #expect(Self.clients(of: play) == [isOld ? .clearText : .tls])
         #expect(play.status.applies(.tls) == !isOld)
+        #expect(play.status.maintenance.keepRemoved.inForce == (isOld ? nil : .seconds(7 * 86_400)))
     }
 
     @Test func aCloneUnderAnotherNameIsNew() {

@@ -153,6 +153,7 @@ struct UndoTests {
     @Test("What is older than the spec says is deleted; never what the last restore moved aside, nor anything unasked")
     func cleared() {
         var play = Self.play(replicas: 1)
+        play.cluster.status.defaults = []
         Self.restore("first", &play)
         Self.restore("second", &play)
         play.now = play.now + .seconds(8 * 86_400)
@@ -170,6 +171,20 @@ struct UndoTests {
         for _ in 0..<20 { play.step() }
         #expect(play.model.removed.map(\.label) == ["second"])
         #expect(play.actionNames.count { $0 == "ClearRemoved" } == 1)
+    }
+
+    @Test("By default it is deleted after seven days, unless an earlier cluster moved it aside", arguments: [false, true])
+    func clearedByDefault(isInherited: Bool) {
+        var play = Self.play(replicas: 1)
+        Self.restore("first", &play)
+        Self.restore("second", &play)
+        if isInherited { play.cluster.metadata.creationTimestamp = play.now + .seconds(1) }
+        play.now = play.now + .seconds(6 * 86_400)
+        for _ in 0..<20 { play.step() }
+        #expect(play.model.removed.count == 2)
+        play.now = play.now + .seconds(2 * 86_400)
+        for _ in 0..<20 { play.step() }
+        #expect(play.model.removed.map(\.label) == (isInherited ? ["first", "second"] : ["second"]))
     }
 
     @Test("What an open restore names, and what is not old enough, stays")
@@ -193,6 +208,7 @@ struct UndoTests {
     @Test("A condition says when what was moved aside takes much, and more than the members' data; it names the field")
     func condition() throws {
         var play = Self.play(replicas: 1)
+        play.cluster.status.defaults = []
         Self.restore("first", &play)
         var input = play.input
         func told() -> Condition? { decide(input).status.conditions.first { $0.type == "RemovedDataKept" } }

@@ -42,6 +42,9 @@ extension SecurityRules {
             if self.spec.bootstrap?.adopt != nil { return false }
             guard !retained.isEmpty, self.spec.listensOnNetwork else { return recorded ?? true }
             return retained.contains { ($0.security?.clients ?? .clearText) != .clearText }
+        case .keepRemoved:
+            // Retained data without a snapshot does not tell its age.
+            return self.spec.bootstrap?.adopt == nil && recorded ?? retained.isEmpty
         }
     }
 

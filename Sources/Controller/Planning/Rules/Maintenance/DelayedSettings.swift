@@ -18,7 +18,7 @@ extension MaintenanceRules {
             status.compaction.follow(
                 self.spec.maintenance.compaction ?? status.compaction.inForce, after: self.compactionDelay, now: now)
         }
-        status.keepRemoved.follow(self.spec.recovery.keepRemoved, after: self.keepRemovedDelay, now: now)
+        status.keepRemoved.follow(self.keepRemoved, after: self.keepRemovedDelay, now: now)
         guard status != self.status.maintenance else { return }
         let earlier = self.status.maintenance.compaction
         if earlier.pending != nil, earlier.pending == status.compaction.inForce, earlier.pendingUntil ?? now > now {
@@ -68,7 +68,7 @@ extension MaintenanceRules {
 
     private var keepRemovedDelay: Duration {
         let isNewCluster = self.status.token == nil && self.status.clusterID == nil
-        guard let new = self.spec.recovery.keepRemoved, !isNewCluster else { return .zero }
+        guard let new = self.keepRemoved, !isNewCluster else { return .zero }
         return self.status.maintenance.keepRemoved.inForce.map { new >= $0 } == true ? .zero : Self.maxDelay
     }
 }

@@ -3,6 +3,14 @@ internal import Platform
 internal import Resources
 internal import Runtimes
 
+extension RuleContext {
+    /// How long data that was moved aside is to be kept; nil for ever. The default is as long as the backups' default window.
+    var keepRemoved: Duration? {
+        self.spec.recovery.keepRemoved
+            ?? (self.status.applies(.keepRemoved) && self.mode.runsMembers ? .seconds(7 * 86_400) : nil)
+    }
+}
+
 /// What was moved aside, and when it is deleted.
 extension MembershipRules {
     /// Deletes what is older than the spec says; never what the last restore moved aside, nor what one is to read.
@@ -15,7 +23,9 @@ extension MembershipRules {
         guard self.status.lastRestore != nil || removed.silent.isEmpty else { return nil }
         let kept = Set(self.lastMovedAside.map(\.path))
         let sources = self.openRestores.compactMap(\.spec.source.from)
-        let old = removed.data.filter { data in
+        // What an earlier cluster of this name moved aside was not subject to the default.
+        let start = self.spec.recovery.keepRemoved == nil ? self.cluster.metadata.creationTimestamp?.seconds : nil
+        let old = removed.data.filter { $0.movedAt.seconds >= start ?? .min }.filter { data in
             data.movedAt + age <= self.now && !kept.contains(data.path) && !sources.contains { $0.contains(data.path) }
         }
         guard !old.isEmpty else { return nil }
@@ -34,7 +44,7 @@ extension Conditions {
         guard let removed = self.builder.input.observed.removed, removed.bytes > max(Self.much, removed.liveBytes) else {
             return nil
         }
-        let age = self.builder.spec.recovery.keepRemoved
+        let age = self.builder.keepRemoved
         let rule = age.map { "spec.recovery.keepRemoved deletes it after \($0.textInDays)" }
         return self.make(
             .removedDataKept, .true, "TakesMuch",
