@@ -179,8 +179,8 @@ let sources: KeyValuePairs<String, [Module]> = [
             "APIClient Domain DrillRuns HTTPServer Pages Platform Resources YAML NIOCore NIOHTTP1 NIOPosix ServiceLifecycle"),
         Module(
             "DirectAccess",
-            "APIClient Adoption Certificates ClusterObservation ClusterState ControlPlane ControllerService Domain EtcdAPI",
-            "EtcdClient EtcdWire ExternalBackups ExternalClusters KubernetesStorage ObjectRecovery OfflineBackups PKI",
+            "APIClient Adoption Certificates ClusterObservation ClusterState Codecs ControlPlane ControllerService Domain",
+            "EtcdAPI EtcdClient EtcdWire ExternalBackups ExternalClusters KubernetesStorage ObjectRecovery OfflineBackups PKI",
             "Planning Platform Rendering Resources Runtimes WALArchive YAML ArgumentParser NIOCore NIOPosix"),
         Module(
             "MemberService", "Domain HTTPServer Member MemberCore Platform Rendering ServiceSupport Logging UnixSignals"),

@@ -16,6 +16,9 @@ spec:
   backup:
     store:
       s3: {bucket: etcd-backups, endpoint: "https://s3.example.com"}
+    encryption:
+      # Replace this placeholder with your public key (age-keygen -y FILE). No backup is taken with it.
+      recipients: [age1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq5cu47z]
   bootstrap:
     adopt:
       endpoints: ["https://etcd-0.etcd.shop.svc:2379"]         # one is enough to find the others

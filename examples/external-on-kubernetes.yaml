@@ -15,9 +15,9 @@ spec:
         bucket: etcd-backups
         endpoint: "https://s3.example.com"
         credentialsSecret: {name: s3}          # keep a copy outside Kubernetes: a restore needs it
-    schedule: "0 */6 * * *"
-    archive: {}
+    encryption:
+      # Replace this placeholder with your public key (age-keygen -y FILE). No backup is taken with it.
+      recipients: [age1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq5cu47z]
+      identitySecret: {name: backup-identity}  # keep a copy outside Kubernetes too
     # Fast restores and continuous verification, from a plaintext database on the controller's disk.
     replica: {}
-    verification: {schedule: "30 3 * * *"}
-    retention: {keepLast: 8, daily: 3}

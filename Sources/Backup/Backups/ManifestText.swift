@@ -63,6 +63,7 @@ extension SnapshotManifest {
         if !self.labels.ancestorClusterIDs.isEmpty {
             object["ancestorClusterIDs"] = .sequence(self.labels.ancestorClusterIDs.map { .string($0) })
         }
+        if !self.labels.defaults.isEmpty { object["defaults"] = .sequence(self.labels.defaults.map { .string($0) }) }
         if let id = self.labels.externalClusterID { object["externalClusterID"] = .string(id) }
         if let users = self.labels.users { object["users"] = users.node }
         if let id = self.labels.rollbackID { object["rollbackID"] = .string(id) }
@@ -99,6 +100,7 @@ extension SnapshotManifest {
             number: try reader.object["number"] == nil ? 0 : reader.integer("number"))
         self.labels.ancestorClusterIDs = reader.object["ancestorClusterIDs"]?.sequence?.compactMap(\.string) ?? []
         self.labels.completedRestores = reader.object["completedRestores"]?.sequence?.compactMap(\.string) ?? []
+        self.labels.defaults = reader.object["defaults"]?.sequence?.compactMap(\.string) ?? []
         self.labels.externalClusterID = reader.object["externalClusterID"]?.string
         self.labels.users = UserFingerprint(reader.object["users"])
         self.labels.rollbackID = reader.object["rollbackID"]?.string

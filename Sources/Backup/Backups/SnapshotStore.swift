@@ -136,6 +136,8 @@ public struct SnapshotLabels: Sendable, Hashable {
     package var ancestorClusterIDs: [String] = []
     /// The fingerprints of the restore requests that the data has been through, oldest first.
     package var completedRestores: [String] = []
+    /// The cluster's `status.defaults`, which a cluster that continues it inherits. Empty in older manifests.
+    package var defaults: [String] = []
     /// The etcd cluster ID of an external cluster. ``clusterID`` is then the ID of a timeline.
     package var externalClusterID: String?
     /// The ID of an external cluster's last ``Rollback``, and the same again if the user has accepted it.

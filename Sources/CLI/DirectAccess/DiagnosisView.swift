@@ -1,4 +1,3 @@
-internal import ControlPlane
 package import ObjectRecovery
 package import Planning
 package import Rendering
@@ -88,19 +87,20 @@ package enum DiagnosisView {
     }
 
     /// The spec that backs the cluster up, and changes nothing in it.
-    package static func spec(named name: String, _ external: ExternalSpec) -> String {
+    package static func spec(named name: String, _ external: ExternalSpec, _ encryption: BackupEncryptionSpec) -> String {
         var spec = EtcdClusterSpec()
         spec.external = external
-        let fields = EtcdCluster(metadata: ObjectMeta(name: name), spec: spec).document["spec"]?["external"] ?? .mapping([:])
+        spec.backup = BackupSpec()
+        spec.backup?.encryption = encryption
+        let written = EtcdCluster(metadata: ObjectMeta(name: name), spec: spec).document["spec"]
+        let backup: Mapping = ["encryption": written?["backup"]?["encryption"] ?? .mapping([:])]
         let document: Mapping = [
             "apiVersion": .string(apiVersion), "kind": .string(EtcdCluster.kind), "metadata": .mapping(["name": .string(name)]),
-            "spec": .mapping(["external": fields]),
+            "spec": .mapping(["external": written?["external"] ?? .mapping([:]), "backup": .mapping(backup)]),
         ]
         return Node.mapping(document).yaml() + """
-              backup: {}
-                # Backups go to ./backups on the controller's host. To survive its loss, use a bucket, and encrypt them:
+                # Backups go to ./backups on the controller's host. To survive its loss, use a bucket:
                 # store: {s3: {bucket: BUCKET}}
-                # encryption: {recipients: [AGE_PUBLIC_KEY]}
                 # New hosts need the control plane's CAs and encryption keys too: see quorate protect.
 
             """

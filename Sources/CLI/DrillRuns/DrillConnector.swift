@@ -40,7 +40,7 @@ package final class DrillConnector: EtcdConnector {
     /// Sees to it that members let the drill's clients in.
     package func prepare(for cluster: EtcdCluster, _ client: ControllerClient, now: Timestamp) async throws {
         let user = try await self.login(for: cluster)
-        guard let tls = cluster.spec.tls, cluster.status.tls?.authorities.isEmpty == false || tls.client != nil else {
+        guard let tls = cluster.effective.spec.tls, cluster.status.tls?.authorities.isEmpty == false || tls.client != nil else {
             guard let user else { return }
             let login = ClientCredentials(certificate: nil, key: nil, authorities: nil, user: user)
             return self.known.withLock { $0 = Known(credentials: login, renewAt: now) }

@@ -27,6 +27,7 @@ extension EtcdCluster {
         var status = EtcdClusterStatus()
         status.clusterID = self.status.clusterID
         status.token = self.status.token
+        status.defaults = self.status.defaults
         (status.operation, status.restart, status.lastRestore) = (
             self.status.operation, self.status.restart, self.status.lastRestore
         )

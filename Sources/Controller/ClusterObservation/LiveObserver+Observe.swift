@@ -94,6 +94,7 @@ extension LiveObserver {
         observed.isAuthEnabled = await self.isAuthEnabled(of: cluster, observed, leader)
         if let adoption, cluster.adoptee != nil { observed.adopted = await self.look(at: adoption, of: cluster, observed) }
         if let adoption { await self.addCompatibility(adoption, of: cluster, &observed) }
+        observed.holdsKubernetesData = await self.holdsKubernetesData(cluster, observed, leader)
         await self.addTokenKind(of: cluster, &observed)
         await self.addOldPods(places.cluster, &observed)
         await self.addClients(places.cluster, &observed)

@@ -241,7 +241,7 @@ package final class ClusterAuthorities: CertificateAuthorities {
             throw ActionError(
                 action: "Certify", reason: "Refused", message: "\(name) is reserved for members: choose another name")
         }
-        guard let tls = cluster.spec.tls, tls.client == nil else {
+        guard let tls = cluster.effective.spec.tls, tls.client == nil else {
             let why =
                 cluster.spec.tls == nil
                 ? "the cluster uses plaintext: add tls: {} to its spec"

@@ -28,6 +28,7 @@ extension DecisionBuilder {
         if self.status.standby != nil || self.cluster.recordsRole(in: self.input.observed) {
             self.membership { $0.followSource() }
         }
+        self.security { $0.recordKubernetesData() }
         self.health {
             $0.recordMetrics()
             $0.followTroubles()

@@ -51,7 +51,9 @@ public enum Planner {
             blocked = decision.blocked
             synced = synced ?? decision.status.conditions[.synced]
             input.memory = decision.memory
+            let changesDefaults = decision.status.defaults != input.cluster.status.defaults
             input.cluster.status = decision.status
+            if changesDefaults { input.cluster = input.cluster.declared.effective }
             input.requests.apply(decision)
             input.now = input.now + max(decision.requeueAfter, .milliseconds(10))
             guard let action = decision.action else {

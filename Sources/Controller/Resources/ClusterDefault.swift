@@ -8,6 +8,8 @@ package enum ClusterDefault: String, Sendable, Hashable, CaseIterable {
     case tls = "TLS"
     /// Data that was moved aside expires.
     case keepRemoved = "KeepRemoved"
+    /// The first backup of a Kubernetes cluster's data waits until the spec encrypts it, or says that it does not.
+    case encryption = "Encryption"
 }
 
 extension EtcdClusterStatus {

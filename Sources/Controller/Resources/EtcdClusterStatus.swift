@@ -32,6 +32,8 @@ public struct EtcdClusterStatus: Sendable, Hashable {
     package var acceptedRequests: [String]?
     /// Nil until the first reconciliation, and in a status that an earlier version wrote.
     package var defaults: [ClusterDefault]?
+    /// Whether the keys of a kube-apiserver have been seen in the cluster. False says nothing.
+    package var holdsKubernetesData = false
     public var backup: BackupStatus {
         get { self.storedBackup }
         set { self.storedBackup = newValue }

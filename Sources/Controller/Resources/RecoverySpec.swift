@@ -14,7 +14,7 @@ public struct RecoverySpec: Sendable, Hashable, DefaultFielded {
     public var quorumLossWaitFor: Duration = .seconds(60)
     /// How long a member must have been dead before it is replaced.
     public var memberLossReplaceAfter: Duration = .seconds(300)
-    /// How long data that was moved aside is kept; for ever when nil.
+    /// How long data that was moved aside is kept; nil for the default.
     public var keepRemoved: Duration?
 
     public init() {}
@@ -35,8 +35,8 @@ public struct RecoverySpec: Sendable, Hashable, DefaultFielded {
         }
         list.field(
             "keepRemoved", &self.keepRemoved, .days(.seconds(3600)...longest),
-            "How long to keep data that was moved aside to removed/. The default is forever. What the last restore "
-                + "moved aside is always kept.")
+            "How long to keep data that was moved aside to removed/. The default is 7d for a new cluster, and forever for "
+                + "an older or adopted one. What the last restore moved aside is always kept.")
     }
 }
 

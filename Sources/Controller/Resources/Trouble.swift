@@ -344,6 +344,7 @@ private struct Alarm: Sendable {
                 case "ArchiveInterrupted", "ArchiveDisagrees", "ArchiveIncomplete", "UsersChanged":
                     "Take a snapshot: quorate snapshot \(name)"
                 case "ExistingBackups", "StoreNotOwned", "StoreOwnershipLost", "ArchiveSourceUnreachable", "WriterLost": ""
+                case "EncryptionRequired": ""
                 case "HostFilesFailed":
                     "If the backup store failed, repair it. Otherwise correct the manifest or spec.external.hostFiles, or let the controller read the files."
                 case "SourceDiffers": "See what the next snapshot is waiting for: quorate plan \(name)"

@@ -72,7 +72,7 @@ struct Scenario {
 
     /// The findings whose reasons are spelled in the controller's rules, not in `BackupHealth`.
     private static func namedByRules(_ base: DecisionInput) -> [Scenario] {
-        let ownership = ["StoreMissing", "StoreOwnershipLost", "StoreOwnerUnknown"].map { reason in
+        let ownership = ["EncryptionRequired", "StoreMissing", "StoreOwnershipLost", "StoreOwnerUnknown"].map { reason in
             self.found(reason, Self.failed, base) { $0.ownershipProblem = (reason, "") }
         }
         let store = ["StoreDenied", "StoreFull", "StoreChanged"].map { reason in

@@ -20,6 +20,21 @@ import Testing
         return cluster
     }
 
+    @Test func anEditSendsNoKubernetesDataToABucketUnasked() throws {
+        var (old, new) = (try self.stored(), self.desired())
+        new.spec.backup = BackupSpec()
+        new.spec.backup?.store.s3 = S3StoreSpec(bucket: "backups")
+        #expect(EtcdCluster.refusals(changing: old, to: new).isEmpty)
+        old.status.holdsKubernetesData = true
+        #expect(EtcdCluster.refusals(changing: old, to: new).map(\.path) == ["spec.backup.store"])
+        var stated = new
+        stated.spec.backup?.disabled = [.encryption]
+        #expect(EtcdCluster.refusals(changing: old, to: stated).isEmpty)
+        old.spec = new.spec
+        new.spec.replicas = 5
+        #expect(EtcdCluster.refusals(changing: old, to: new).isEmpty, "its backups already go there")
+    }
+
     @Test func fillsInWhatTheServerKnows() throws {
         var request = self.desired()
         request.metadata.uid = "mine"

@@ -130,9 +130,34 @@ struct ClusterDefaultTests {
         #expect((play.cluster.effective.spec.tls == nil) == isOld)
     }
 
+    enum Reason: CaseIterable { case recipients, disabled, olderCluster, plaintextBackups }
+
+    @Test("The first backup of Kubernetes' data waits until it is encrypted, or need not be", arguments: Reason.allCases)
+    func encryption(reason: Reason) {
+        var play = Play(replicas: 1) { spec in
+            spec.backup = BackupSpec()
+            spec.backup?.store.s3 = S3StoreSpec(bucket: "backups")
+        }
+        var input = play.input
+        input.observed.holdsKubernetesData = true
+        play.cluster.status.holdsKubernetesData = decide(input).status.holdsKubernetesData
+        play.requestSnapshot("first")
+        play.step(for: .seconds(60))
+        #expect(play.isSettled && play.model.snapshots.isEmpty && play.step().work.archive == .stop)
+        #expect(play.status.conditions[.backupReady]?.reason == "EncryptionRequired")
+        switch reason {
+        case .recipients: play.cluster.spec.backup?.encryption = BackupEncryptionSpec(recipients: ["age1"])
+        case .disabled: play.cluster.spec.backup?.disabled.insert(.encryption)
+        case .olderCluster: play.cluster.status.defaults = nil
+        case .plaintextBackups: play.model.snapshots = Self.running(isOld: false).model.snapshots
+        }
+        #expect(play.run { $0.model.snapshots.contains { $0.name == "first" } })
+        #expect(play.step().work.archive != .stop)
+    }
+
     @Test func anAdoptedClusterKeepsPlaintext() {
         var play = Play.adopting(3) { $0.runtime.process.host = "192.0.2.10" }
-        #expect(play.runInForce(until: Play.isAdopted))
+        #expect(play.runInForce { Play.isAdopted($0) })
         play.cluster.spec.bootstrap = nil
         play.step()
         #expect(play.cluster.effective.spec.tls == nil && Self.clients(of: play).allSatisfy { $0 == .clearText })

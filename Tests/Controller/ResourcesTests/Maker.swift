@@ -451,6 +451,7 @@ struct Maker {
         status.site = self.maybe { $0.site() }
         status.acceptedRequests = self.maybe { $0.list { $0.text() } }
         status.defaults = self.maybe { $0.list { $0.pick(ClusterDefault.allCases) } }
+        status.holdsKubernetesData = self.pick([false, true])
         status.alarms = self.list { $0.pick(ClusterAlarm.allCases) }
         status.jobs = self.list { $0.job() }
         status.backup.lastSnapshot = self.maybe { $0.artifact() }

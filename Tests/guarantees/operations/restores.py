@@ -171,7 +171,7 @@ def approve(attempt: Attempt, target: Target) -> Result:
     result = attempt.run("restore", cluster.name, *target.flags, "--approve", timeout=45 if world.faults else 150)
     if result.code or not attempt.waits:
         return result
-    if "tls" in cluster.spec:
+    if cluster.uses_tls:
         cluster.renew_client_certificate()
     is_serving = cluster.writer.serves(30)
     changes = [change for change in cluster.ledger.transitions[known:] if change.cluster == cluster.label]

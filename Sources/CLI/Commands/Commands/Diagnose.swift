@@ -10,7 +10,7 @@ struct Diagnose: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "diagnose", abstract: "Check the health of any running etcd cluster.",
         discussion: """
-            Needs no controller, and changes nothing. Reports quorum, alarms, disk and peer latency, quota, fragmentation, \
+            Needs no controller, and changes nothing in it. Reports quorum, alarms, disk and peer latency, quota, fragmentation, \
             whether the members' data agrees, certificate expiry and risky versions, each with its remedy. The data of a \
             database over 32 MiB is compared only with --allow-pause. For Kubernetes, it also lists the largest resources.
 
@@ -39,6 +39,14 @@ struct Diagnose: AsyncParsableCommand {
 
     @Option(name: .long, help: "The cluster's name in that spec.")
     var name = "control-plane"
+
+    @Option(
+        name: .long,
+        help: ArgumentHelp(
+            "The age identity that the spec encrypts backups for. It is created if it is missing. The default is ./NAME.identity.",
+            valueName: "file"),
+        completion: .file())
+    var identity: String?
 
     @Option(name: .long, help: "For how many seconds to measure latency and load.")
     var seconds: UInt16 = 5
@@ -104,7 +112,12 @@ struct Diagnose: AsyncParsableCommand {
             spec.endpoints += diagnosis.members.filter { $0.status.state != .unknown }.map(\.status.endpoint).filter {
                 !$0.isEmpty && !spec.endpoints.contains($0)
             }
-            return output.write(DiagnosisView.spec(named: self.name, spec))
+            let path = absolutePath(self.identity ?? "\(self.name).identity")
+            let identity = try SpecIdentity(at: path, on: RealDisk())
+            if identity.isNew {
+                output.note("\(path) is the key of the backups. Keep a copy on another host, and not in Git.\n")
+            }
+            return output.write(DiagnosisView.spec(named: self.name, spec, identity.encryption))
         case .json: output.print(DiagnosisView.node(diagnosis, largest: largest, notes: notes))
         case nil: output.print(DiagnosisView.lines(diagnosis, largest: largest, notes: notes, style: output.terminal.style))
         }

@@ -252,6 +252,10 @@ extension EtcdCluster: AdmittedResource {
                 old.mode.allows(.release) ? "release the cluster" : "delete the object, which leaves the cluster running"
             return [.init("spec.external", "cannot be added or removed: \(remedy), and then apply this spec")]
         }
+        // Refused here, so that the backups go on as they are.
+        if old.status.holdsKubernetesData, old.spec.unencryptedBucket == nil, let field = new.spec.unencryptedBucket {
+            return [.init(field, EtcdClusterSpec.plaintextRefusal)]
+        }
         guard new.mode.runsMembers else { return [] }
         let refusals = self.refusals(ofRuntime: old, new)
         // With another directory the cluster would look as if all of its data were lost.

@@ -56,7 +56,7 @@ package enum ArchiveWork: Sendable, Hashable {
     package static func isWanted(_ spec: EtcdClusterSpec, _ status: EtcdClusterStatus) -> Bool {
         // Once the archive is complete, the members' hosts may be shut down.
         let isComplete = status.isDormant && ![.stopping, .archiving].contains(status.hibernation?.step)
-        return spec.backup?.archive != nil && !status.isPassive && !isComplete
+        return spec.backup?.archive != nil && !status.isPassive && !isComplete && spec.encryptionRefusal(status) == nil
     }
 
     /// Whether the archiver's state says anything about the cluster as it is now.

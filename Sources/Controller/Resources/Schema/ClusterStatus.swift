@@ -38,6 +38,10 @@ extension EtcdClusterStatus: DefaultFielded {
         list.field(
             "defaults", &self.defaults, .list(of: .choice),
             "The defaults for new clusters that apply to this one. A restored cluster keeps those of its ancestor.")
+        list.field(
+            "holdsKubernetesData", &self.holdsKubernetesData, .bool,
+            "True once a Kubernetes cluster's objects have been seen in it, which a bucket gets only encrypted.",
+            isOmitted: !self.holdsKubernetesData)
         list.field("backup", &self.backup, .object, "Snapshots and the WAL archive.")
         list.field("maintenance", &self.maintenance, .object, "The last compaction and defragmentation.")
         list.field("tls", &self.tls, .object, "Certificates and their expiry. Absent without TLS.")

@@ -10,7 +10,7 @@ internal import Resources
 extension BackupRules {
     /// Takes the fallback snapshot that has been due the longest. A copy that fails has its own backoff, and is passed over.
     mutating func takeFallbackSnapshot() -> RuleResult? {
-        guard self.isFirstStoreFailing, self.jobs[.snapshot] == nil, !self.input.isPlan,
+        guard self.isFirstStoreFailing, self.jobs[.snapshot] == nil, !self.input.isPlan, !self.withholdsBackups,
             let source = self.snapshotSource(), let endpoint = source.endpoint
         else { return nil }
         let due = self.input.observed.copies.compactMap { copy in self.fallbackDueTime(of: copy).map { (copy, $0) } }

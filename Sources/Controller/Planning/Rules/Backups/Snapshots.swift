@@ -249,6 +249,7 @@ extension RuleContext {
             takenAt: self.now)
         labels.ancestorClusterIDs = self.lineage.ancestorClusterIDs
         labels.completedRestores = self.status.completedRestores
+        labels.defaults = (self.status.defaults ?? []).map(\.rawValue)
         labels.externalClusterID = self.mode.archivesFromWatch ? self.status.clusterID : nil
         // With a quorum, the job first waits until the member has applied all that was committed.
         if self.view.isQuorate { labels.users = self.input.observed.external?.users }

@@ -62,7 +62,9 @@ extension RuleContext {
     package typealias StoreNotice = (reason: String, message: String)
 
     /// Whether snapshots may be taken and removed, as far as the last listing shows.
-    package var ownsStore: Bool { self.input.observed.snapshots?.conflict == nil && !self.status.isPassive }
+    package var ownsStore: Bool {
+        self.input.observed.snapshots?.conflict == nil && !self.status.isPassive && !self.withholdsBackups
+    }
 
     /// Why a new cluster has not restored the backups of the lost one that its store has. It is known once the rules have run.
     var restoreWaitNotice: StoreNotice? {
@@ -162,7 +164,9 @@ extension RuleContext {
             return wait.isTransient
                 ? nil : ("ExistingBackups", "\(self.name) is not created: \(wait.why). It waits until \(wait.until).")
         }
-        guard let conflict = self.input.observed.snapshots?.conflict, !self.status.isPassive else { return self.orphanNotice }
+        guard let conflict = self.input.observed.snapshots?.conflict, !self.status.isPassive else {
+            return self.orphanNotice ?? self.encryptionNotice
+        }
         if case .otherCluster = conflict {
             if let wait = self.emptyStartObstacle {
                 return ("ExistingBackups", "\(self.name) will not start empty: \(wait.why). It waits until \(wait.until)")

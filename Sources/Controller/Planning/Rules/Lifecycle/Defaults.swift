@@ -14,6 +14,7 @@ extension SecurityRules {
     mutating func chooseDefaults() -> RuleResult? {
         var defaults = self.status.defaults ?? self.initialDefaults
         if self.status.token == nil, self.status.clusterID == nil { defaults.removeAll { !self.inherits($0) } }
+        if self.status.backup.lastSnapshot == nil, self.hasPlaintextBackups { defaults.removeAll { $0 == .encryption } }
         guard defaults != self.status.defaults else { return nil }
         self.state.defaults = defaults
         var next = self.cluster
@@ -45,7 +46,24 @@ extension SecurityRules {
         case .keepRemoved:
             // Retained data without a snapshot does not tell its age.
             return self.spec.bootstrap?.adopt == nil && recorded ?? retained.isEmpty
+        case .encryption:
+            let wasInBucket = self.ancestor.map { $0.isPlaintext && !$0.uri.hasPrefix("file:") } ?? false
+            return !wasInBucket && recorded ?? retained.isEmpty
         }
+    }
+
+    /// Whether one of its stores shows that the cluster is already backed up in plaintext.
+    private var hasPlaintextBackups: Bool {
+        let listings = [self.input.observed.snapshots] + self.input.observed.copies.map(\.snapshots)
+        return listings.compactMap(\.self).contains { listing in
+            (listing.snapshots.last ?? listing.others.last { $0.labels.cluster == self.name })?.isPlaintext == true
+        }
+    }
+
+    mutating func recordKubernetesData() {
+        let observed = self.input.observed
+        let isExternal = observed.external.map { $0.isCompactedByKubernetes || $0.identity?.kubeSystemUID != nil } ?? false
+        if isExternal || observed.holdsKubernetesData { self.state.holdsKubernetesData = true }
     }
 
     /// The newest snapshot of the cluster that this one continues; nil if it starts empty, or as a clone under another name.
@@ -65,4 +83,18 @@ extension SecurityRules {
         }
         return restores.compactMap(\.snapshot).first { isStandby ? !$0.labels.cluster.isEmpty : $0.labels.cluster == self.name }
     }
+}
+
+extension RuleContext {
+    /// Why no backups are written yet; nil if they may be, and while the store may still show that they already run.
+    var encryptionNotice: StoreNotice? {
+        guard self.input.observed.snapshots != nil else { return nil }
+        return self.spec.encryptionRefusal(self.status).map { ("EncryptionRequired", "No backups are written, because \($0).") }
+    }
+
+    var withholdsBackups: Bool { self.spec.encryptionRefusal(self.status) != nil }
+}
+
+extension SnapshotManifest {
+    fileprivate var isPlaintext: Bool { self.stored?.recipientIDs.isEmpty ?? true }
 }

@@ -98,6 +98,10 @@ extension MembershipRules {
 
     private mutating func takeFinalSnapshot() -> RuleResult? {
         self.state.operation?.step = .snapshot
+        if let refusal = self.spec.encryptionRefusal(self.status) {
+            self.block("Delete", refusal, until: "spec.backup allows the final snapshot, or deletionPolicy is Retain or Delete")
+            return self.wait("The final snapshot would be in plaintext.", for: Self.steadyInterval)
+        }
         guard self.view.isQuorate else {
             self.block(
                 "Delete", "\(self.userRefusal ?? "no quorum"), so no final snapshot can be taken",

@@ -1,0 +1,22 @@
+internal import ClusterState
+internal import EtcdAPI
+internal import EtcdWire
+internal import ExternalBackups
+internal import Resources
+
+extension LiveObserver {
+    /// Whether a cluster that the controller runs has the keys of a kube-apiserver. It is asked only while the answer could keep
+    /// its first backup from going to a bucket in plaintext.
+    func holdsKubernetesData(_ cluster: EtcdCluster, _ observed: ObservedCluster, _ leader: String?) async -> Bool {
+        guard cluster.status.awaitsFirstBackup, !cluster.status.holdsKubernetesData, cluster.spec.unencryptedBucket != nil,
+            let endpoint = observed.member(named: leader)?.endpoint
+                ?? observed.adopted?.members.first(where: { $0.status?.isLearner == false })?.endpoint
+        else { return false }
+        let connection = self.connect([endpoint], timeout: .seconds(3))
+        // The second key is outside the API server's --etcd-prefix.
+        for key in [ClusterFingerprint.kubeSystemKey, ExternalProbe.compactionKey] {
+            if (try? await connection.range(RangeRequest(key: key, serializable: true)))?.kvs.isEmpty == false { return true }
+        }
+        return false
+    }
+}

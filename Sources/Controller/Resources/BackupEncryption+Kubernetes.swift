@@ -1,0 +1,28 @@
+// The etcd of a Kubernetes cluster has its Secrets, and whoever reads them from a bucket controls that cluster. A spec does not
+// say what an etcd holds, so this is decided from what the controller has seen.
+
+extension EtcdClusterSpec {
+    /// The field of a bucket that gets backups in plaintext although the spec does not ask for that; nil if there is none.
+    package var unencryptedBucket: String? {
+        guard let backup = self.backup, backup.encryption?.recipients.isEmpty ?? true, !backup.disabled.contains(.encryption)
+        else { return nil }
+        return backup.store.isInBucket
+            ? "spec.backup.store" : backup.copies.contains(where: \.store.isInBucket) ? "spec.backup.copies" : nil
+    }
+
+    /// Why the backups of a cluster with this spec do not begin, without a full stop; nil if they may.
+    package func encryptionRefusal(_ status: EtcdClusterStatus) -> String? {
+        guard status.holdsKubernetesData, status.awaitsFirstBackup else { return nil }
+        return self.unencryptedBucket.map { "\($0) \(Self.plaintextRefusal)" }
+    }
+
+    /// To follow the name of the field.
+    package static let plaintextRefusal =
+        "would send the data of a Kubernetes cluster, with its Secrets, to a bucket in plaintext: add a public key from age-keygen "
+        + "to spec.backup.encryption.recipients, or accept that with spec.backup.disable: [encryption]"
+}
+
+extension EtcdClusterStatus {
+    /// Whether no backups run yet that ``ClusterDefault/encryption`` would stop.
+    package var awaitsFirstBackup: Bool { self.applies(.encryption) && self.backup.lastSnapshot == nil }
+}
