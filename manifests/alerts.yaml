@@ -100,7 +100,7 @@ groups:
       severity: warning
     annotations:
       summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A certificate expires soon, or has expired."
-      description: "Put a new one in the file that the condition names, or check what blocks the controller from issuing one. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      description: "Renew the client certificate or replace the file that the condition names, or check what blocks the controller from issuing one. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#certificateexpiry"
   - alert: EtcdSlowLog
     expr: "max by (namespace, cluster) (quorate_cluster_condition{type='SlowLog',status='true'}) == 1"

@@ -71,10 +71,10 @@ spec:
                 properties:
                   latest:
                     type: boolean
-                    description: The newest snapshot alone, or everything that remains after a quorum loss.
+                    description: Everything that remains. A cluster that serves loses no write.
                   endOfArchive:
                     type: boolean
-                    description: The newest snapshot, and all of the WAL archive after it.
+                    description: "The same as latest, for the cluster's own store."
                   revision:
                     type: integer
                     format: int64
@@ -87,7 +87,7 @@ spec:
                   beforeDelete:
                     type: string
                     description: "Everything before the last deletion of this key. Write unprintable bytes as \\xNN."
-                description: The point in time to restore. Set one of its fields; the default is latest.
+                description: The point in time to restore. Set one of its fields.
               timeline:
                 type: string
                 pattern: "^[0-9a-f]{1,16}$"
@@ -224,7 +224,7 @@ spec:
                     properties:
                       latest:
                         type: boolean
-                        description: The newest snapshot alone, or everything that remains after a quorum loss.
+                        description: Everything that remains. A cluster that serves loses no write.
                       revision:
                         type: integer
                         format: int64
@@ -257,6 +257,9 @@ spec:
                   usesReplica:
                     type: boolean
                     description: Whether the data comes from the warm replica instead of the snapshot.
+                  keepsAllWrites:
+                    type: boolean
+                    description: Whether every write until the old members stop is restored.
                   lastSeenRevision:
                     type: integer
                     format: int64

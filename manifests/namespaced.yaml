@@ -3,7 +3,8 @@
 #   kubectl apply -f manifests/etcdclusters.yaml -f manifests/etcdsnapshots.yaml -f manifests/etcdrestores.yaml -f manifests/etcddrills.yaml -f manifests/roles.yaml
 # and then the operator to each namespace that is to have one. It gives rights, so that takes an administrator too:
 #   kubectl create namespace NAMESPACE
-#   kubectl apply -n NAMESPACE -f manifests/namespaced.yaml
+#   kubectl apply -n NAMESPACE -f manifests/setup/volume.yaml -f manifests/namespaced.yaml
+# Deleting this file keeps all clusters and backups.
 # Commands have to know where it is:
 #   kubectl quorate get ec -n NAMESPACE --operator-namespace NAMESPACE
 # Not together with install.yaml: that operator looks after the clusters of all namespaces, these too.
@@ -62,23 +63,6 @@ roleRef:
 subjects:
 - kind: ServiceAccount
   name: quorate
----
-# For backup stores that are directories below ./backups, as the default store is, and for standbys' replicas.
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata:
-  annotations:
-    argocd.argoproj.io/compare-options: IgnoreExtraneous
-    argocd.argoproj.io/sync-options: Prune=false,Delete=false
-    kustomize.toolkit.fluxcd.io/prune: disabled
-  name: quorate-backups
-  labels:
-    app.kubernetes.io/name: quorate
-spec:
-  accessModes: [ReadWriteOnce]
-  resources:
-    requests:
-      storage: 10Gi
 ---
 # The commands of quorate --kubernetes go through the API server to the console; Prometheus reads the metrics.
 apiVersion: v1

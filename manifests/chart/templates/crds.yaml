@@ -95,7 +95,7 @@ spec:
                     enum:
                     - Native
                     - Etcd
-                    description: "Native, which is Quorate's own implementation, or Etcd. The default is Native for a new cluster; an existing cluster keeps its engine."
+                    description: "Native, which is Quorate's own implementation, or Etcd. The default is Native for a new cluster, and Etcd for an adopted one; an existing cluster keeps its engine."
                   version:
                     type: string
                     pattern: "^3[.][4-7]([.][0-9]{1,5})?$"
@@ -1153,7 +1153,7 @@ spec:
                 properties:
                   allowClearText:
                     type: boolean
-                    description: While true, clients may also connect in plaintext on the same port. Use it while they migrate to TLS.
+                    description: While true, clients may also connect in plaintext on the same port, without a certificate.
                     default: false
                   certificateLifetime:
                     type: string
@@ -1238,7 +1238,7 @@ spec:
                       type: string
                       minLength: 1
                     description: Additional IP addresses for issued server certificates.
-                description: "TLS for clients and peers. With {}, the controller issues the certificates."
+                description: "TLS for clients and peers. With {}, the controller issues the certificates. That is the default for a new cluster, unless it is on loopback."
               auth:
                 type: object
                 properties:
@@ -1310,7 +1310,7 @@ spec:
                           path:
                             type: string
                             minLength: 1
-                            description: "The directory. A relative path is resolved against the controller's working directory."
+                            description: "The directory. A relative path is resolved against the controller's working directory. Outside ./backups, it must exist."
                         description: "A directory on the controller's host. The default is ./backups/NAME."
                       s3:
                         type: object
@@ -1384,7 +1384,7 @@ spec:
                     description: Where backups are stored.
                   supersedes:
                     type: string
-                    description: "The uid of an earlier cluster whose backups are in the way. This cluster may then start empty and take over the store; the earlier backups are kept. For an external cluster, the value that BackupReady names."
+                    description: "The uid of an earlier cluster whose backups are in the way. This cluster may then start empty and take over the store; the earlier backups are kept. It takes effect once that cluster's sign of life has expired. For an external cluster, the value that BackupReady names."
                   sharedWith:
                     type: array
                     items:
@@ -1394,7 +1394,7 @@ spec:
                     description: On Kubernetes, other namespaces that may restore these backups.
                   schedule:
                     type: string
-                    description: "The snapshot schedule, as five cron fields. Runs start after a fixed delay of under 5 minutes, which differs between clusters. If omitted, snapshots are taken only on request."
+                    description: "The snapshot schedule, as five cron fields. Runs start after a fixed delay of under 5 minutes, which differs between clusters. The default is every six hours."
                   timeZone:
                     type: string
                     minLength: 1
@@ -1416,15 +1416,14 @@ spec:
                         pattern: "^[0-9]+([.][0-9]+)?(k|Ki|M|Mi|G|Gi|T|Ti|P|Pi|E|Ei)?$"
                         description: "How much WAL may wait on the controller's host to be uploaded. At this size, archiving pauses."
                         default: 2Gi
-                    description: Enables the WAL archive, for point-in-time recovery.
+                    description: Settings of the WAL archive, for point-in-time recovery. It is on by default.
                   verification:
                     type: object
-                    required:
-                    - schedule
                     properties:
                       schedule:
                         type: string
                         description: The verification schedule, as five cron fields, in the time zone of the backups.
+                        default: "30 3 * * *"
                       level:
                         type: string
                         enum:
@@ -1432,7 +1431,7 @@ spec:
                         - Restore
                         description: Restore builds a data directory from the snapshot and compares its keys. Checksum only reads the file.
                         default: Restore
-                    description: Enables scheduled verification of snapshots, by restoring them.
+                    description: When snapshots are verified, by restoring them. The default is daily.
                   retention:
                     type: object
                     properties:
@@ -1481,17 +1480,17 @@ spec:
                       window:
                         type: string
                         pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
-                        description: Keep the snapshots and the WAL that restore every point of this last period, such as 14d.
+                        description: "Keep the snapshots and the WAL that restore every point of this last period. In the first store, the default is 7d unless keepLast, hourly or daily is changed."
                       walOnlyInWindow:
                         type: boolean
                         description: Remove the WAL before the window. Older snapshots then have no point-in-time recovery.
                         default: false
-                    description: Which snapshots are kept. The last intact one is always kept.
+                    description: Which backups are kept. The default is every point of the last seven days, and the ten newest snapshots.
                   compression:
                     type: string
                     enum:
                     - zstd
-                    description: Compresses new snapshots and WAL segments. Off if omitted.
+                    description: How new snapshots and WAL segments are compressed. The default is zstd.
                   encryption:
                     type: object
                     properties:
@@ -1543,7 +1542,7 @@ spec:
                                 path:
                                   type: string
                                   minLength: 1
-                                  description: "The directory. A relative path is resolved against the controller's working directory."
+                                  description: "The directory. A relative path is resolved against the controller's working directory. Outside ./backups, it must exist."
                               description: "A directory on the controller's host. The default is ./backups/NAME."
                             s3:
                               type: object
@@ -1663,7 +1662,7 @@ spec:
                             window:
                               type: string
                               pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
-                              description: Keep the snapshots and the WAL that restore every point of this last period, such as 14d.
+                              description: "Keep the snapshots and the WAL that restore every point of this last period. In the first store, the default is 7d unless keepLast, hourly or daily is changed."
                             walOnlyInWindow:
                               type: boolean
                               description: Remove the WAL before the window. Older snapshots then have no point-in-time recovery.
@@ -1708,7 +1707,19 @@ spec:
                         description: The time between two requests.
                         default: 1m
                     description: A URL that is requested only while backups are good.
-                description: The snapshot schedule, WAL archive and backup store. Without it, no snapshots are scheduled.
+                  disable:
+                    type: array
+                    items:
+                      type: string
+                      enum:
+                      - schedule
+                      - archive
+                      - compression
+                      - verification
+                      - window
+                      - encryption
+                    description: "The defaults to turn off: schedule, archive, compression, verification, the retention's window, or the requirement of encryption."
+                description: "Backups: with a store alone, snapshots, the WAL archive and daily verification. Without it, there are none."
               maintenance:
                 type: object
                 properties:
@@ -1727,7 +1738,7 @@ spec:
                       retention:
                         x-kubernetes-int-or-string: true
                         description: "How much history to keep: for example 1h with Periodic, or 10000 with Revision."
-                    description: How much history to keep. If omitted, the history is never compacted.
+                    description: "How much history to keep. If omitted, a managed cluster's oldest history is compacted when it nears its quota."
                   defragmentation:
                     type: object
                     properties:
@@ -1748,7 +1759,7 @@ spec:
                         pattern: "^[0-9]+([.][0-9]+)?(k|Ki|M|Mi|G|Gi|T|Ti|P|Pi|E|Ei)?$"
                         description: The number of bytes that defragmentation must be able to free.
                         default: 100Mi
-                    description: When to defragment members. If omitted, they are defragmented only after a NOSPACE alarm.
+                    description: "When to defragment members. If omitted, a managed cluster's are defragmented when they near their quota."
                 description: When to compact and defragment.
               recovery:
                 type: object
@@ -1782,7 +1793,7 @@ spec:
                   keepRemoved:
                     type: string
                     pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
-                    description: "How long to keep data that was moved aside to removed/. The default is forever. What the last restore moved aside is always kept."
+                    description: "How long to keep data that was moved aside to removed/. The default is 7d for a new cluster, and forever for an older or adopted one. What the last restore moved aside is always kept."
                 description: What to do when a member or quorum is lost.
               bootstrap:
                 type: object
@@ -1804,10 +1815,10 @@ spec:
                         properties:
                           latest:
                             type: boolean
-                            description: The newest snapshot alone, or everything that remains after a quorum loss.
+                            description: Everything that remains. A cluster that serves loses no write.
                           endOfArchive:
                             type: boolean
-                            description: The newest snapshot, and all of the WAL archive after it.
+                            description: "The same as latest, for the cluster's own store."
                           revision:
                             type: integer
                             format: int64
@@ -1820,7 +1831,7 @@ spec:
                           beforeDelete:
                             type: string
                             description: "Everything before the last deletion of this key. Write unprintable bytes as \\xNN."
-                        description: The point in time to restore. Set one of its fields; the default is latest.
+                        description: The point in time to restore. Set one of its fields.
                       timeline:
                         type: string
                         pattern: "^[0-9a-f]{1,16}$"
@@ -2039,7 +2050,7 @@ spec:
                           path:
                             type: string
                             minLength: 1
-                            description: "The directory. A relative path is resolved against the controller's working directory."
+                            description: "The directory. A relative path is resolved against the controller's working directory. Outside ./backups, it must exist."
                         description: "A directory on the controller's host. The default is ./backups/NAME."
                       s3:
                         type: object
@@ -2262,6 +2273,18 @@ spec:
                 items:
                   type: string
                 description: Fingerprints of the request annotations that were accepted, and are not reported as ignored afterwards.
+              defaults:
+                type: array
+                items:
+                  type: string
+                  enum:
+                  - TLS
+                  - KeepRemoved
+                  - Encryption
+                description: The defaults for new clusters that apply to this one. A restored cluster keeps those of its ancestor.
+              holdsKubernetesData:
+                type: boolean
+                description: "True once a Kubernetes cluster's objects have been seen in it, which a bucket gets only encrypted."
               backup:
                 type: object
                 properties:
@@ -2396,7 +2419,7 @@ spec:
                       disabledAt:
                         type: string
                         format: date-time
-                        description: When verification was removed from the spec.
+                        description: When verification was disabled in the spec.
                       pendingSince:
                         type: string
                         format: date-time
@@ -2552,6 +2575,11 @@ spec:
                   storeID:
                     type: string
                     description: The ID of the store that has the last snapshot.
+                  foundSnapshots:
+                    type: array
+                    items:
+                      type: string
+                    description: Until the cluster is created, the newest snapshot of its name that was found in each store.
                   writer:
                     type: object
                     required:
@@ -2811,7 +2839,7 @@ spec:
                             disabledAt:
                               type: string
                               format: date-time
-                              description: When verification was removed from the spec.
+                              description: When verification was disabled in the spec.
                             pendingSince:
                               type: string
                               format: date-time
@@ -3874,10 +3902,10 @@ spec:
                 properties:
                   latest:
                     type: boolean
-                    description: The newest snapshot alone, or everything that remains after a quorum loss.
+                    description: Everything that remains. A cluster that serves loses no write.
                   endOfArchive:
                     type: boolean
-                    description: The newest snapshot, and all of the WAL archive after it.
+                    description: "The same as latest, for the cluster's own store."
                   revision:
                     type: integer
                     format: int64
@@ -3890,7 +3918,7 @@ spec:
                   beforeDelete:
                     type: string
                     description: "Everything before the last deletion of this key. Write unprintable bytes as \\xNN."
-                description: The point in time to restore. Set one of its fields; the default is latest.
+                description: The point in time to restore. Set one of its fields.
               timeline:
                 type: string
                 pattern: "^[0-9a-f]{1,16}$"
@@ -4027,7 +4055,7 @@ spec:
                     properties:
                       latest:
                         type: boolean
-                        description: The newest snapshot alone, or everything that remains after a quorum loss.
+                        description: Everything that remains. A cluster that serves loses no write.
                       revision:
                         type: integer
                         format: int64
@@ -4060,6 +4088,9 @@ spec:
                   usesReplica:
                     type: boolean
                     description: Whether the data comes from the warm replica instead of the snapshot.
+                  keepsAllWrites:
+                    type: boolean
+                    description: Whether every write until the old members stop is restored.
                   lastSeenRevision:
                     type: integer
                     format: int64

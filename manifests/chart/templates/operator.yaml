@@ -238,6 +238,11 @@ rules:
 - apiGroups: [""]
   resources: [persistentvolumes]
   verbs: [get, patch]
+# To update its own CRDs if they are older than it is.
+- apiGroups: [apiextensions.k8s.io]
+  resources: [customresourcedefinitions]
+  resourceNames: [etcdclusters.quorate.dev, etcdsnapshots.quorate.dev, etcdrestores.quorate.dev, etcddrills.quorate.dev]
+  verbs: [get, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
