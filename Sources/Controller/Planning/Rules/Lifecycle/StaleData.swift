@@ -95,7 +95,7 @@ extension RuleContext {
     /// the first host again. Either history may have writes that the other lacks, so a person chooses.
     private var outdatedData: StartObstacle? {
         let (observed, retained) = (self.input.observed, self.retainedMembers)
-        guard self.spec.backup != nil, !retained.isEmpty, let logs = observed.earlierMembers?.logs, !self.isBucketMissing else {
+        guard self.spec.backup != nil, !retained.isEmpty, let logs = observed.earlierMembers?.logs else {
             return nil
         }
         var failure = observed.backupFailure
