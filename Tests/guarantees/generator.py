@@ -28,6 +28,7 @@ def draw_layout(draw: random.Random, fixed: dict[str, Json]) -> Layout:
         "standbys", [0] if kubeadm or fixed.get("agents") else [1, 1, 2] if fixed.get("mirror") else [0, 0, 0, 1, 1, 2]
     )
     agents = choose("agents", [False] if kubeadm or standbys else [False, False, False, True])
+    shortest = choose("shortest", [False] if "keep_last" in fixed else [False, True, True])
     layout = Layout(
         kubeadm=kubeadm,
         standbys=standbys,
@@ -42,7 +43,8 @@ def draw_layout(draw: random.Random, fixed: dict[str, Json]) -> Layout:
         encrypted=choose("encrypted", [False] if kubeadm else [False, True]),
         replica=choose("replica", [False] if standbys else [False, True]),
         auto_bootstrap=choose("auto_bootstrap", [False] if kubeadm else [False, True, True]),
-        keep_last=choose("keep_last", [2, 3, 10]),
+        shortest=shortest,
+        keep_last=choose("keep_last", [10] if shortest else [2, 3, 10]),
         encrypted_at_rest=choose("encrypted_at_rest", [False, True] if kubeadm else [False]),
     )
     return dataclasses.replace(layout, **fixed)

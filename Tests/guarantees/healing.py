@@ -25,6 +25,7 @@ _DELIBERATE_FIELDS = (
     "paused",
     "backup.suspend",
     "backup.schedule",
+    "backup.disable",
     "backup.encryption.identityFile",
     "storage",
     "external.hostFiles",

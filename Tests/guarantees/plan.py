@@ -36,6 +36,8 @@ class Layout:
     encrypted: bool = False
     replica: bool = False
     auto_bootstrap: bool = False
+    #: Whether the spec leaves the schedule, the WAL archive, the retention and TLS to their defaults.
+    shortest: bool = False
     keep_last: int = 10
     #: On kubeadm, whether Secrets are encrypted at rest from the start.
     encrypted_at_rest: bool = False

@@ -28,12 +28,14 @@ def build(world: World) -> None:
 def backup_policy(world: World, label: str) -> Json:
     """The fields of `spec.backup` that both kinds of cluster have."""
     layout = world.layout
-    policy: Json = {
-        "schedule": RARE_SCHEDULE,
-        "archive": {"maxLag": "10s"},
-        "retention": {"keepLast": layout.keep_last},
-        "heartbeat": {"urlFile": world.heartbeats.url_file(label), "interval": "2s"},
-    }
+    # An oracle needs the heartbeat.
+    policy: Json = {"heartbeat": {"urlFile": world.heartbeats.url_file(label), "interval": "2s"}}
+    if not layout.shortest:
+        policy |= {
+            "schedule": RARE_SCHEDULE,
+            "archive": {"maxLag": "10s"},
+            "retention": {"keepLast": layout.keep_last},
+        }
     if layout.copy and label == "a":
         policy["copies"] = [{"name": "offsite", "store": world.stores["copy"].spec()}]
     if layout.replica or layout.standbys:
@@ -53,14 +55,11 @@ def template(world: World, label: str, host: Host) -> Json:
         "backup": {"store": store.spec(), **backup_policy(world, label)},
     }
     if layout.agents:
-        spec |= {"runtime": {"hosts": {}}, "tls": {}}
+        spec |= {"runtime": {"hosts": {}}} | ({} if layout.shortest else {"tls": {}})
     if layout.auto_bootstrap:
         spec["bootstrap"] = {"mode": "Auto"}
     if layout.encrypted:
-        spec["backup"] |= {
-            "compression": "zstd",
-            "encryption": {"recipients": world.recipients[:1], "identityFile": ALL_IDENTITIES},
-        }
+        spec["backup"]["encryption"] = {"recipients": world.recipients[:1], "identityFile": ALL_IDENTITIES}
     if label in ("b", "c"):
         spec["standby"] = {"store": world.stores["mirror" if layout.mirror else "a"].spec(), "maxLag": "20s"}
     return spec

@@ -63,6 +63,7 @@ enum ArchiveBenchmark: Benchmark {
               backup:
                 store: {directory: {path: \(directory)/backups}}
                 \(archives ? "archive: {maxLag: 1s}" : "suspend: false")
+                disable: [schedule, compression, verification\(archives ? "" : ", archive")]
             """
         try spec.write(toFile: directory + "/bench.yaml", atomically: true, encoding: .utf8)
         let socket = "\(directory)/q.sock"

@@ -128,7 +128,7 @@ private struct Knowledge {
         let (snapshots, newest) = (self.contents.snapshots, try #require(self.contents.snapshots.last))
         let now = newest.labels.takenAt + .seconds(86_400)
         var cluster = EtcdCluster(metadata: ObjectMeta(name: newest.labels.cluster), spec: EtcdClusterSpec())
-        cluster.spec.backup = BackupSpec()
+        cluster.spec.backup = BackupSpec.onRequest
         cluster.spec.backup?.archive = ArchiveSpec()
         if newest.labels.externalClusterID != nil { cluster.spec.external = ExternalSpec() }
         cluster.status.clusterID = BackupCatalog(self.contents).timelines.last?.clusterID

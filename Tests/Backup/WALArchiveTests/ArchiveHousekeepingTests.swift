@@ -185,7 +185,7 @@ struct ArchiveHousekeepingTests {
 
     @Test("No snapshot is removed while a restore holds the store")
     func snapshotsAreHeld() {
-        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
         for name in ["a", "b"] {
             play.requestSnapshot(name)
             #expect(play.run { $0.isSettled && $0.requests.snapshots.isEmpty })

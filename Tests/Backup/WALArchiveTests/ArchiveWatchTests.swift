@@ -129,7 +129,7 @@ struct ArchiveWatchTests {
             #expect(observation.disagreement?.hasPrefix("revision \(revision), which changed ") == true)
 
             var play = Play(replicas: 1) { spec in
-                spec.backup = BackupSpec()
+                spec.backup = BackupSpec.onRequest
                 spec.backup?.archive = ArchiveSpec()
             }
             #expect(play.run { $0.isSettled })

@@ -151,7 +151,7 @@ struct SentArchiveTests {
         #expect(seen.failure?.hasSuffix("\(message)orders since at least \(since)") == true, "\(seen.failure ?? "")")
 
         var play = Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.archive = ArchiveSpec()
         }
         #expect(play.run { $0.isSettled })
@@ -274,7 +274,7 @@ struct SentArchiveTests {
     @Test("What is gone from both places is told for an hour, and while no snapshot leads on")
     func loss() {
         var play = Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.archive = ArchiveSpec()
         }
         #expect(play.run { $0.isSettled && $0.status.backup.lastSnapshot != nil && $0.requests.snapshots.isEmpty })
@@ -395,7 +395,7 @@ struct SentArchiveTests {
 
     private static var places: ClusterPaths {
         var spec = EtcdClusterSpec()
-        spec.backup = BackupSpec()
+        spec.backup = BackupSpec.onRequest
         spec.backup?.store.s3 = S3StoreSpec(bucket: "etcd")
         spec.backup?.store.s3?.prefix = "orders"
         var metadata = ObjectMeta(name: "orders")
@@ -456,7 +456,7 @@ struct SentArchiveTests {
     @Test("A moment that has not arrived in the bucket yet can be restored from here")
     func window() {
         var play = Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.archive = ArchiveSpec()
         }
         #expect(play.run { $0.isSettled && $0.status.backup.lastSnapshot != nil && $0.requests.snapshots.isEmpty })

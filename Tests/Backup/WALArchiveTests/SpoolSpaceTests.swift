@@ -196,7 +196,7 @@ struct SpoolSpaceTests {
     @Test("A full spool is reported, and one snapshot follows a pause or a gap", arguments: [false, true])
     func snapshot(isPurged: Bool) throws {
         var play = Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.archive = ArchiveSpec()
         }
         #expect(play.run { $0.isSettled && $0.status.backup.lastSnapshot != nil && $0.requests.snapshots.isEmpty })

@@ -45,7 +45,7 @@ package enum Samples {
         meta.generation = 2
         meta.creationTimestamp = Self.now - .seconds(7200)
         var cluster = EtcdCluster(metadata: meta, spec: EtcdClusterSpec())
-        var backup = BackupSpec()
+        var backup = BackupSpec.onRequest
         backup.schedule = "*/30 * * * *"
         cluster.spec.backup = backup
         cluster.spec.engine.type = .etcd

@@ -57,7 +57,7 @@ final class ProtectedHost: HostSystem, ProtectionEnvironment {
         var spec = EtcdClusterSpec()
         spec.external = ExternalSpec()
         spec.external?.endpoints = ["http://127.0.0.1:2379"]
-        spec.backup = BackupSpec()
+        spec.backup = BackupSpec.onRequest
         spec.backup?.store.directory = DirectoryStoreSpec(path: "/mnt/backups")
         var request = ProtectionRequest(cluster: EtcdCluster(metadata: ObjectMeta(name: "cp"), spec: spec))
         request.recipients = recipients

@@ -12,7 +12,7 @@ import YAML
         cluster.spec.replicas = 5
         cluster.spec.runtime.process.dataDirectory = "/srv/orders"
         cluster.spec.engine.binaryDirectory = "bin"
-        var backup = BackupSpec()
+        var backup = BackupSpec.onRequest
         backup.store.directory = DirectoryStoreSpec(path: "/srv/backups")
         cluster.spec.backup = backup
         cluster.spec.auth = AuthSpec(rootPasswordFile: "root")
@@ -107,7 +107,7 @@ import YAML
     func restoreNeedsArchive() {
         var cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())
         #expect(Self.failure([.restore], on: cluster, isLive: false)?.code == .failed)
-        cluster.spec.backup = BackupSpec()
+        cluster.spec.backup = BackupSpec.onRequest
         #expect(Self.failure([.restore], on: cluster, isLive: false)?.code == .failed)
         cluster.spec.backup?.archive = ArchiveSpec()
         #expect(Self.failure([.restore], on: cluster, isLive: false) == nil)

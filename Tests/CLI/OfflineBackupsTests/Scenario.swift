@@ -33,7 +33,7 @@ struct Scenario {
 
     private static func play(_ change: (inout EtcdClusterSpec) -> Void = { _ in }) -> Play {
         var play = Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.schedule = "0 3 * * *"
             spec.backup?.heartbeat = HeartbeatSpec()
             change(&spec)
@@ -305,7 +305,7 @@ struct Scenario {
                 $0.cluster.spec.backup?.retention.yearly = 5
             },
             Scenario("ShorterThanWriter", Self.other, passive) {
-                var longer = BackupSpec()
+                var longer = BackupSpec.onRequest
                 longer.retention.yearly = 100
                 let record = RetentionRecord(policy: RetentionPolicy(longer, $0.cluster.status, copy: nil))
                 $0.observed.snapshots?.retentionRecords = [managed.cluster.metadata.uid: .readable(record)]

@@ -290,7 +290,7 @@ struct ViewTests {
         arguments: [(900, "2026-11-22T23:02:56.9Z;"), (2500, "2026-11-22T23:02:57Z to 2026-11-22T23:02:58Z;")])
     func restorable(milliseconds: Int, text: String) {
         var cluster = Samples.cluster()
-        cluster.spec.backup = BackupSpec()
+        cluster.spec.backup = BackupSpec.onRequest
         cluster.status.backup.recoveryWindow = RecoveryWindow(
             earliest: Samples.now + .milliseconds(300), latest: Samples.now + .milliseconds(milliseconds))
         let lines = DescribeView(cluster: cluster, events: [], snapshots: [], now: Samples.now, style: .plain).lines()

@@ -22,7 +22,7 @@ import Testing
 
     @Test func anEditSendsNoKubernetesDataToABucketUnasked() throws {
         var (old, new) = (try self.stored(), self.desired())
-        new.spec.backup = BackupSpec()
+        new.spec.backup = BackupSpec.onRequest
         new.spec.backup?.store.s3 = S3StoreSpec(bucket: "backups")
         #expect(EtcdCluster.refusals(changing: old, to: new).isEmpty)
         old.status.holdsKubernetesData = true

@@ -45,7 +45,7 @@ struct SpecFilesTests {
         let desk = try await SpecDesk()
         await desk.look()
         var cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())
-        cluster.spec.backup = BackupSpec()
+        cluster.spec.backup = BackupSpec.onRequest
         cluster.spec.backup?.store.directory = DirectoryStoreSpec(path: "/copy")
         RecoveredStore.mark(&cluster, spool: "")
         _ = try await desk.objects.create(cluster)

@@ -15,7 +15,7 @@ struct ClusterPathsTests {
     ) -> ClusterPaths {
         var spec = EtcdClusterSpec()
         spec.runtime.process.dataDirectory = data
-        spec.backup = BackupSpec()
+        spec.backup = BackupSpec.onRequest
         spec.backup?.store.directory = DirectoryStoreSpec(path: backups ?? "/backups/\(name)")
         return ClusterPaths(EtcdCluster(metadata: ObjectMeta(name: name), spec: spec))
     }

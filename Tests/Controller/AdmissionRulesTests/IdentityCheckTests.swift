@@ -12,7 +12,7 @@ import Testing
     private func cluster(_ recipients: [String], _ identityFile: String) -> EtcdCluster {
         var encryption = BackupEncryptionSpec(recipients: recipients)
         encryption.identityFile = identityFile
-        var backup = BackupSpec()
+        var backup = BackupSpec.onRequest
         backup.encryption = encryption
         var cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())
         cluster.spec.backup = backup

@@ -23,7 +23,7 @@ struct BucketTests {
 
     private static func places(_ name: String, namespace: String = "default", _ bucket: S3StoreSpec?) -> ClusterPaths {
         var spec = EtcdClusterSpec()
-        spec.backup = BackupSpec()
+        spec.backup = BackupSpec.onRequest
         spec.backup?.store.s3 = bucket
         var metadata = ObjectMeta(name: name)
         metadata.namespace = namespace
@@ -189,7 +189,7 @@ struct BucketTests {
 
     @Test("BackupReady says what is wrong; a store that is away is given a minute")
     func conditions() {
-        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
         play.requests.snapshots = [Self.order("s")]
         #expect(play.run { $0.isSettled && $0.requests.snapshots.isEmpty })
         func ready(_ code: BackupError.Code, since seconds: Int64) -> Condition? {
@@ -212,7 +212,7 @@ struct BucketTests {
 
     @Test("A bucket that does not exist is told at once")
     func missingBucket() {
-        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
         #expect(play.run { $0.isSettled })
         var input = play.input
         input.observed.storeTrouble = BackupStoreProblem(
@@ -223,7 +223,7 @@ struct BucketTests {
 
     @Test("A snapshot that waits for a store says whether that is of use, by an answer that is newer than the order")
     func refusedOrders() throws {
-        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
         #expect(play.run { $0.isSettled })
         var input = play.input
         var order = Self.order("s")
@@ -252,7 +252,7 @@ struct BucketTests {
 
     @Test("Where the store cannot be listed now, no snapshot is taken or removed; one that was asked for waits")
     func nothingIsRemoved() {
-        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
         #expect(play.run { $0.isSettled })
         for name in ["a", "b"] {
             play.model.put()
@@ -271,7 +271,7 @@ struct BucketTests {
 
     @Test("A restore that was asked for waits ten minutes for a store that is away")
     func restoreWaits() {
-        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
         #expect(play.run { $0.isSettled })
         play.requests.restores = [EtcdRestore(metadata: ObjectMeta(name: "r"), spec: EtcdRestoreSpec(clusterRef: "orders"))]
         var input = play.input

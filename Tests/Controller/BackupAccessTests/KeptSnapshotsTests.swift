@@ -27,7 +27,7 @@ struct KeptSnapshotsTests {
     }
 
     private static func oldest(_ listing: SnapshotListing, keepLast: Int = 1, daily: Int = 0) -> [UInt64: UInt64]? {
-        var cluster = Play { $0.backup = BackupSpec() }.cluster
+        var cluster = Play { $0.backup = BackupSpec.onRequest }.cluster
         cluster.spec.backup?.retention = Retention(keepLast: keepLast, hourly: 0, daily: daily, weekly: 0)
         return KeptSnapshots(listing, cluster, retention: StoreRetention(cluster, cluster.status, listing))?.oldest
     }

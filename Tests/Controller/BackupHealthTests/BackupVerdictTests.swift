@@ -21,7 +21,7 @@ struct BackupVerdictTests {
                 revision: 5, compactRevision: 0, raftIndex: 5, raftTerm: 1, keys: 1, rows: 1, members: []),
             previous: "", number: 2)
         var cluster = EtcdCluster(metadata: ObjectMeta(name: "c"), spec: EtcdClusterSpec())
-        cluster.spec.backup = BackupSpec()
+        cluster.spec.backup = BackupSpec.onRequest
         cluster.status.clusterID = "a"
         cluster.status.backup.lastSnapshot = snapshot.artifact
         var observed = ObservedCluster()

@@ -31,7 +31,7 @@ struct HeartbeatTests {
 
     private func cluster(_ severities: [BackupFinding.Severity] = [], file: String? = nil) -> EtcdCluster {
         var cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())
-        cluster.spec.backup = BackupSpec()
+        cluster.spec.backup = BackupSpec.onRequest
         cluster.spec.backup?.heartbeat = HeartbeatSpec()
         cluster.spec.backup?.heartbeat?.urlFile = file
         cluster.spec.backup?.heartbeat?.urlSecret = file == nil ? SecretNameSpec(name: "ping") : nil

@@ -17,7 +17,7 @@ import WriteAheadLog
         var cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())
         cluster.metadata.uid = "u1"
         cluster.metadata.annotations[baseDirectoryAnnotation] = path
-        cluster.spec.backup = BackupSpec()
+        cluster.spec.backup = BackupSpec.onRequest
         cluster.spec.standby = StandbySpec()
         cluster.spec.standby?.store.directory = DirectoryStoreSpec(path: "\(path)/other")
         cluster.status.hibernation = HibernationStatus(.waking, since: Timestamp(seconds: 1))

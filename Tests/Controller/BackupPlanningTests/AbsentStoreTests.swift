@@ -14,7 +14,7 @@ import Testing
 struct AbsentStoreTests {
     private static func newCluster(mode: BootstrapMode?) -> DecisionInput {
         Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.bootstrap = mode.map { _ in BootstrapSpec() }
             spec.bootstrap?.mode = mode
         }.input
@@ -24,7 +24,7 @@ struct AbsentStoreTests {
 
     @Test("Once it has seen the backups of a lost cluster, it does not take their mount point for an empty store")
     func vanished() throws {
-        var lost = Play(replicas: 1) { $0.backup = BackupSpec() }
+        var lost = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
         lost.requestSnapshot("a")
         #expect(lost.run { $0.isSettled && $0.requests.snapshots.isEmpty })
         #expect(lost.status.backup.foundSnapshots.isEmpty)

@@ -22,7 +22,7 @@ struct BackupAccountTests {
     @Test("What is told is there, what the next snapshot removes is removed, and each goes when it was said to")
     func month() throws {
         var play = Play(replicas: 1) { spec in
-            var backup = BackupSpec()
+            var backup = BackupSpec.onRequest
             backup.schedule = "0 */4 * * *"
             (backup.retention.keepLast, backup.retention.daily, backup.retention.weekly) = (4, 5, 3)
             (backup.retention.hourly, backup.retention.monthly, backup.retention.yearly) = (2, 2, 1)
@@ -59,7 +59,7 @@ struct BackupAccountTests {
 
     @Test("A listing that could not be refreshed is reported with its time")
     func staleListing() {
-        let play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        let play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
         var input = play.input
         input.observed.storeTrouble = BackupStoreProblem(BackupError(.unavailable, "slow"), listedAt: play.now)
         #expect(BackupAccount.report(input).notes.first == "the list of snapshots is from \(play.now): slow")
@@ -68,7 +68,7 @@ struct BackupAccountTests {
     @Test("Whom no schedule and no rule concerns is told so")
     func unscheduled() throws {
         var play = Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.schedule = "* * * * *"
             spec.backup?.retention.keepLast = 2
         }
@@ -149,7 +149,7 @@ struct BackupAccountTests {
     func times(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)
         var play = Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.archive = ArchiveSpec()
         }
         #expect(play.run { $0.isSettled && $0.status.backup.lastSnapshot != nil && $0.requests.snapshots.isEmpty })
@@ -189,7 +189,7 @@ struct BackupAccountTests {
     @Test("Where the store is a bucket, it is told what that has alone, and what only this machine has")
     func places() throws {
         var play = Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.archive = ArchiveSpec()
         }
         #expect(play.run { $0.isSettled && $0.status.backup.lastSnapshot != nil && $0.requests.snapshots.isEmpty })

@@ -17,7 +17,7 @@ struct BackupFindingsTests {
 
     init() {
         var play = Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.schedule = "0 */4 * * *"
         }
         #expect(play.run { $0.isSettled && $0.status.backup.lastSnapshot != nil && $0.requests.snapshots.isEmpty })
@@ -69,7 +69,7 @@ struct BackupFindingsTests {
 
     @Test("A snapshot that keeps failing is reported with its error")
     func failedSnapshot() {
-        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
         #expect(play.run { $0.isSettled })
         play.failing = [.takeSnapshot]
         play.requestSnapshot("a")

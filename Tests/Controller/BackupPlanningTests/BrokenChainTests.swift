@@ -14,7 +14,7 @@ struct BrokenChainTests {
     /// - Parameter lost: The segment that is missing.
     private static func input(lost: Int?) throws -> DecisionInput {
         var play = Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.archive = ArchiveSpec()
         }
         #expect(play.run { $0.isSettled && $0.status.backup.lastSnapshot != nil && $0.requests.snapshots.isEmpty })

@@ -14,7 +14,7 @@ import Testing
 
     /// A cluster whose first snapshot is two minutes old.
     private static func play(_ change: (inout BackupSpec) -> Void = { _ in }) -> Play {
-        var backup = BackupSpec()
+        var backup = BackupSpec.onRequest
         backup.archive = ArchiveSpec()
         change(&backup)
         var play = Play(replicas: 1) { $0.backup = backup }

@@ -13,7 +13,7 @@ import Testing
 struct DivergenceTests {
     /// A cluster with one snapshot, after which its members were seen to agree.
     private static func backedUp() throws -> Play {
-        var play = Play { $0.backup = BackupSpec() }
+        var play = Play { $0.backup = BackupSpec.onRequest }
         play.differing = []
         #expect(play.run { $0.isSettled })
         play.requestSnapshot("early")

@@ -34,7 +34,7 @@ struct LineageTests {
         var lost = Self.snapshot("d5", uid: "d", id: "5")
         lost.labels.mark(as: "d")
         listing.others = [lost]
-        var cluster = Play { $0.backup = BackupSpec() }.cluster
+        var cluster = Play { $0.backup = BackupSpec.onRequest }.cluster
         func predecessors() -> [String] { SnapshotLineage(cluster, cluster.status, listing).predecessors.map(\.name) }
         cluster.status.clusterID = "3"
         #expect(predecessors() == ["c4"])
@@ -57,7 +57,7 @@ struct LineageTests {
             snapshot.labels.mark(as: mark)
             return snapshot
         }
-        var cluster = Play { $0.backup = BackupSpec() }.cluster
+        var cluster = Play { $0.backup = BackupSpec.onRequest }.cluster
         func predecessors() -> [String] { SnapshotLineage(cluster, cluster.status, listing).predecessors.map(\.name) }
         cluster.status.clusterID = "9"
         #expect(predecessors() == [])
@@ -73,7 +73,7 @@ struct LineageTests {
 
     /// A running cluster that was restored from `prod`, whose snapshots are in its store with this mark.
     private static func clone(besideProdMarked mark: String, takenAt times: [Int64]) -> DecisionInput {
-        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
         play.step(for: .seconds(60))
         var input = play.input
         input.cluster.metadata.creationTimestamp = Timestamp(seconds: 100)
@@ -147,7 +147,7 @@ struct LineageTests {
     @Test("A cluster that started empty warns of a predecessor's snapshots, and removes them only on request")
     func startedEmpty() {
         var play = Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.schedule = "* * * * *"
             spec.backup?.retention = Retention(keepLast: 1, hourly: 0, daily: 0, weekly: 0)
         }

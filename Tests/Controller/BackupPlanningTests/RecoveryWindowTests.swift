@@ -14,7 +14,7 @@ struct RecoveryWindowTests {
     /// A cluster whose archive was listed 300 s after its snapshot, and whose controller was then down for 100 s.
     private static func afterOutage(writes: UInt64) throws -> (input: DecisionInput, start: Timestamp) {
         var play = Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.archive = ArchiveSpec()
         }
         #expect(play.run { $0.isSettled && $0.status.backup.lastSnapshot != nil && $0.requests.snapshots.isEmpty })

@@ -30,7 +30,7 @@ struct ExternalPlay {
     init() {
         self.cluster.metadata.uid = "0f3d"
         self.cluster.spec.external = ExternalSpec()
-        self.cluster.spec.backup = BackupSpec()
+        self.cluster.spec.backup = BackupSpec.onRequest
         self.cluster.spec.backup?.schedule = "* * * * *"
         self.cluster.spec.backup?.retention = Retention(keepLast: 1)
         self.run()

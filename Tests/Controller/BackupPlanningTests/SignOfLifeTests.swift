@@ -29,7 +29,7 @@ struct SignOfLifeTests {
     /// A new cluster whose store has a snapshot and a fresh sign of life of the cluster `a`.
     private static func newCluster(_ way: Way) -> DecisionInput {
         var input = Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.supersedes = way == .supersedes ? "a" : nil
             spec.bootstrap = BootstrapSpec()
             spec.bootstrap?.mode = way == .auto ? .auto : nil
@@ -74,7 +74,7 @@ struct SignOfLifeTests {
         afterHours hours: Int64, rules: Retention = Retention(keepLast: 3), schedule: String? = "0 * * * *",
         _ edit: (inout OtherClusters) -> Void = { _ in }
     ) throws -> Int {
-        var cluster = Play { $0.backup = BackupSpec() }.cluster
+        var cluster = Play { $0.backup = BackupSpec.onRequest }.cluster
         cluster.spec.backup?.retention = Retention(keepLast: 1)
         // The clock of `a` was a month behind.
         let start: Int64 = 30 * 24 * 60
@@ -108,7 +108,7 @@ struct SignOfLifeTests {
 
     @Test("An ancestor that the spec names becomes a predecessor, with what it had inherited itself")
     func named() {
-        var cluster = Play { $0.backup = BackupSpec() }.cluster
+        var cluster = Play { $0.backup = BackupSpec.onRequest }.cluster
         cluster.status.clusterID = "2"
         cluster.status.lastRestore = LastRestore(name: "", startRevision: 1)
         cluster.status.lastRestore?.sourceClusterID = "1"

@@ -12,7 +12,7 @@ struct SpoolPauseSnapshotTests {
     @Test("It is requested only once the spool has been uploaded", arguments: [false, true])
     func afterUpload(isUploaded: Bool) {
         var play = Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.archive = ArchiveSpec()
         }
         #expect(play.run { $0.isSettled && $0.status.backup.lastSnapshot != nil && $0.requests.snapshots.isEmpty })

@@ -17,7 +17,7 @@ struct StoreOwnershipTests {
 
     private static func newCluster() -> DecisionInput {
         Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.tls = TLSSpec()
         }.input
     }
@@ -105,7 +105,7 @@ struct StoreOwnershipTests {
 
     @Test("A store that has lost all its files is not used until the user accepts that loss")
     func missing() throws {
-        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
         #expect(!ClusterPaths(play.input.cluster).snapshotOwner.hasUsedStore)
         play.requestSnapshot("a")
         #expect(play.run { $0.isSettled && $0.requests.snapshots.isEmpty })
@@ -145,7 +145,7 @@ struct StoreOwnershipTests {
 
     @Test("A damaged file is a problem until a snapshot has followed it")
     func damagedFile() {
-        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
         func ready() -> Condition? { play.status.conditions.first { $0.type == "BackupReady" } }
         for (snapshot, file) in [("a", "x.manifest.json"), ("b", "y.manifest.json")] {
             play.requestSnapshot(snapshot)
@@ -160,7 +160,7 @@ struct StoreOwnershipTests {
 
     @Test("A bucket of the same name at another endpoint is a new store, unless the old one was reported missing")
     func movedBucket() {
-        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
         play.requestSnapshot("a")
         #expect(play.run { $0.isSettled && $0.requests.snapshots.isEmpty })
         var input = play.input
@@ -181,7 +181,7 @@ struct StoreOwnershipTests {
         func request(_ name: String) -> EtcdSnapshot {
             EtcdSnapshot(metadata: ObjectMeta(name: name), spec: EtcdSnapshotSpec(clusterRef: "orders"))
         }
-        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
         #expect(play.run { $0.isSettled })
         for name in ["a", "b"] {
             play.model.put()

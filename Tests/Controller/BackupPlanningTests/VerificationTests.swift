@@ -18,7 +18,7 @@ struct VerificationTests {
         _ snapshots: [String] = ["a"], keep: Int = 10, _ change: (inout VerificationSpec) -> Void = { _ in }
     ) -> Play {
         var play = Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.retention.keepLast = keep
         }
         #expect(play.run { $0.isSettled })

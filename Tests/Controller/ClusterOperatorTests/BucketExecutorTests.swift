@@ -209,7 +209,7 @@ private struct Machine {
             boundsStoreWaits: false)
 
         var spec = EtcdClusterSpec()
-        spec.backup = BackupSpec()
+        spec.backup = BackupSpec.onRequest
         spec.backup?.store.s3 = S3StoreSpec(bucket: "etcd")
         var metadata = ObjectMeta(name: "orders")
         metadata.uid = "u1"

@@ -53,7 +53,7 @@ struct ClusterMetricsTests {
             uri: secret, sizeBytes: 1, sha256: secret, revision: 1, raftIndex: 1, raftTerm: 1, clusterID: secret,
             takenAt: Timestamp(seconds: 400), member: secret)
         cluster.status.backup.lastVerified = Timestamp(seconds: 500)
-        cluster.spec.backup = BackupSpec()
+        cluster.spec.backup = BackupSpec.onRequest
         cluster.spec.backup?.archive = ArchiveSpec()
         cluster.status.backup.archiveLag = ArchiveLag(revisions: 40, seconds: 7)
         cluster.status.backup.oldestSnapshot = Timestamp(seconds: 100)
@@ -249,7 +249,7 @@ struct ClusterMetricsTests {
     @Test("The status tells how old the oldest snapshot is, and when one was last verified")
     func backups() throws {
         var play = Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.schedule = "* * * * *"
             spec.backup?.retention.keepLast = 2
         }

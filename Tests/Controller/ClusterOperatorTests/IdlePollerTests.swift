@@ -99,7 +99,7 @@ struct IdlePollerTests {
     @Test("Writes that wait for their upload do not keep a cluster from being observed rarely")
     func pendingUpload() throws {
         var play = Play { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.archive = ArchiveSpec()
         }
         play.model.walBytes = 0
@@ -136,7 +136,7 @@ struct IdlePollerTests {
 
     @Test("Scheduled snapshots are taken as early as without idling")
     func schedule() {
-        var play = Play { $0.backup = BackupSpec() }
+        var play = Play { $0.backup = BackupSpec.onRequest }
         play.cluster.spec.backup?.schedule = "*/7 * * * *"
         var control = play
         let end = play.now + .seconds(1500)
@@ -150,7 +150,7 @@ struct IdlePollerTests {
 
     @Test("The recovery point advances to the oldest response of a full round, and an archive problem starts a turn")
     func archive() async throws {
-        var cluster = Play { $0.backup = BackupSpec() }.cluster
+        var cluster = Play { $0.backup = BackupSpec.onRequest }.cluster
         cluster.spec.backup?.archive = ArchiveSpec()
         let baseline = IdlePoller.Baseline(uid: "", generation: 1, statuses: ["a": StatusResponse(), "b": StatusResponse()])
         #expect(!self.idle.record(baseline, of: cluster))

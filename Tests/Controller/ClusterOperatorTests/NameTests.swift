@@ -24,7 +24,7 @@ struct NameTests {
     func lengths(length: Int) throws {
         let name = String(repeating: "n", count: length)
         var play = Play(name, replicas: 1) { spec in
-            var backup = BackupSpec()
+            var backup = BackupSpec.onRequest
             backup.schedule = "0 3 * * *"
             spec.backup = backup
             spec.recovery.quorumLossMode = .automatic

@@ -68,7 +68,7 @@ private struct Site {
 
     func cluster(_ uid: String) -> EtcdCluster {
         var cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())
-        (cluster.spec.replicas, cluster.spec.backup) = (1, BackupSpec())
+        (cluster.spec.replicas, cluster.spec.backup) = (1, BackupSpec.onRequest)
         cluster.metadata.uid = uid
         cluster.metadata.annotations[baseDirectoryAnnotation] = "/srv"
         return cluster

@@ -29,7 +29,7 @@ struct RecoverStoreTests {
         var cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())
         cluster.metadata.uid = uid
         cluster.metadata.annotations[baseDirectoryAnnotation] = "/srv"
-        cluster.spec.backup = BackupSpec()
+        cluster.spec.backup = BackupSpec.onRequest
         cluster.spec.backup?.archive = ArchiveSpec()
         if let endpoint {
             var bucket = S3StoreSpec(bucket: "etcd")

@@ -21,7 +21,7 @@ private final class PolicyHost {
         var spec = EtcdClusterSpec()
         spec.external = ExternalSpec()
         spec.external?.endpoints = ["http://127.0.0.1:2379"]
-        spec.backup = BackupSpec()
+        spec.backup = BackupSpec.onRequest
         spec.backup?.retention.keepLast = 10
         spec.backup?.encryption = BackupEncryptionSpec(recipients: ["\(key.recipient)"])
         spec.backup?.encryption?.identityFile = "/key"

@@ -20,7 +20,7 @@ struct BackupScheduleTests {
 
     @Test("A snapshot is requested at the time that the status announces, and no run counts as missed")
     func due() throws {
-        var play = Play { $0.backup = BackupSpec() }
+        var play = Play { $0.backup = BackupSpec.onRequest }
         play.cluster.spec.backup?.schedule = "17 3 * * *"
         #expect(play.run { $0.isSettled && $0.status.backup.nextScheduledTime != nil })
         let cronTime = try #require(play.status.backup.nextScheduledTime)

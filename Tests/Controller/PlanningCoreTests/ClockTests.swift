@@ -25,7 +25,7 @@ struct ClockTests {
     @Test("Once it is right again snapshots go on at their times, and the new ones are kept")
     func snapshots() {
         var play = Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.schedule = "* * * * *"
             spec.backup?.retention.keepLast = 3
         }
@@ -43,7 +43,7 @@ struct ClockTests {
     @Test("A shorter retention removes all that is too old in one turn, oldest first")
     func shorterRetention() throws {
         var play = Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.schedule = "* * * * *"
             spec.backup?.retention.keepLast = 100
         }
@@ -67,7 +67,7 @@ struct ClockTests {
     @Test("Set back by minutes, it runs through the same times once more, and each takes a snapshot")
     func sameTimes() {
         var play = Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.schedule = "* * * * *"
             spec.backup?.retention.keepLast = 100
         }
@@ -102,7 +102,7 @@ struct ClockTests {
     @Test("After a pause of months a dense schedule takes one snapshot")
     func pause() {
         var play = Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.schedule = "* * * * *"
         }
         Self.pass(.seconds(90), &play)

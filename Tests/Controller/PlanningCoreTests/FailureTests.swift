@@ -145,7 +145,7 @@ struct FailureTests {
 
     @Test("A snapshot that a user requests does not wait for the backoff of automatic ones")
     func requestedSnapshot() {
-        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
         #expect(play.run { $0.isSettled })
         let labels = DecisionBuilder(play.input).snapshotLabels(member: "orders-1")
         let error = ActionError(action: "TakeSnapshot", reason: "StoreFull", message: "the bucket is full")

@@ -12,7 +12,7 @@ import Testing
     @Test("A restore logs no ArchiveFailed, unless the archiver never finds the new WAL")
     func restore() throws {
         var play = Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.archive = ArchiveSpec()
         }
         play.model.walBytes = 0

@@ -18,7 +18,7 @@ struct ClusterDefaultTests {
     static func play(_ name: String = "orders", _ change: (inout EtcdClusterSpec) -> Void = { _ in }) -> Play {
         Play(name, replicas: 1) {
             $0.runtime.process.host = "192.0.2.10"
-            $0.backup = BackupSpec()
+            $0.backup = BackupSpec.onRequest
             change(&$0)
         }
     }
@@ -135,7 +135,7 @@ struct ClusterDefaultTests {
     @Test("The first backup of Kubernetes' data waits until it is encrypted, or need not be", arguments: Reason.allCases)
     func encryption(reason: Reason) {
         var play = Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.store.s3 = S3StoreSpec(bucket: "backups")
         }
         var input = play.input

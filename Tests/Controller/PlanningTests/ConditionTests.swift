@@ -158,7 +158,7 @@ struct ConditionTests {
 
     @Test("Backups are not ready where the snapshots are gone, or none was taken when the schedule said so")
     func backups() throws {
-        var play = Self.settled(1) { $0.backup = BackupSpec() }
+        var play = Self.settled(1) { $0.backup = BackupSpec.onRequest }
         play.requests.snapshots = [EtcdSnapshot(metadata: ObjectMeta(name: "s"), spec: EtcdSnapshotSpec(clusterRef: "orders"))]
         #expect(play.run { $0.requests.snapshots.isEmpty })
         play.step()

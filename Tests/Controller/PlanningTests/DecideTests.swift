@@ -185,7 +185,7 @@ struct DecideTests {
 
     @Test("An approved restore brings the last snapshot back under a new cluster id, and grows")
     func restore() {
-        var play = Play(replicas: 3) { $0.backup = BackupSpec() }
+        var play = Play(replicas: 3) { $0.backup = BackupSpec.onRequest }
         #expect(play.run { $0.isSettled })
         play.requests.snapshots = [EtcdSnapshot(metadata: ObjectMeta(name: "s1"), spec: EtcdSnapshotSpec(clusterRef: "orders"))]
         for _ in 0..<10 { play.model.put() }
@@ -243,7 +243,7 @@ struct DecideTests {
 
     @Test("A damaged newest snapshot is passed over for the next older one")
     func damagedSnapshot() {
-        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
         #expect(play.run { $0.isSettled })
         for name in ["a", "b"] {
             play.model.put()
@@ -382,7 +382,7 @@ struct DecideTests {
     @Test("The archive's lag and window are told, and each of its troubles once")
     func archive() {
         var play = Play(replicas: 3) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.archive = ArchiveSpec()
         }
         #expect(play.run { $0.isSettled && $0.status.backup.lastSnapshot != nil && $0.requests.snapshots.isEmpty })

@@ -133,7 +133,7 @@ struct DiagnosisTests {
     func stoppedStandby() {
         let decision = self.decision {
             var writer = BackupWriter(uid: "u", term: 1, host: "cp-1", isPassive: false)
-            $0.cluster.spec.backup = BackupSpec()
+            $0.cluster.spec.backup = BackupSpec.onRequest
             $0.cluster.status.backup.writer = writer
             $0.cluster.status.backup.writer?.standbyHosts = ["cp-2"]
             writer.stoppedHosts = ["cp-2"]
@@ -171,7 +171,7 @@ struct DiagnosisTests {
         test.cluster.spec.external?.clearNoSpace = true
         test.cluster.status = test.decision { _ in }.status
         test.cluster.status.maintenance.lastDefragmentation["m1"] = self.now + .seconds(1)
-        test.cluster.spec.backup = BackupSpec()
+        test.cluster.spec.backup = BackupSpec.onRequest
         test.cluster.spec.backup?.archive = ArchiveSpec()
         test.now = self.now + .seconds(3600)
         let position = LogPosition(index: 900, term: 1)

@@ -16,7 +16,7 @@ struct HibernatedVolumesTests {
     private static func hibernated(losing nodes: [String], mode: RecoverySpec.Mode = .approve) throws -> Play {
         var play = Play { spec in
             spec.runtime.kubernetes = KubernetesRuntimeSpec()
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.archive = ArchiveSpec()
             spec.backup?.schedule = "* * * * *"
             spec.recovery.quorumLossMode = mode

@@ -14,7 +14,7 @@ import WALArchive
 @Suite struct HibernationTests {
     func play(isStandby: Bool = false) -> Play {
         var play = Play {
-            $0.backup = BackupSpec()
+            $0.backup = BackupSpec.onRequest
             $0.backup?.archive = ArchiveSpec()
             $0.backup?.schedule = "* * * * *"
             $0.recovery.quorumLossMode = .automatic

@@ -8,7 +8,7 @@ import Testing
 @Suite("Reporting requests that have no effect")
 struct IgnoredRequestTests {
     private static func settled() -> Play {
-        var play = Play { $0.backup = BackupSpec() }
+        var play = Play { $0.backup = BackupSpec.onRequest }
         #expect(play.run { $0.isSettled })
         return play
     }

@@ -14,7 +14,7 @@ import Testing
 struct InitialDataTests {
     /// A cluster of one that was restored to revision 10 by `request`, and has written up to 20 since, with a snapshot.
     private static func recovered(by request: Request) -> Play {
-        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
         #expect(play.run { $0.isSettled })
         Self.write(upTo: 10, snapshot: "early", &play)
         let source = RestoreSource(from: play.model.snapshots.first?.uri)
@@ -29,7 +29,7 @@ struct InitialDataTests {
     }
 
     @Test func fromNamesAnEtcdSnapshot() throws {
-        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
         #expect(play.run { $0.isSettled })
         Self.write(upTo: 10, snapshot: "early", &play)
         Self.write(upTo: 20, snapshot: "late", &play)
@@ -46,7 +46,7 @@ struct InitialDataTests {
     @Test(
         "A name without an EtcdSnapshot is read as a path, unless the location policy refused that", arguments: [true, false])
     func fromPath(isRefused: Bool) {
-        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
         #expect(play.run { $0.isSettled })
         Self.write(upTo: 10, snapshot: "backups", &play)
         Self.request(RestoreSource(from: "backups"), in: &play)
@@ -60,7 +60,7 @@ struct InitialDataTests {
 
     @Test("A reused snapshot name fails, unless the cluster was re-created too", arguments: [true, false])
     func reusedName(isClusterNew: Bool) {
-        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
         play.cluster.metadata.creationTimestamp = play.now
         #expect(play.run { $0.isSettled })
         Self.write(upTo: 10, snapshot: "gate", &play)
@@ -94,7 +94,7 @@ struct InitialDataTests {
     ) -> Play {
         var bootstrap = old.cluster.spec.bootstrap ?? BootstrapSpec()
         change(&bootstrap)
-        var play = Play(replicas: 1) { ($0.backup, $0.bootstrap) = (BackupSpec(), bootstrap) }
+        var play = Play(replicas: 1) { ($0.backup, $0.bootstrap) = (BackupSpec.onRequest, bootstrap) }
         (play.model, play.now) = (old.model, old.now + .seconds(60))
         play.model.change("orders-1") { $0.pid = nil }
         if retainsData { play.recordedRestores = old.status.completedRestores } else { play.model.nodes = [] }
@@ -156,7 +156,7 @@ struct InitialDataTests {
             var bootstrap = BootstrapSpec()
             bootstrap.mode = .auto
             bootstrap.restore = source
-            var input = Play(replicas: 1) { ($0.backup, $0.bootstrap) = (BackupSpec(), bootstrap) }.input
+            var input = Play(replicas: 1) { ($0.backup, $0.bootstrap) = (BackupSpec.onRequest, bootstrap) }.input
             var (earlier, ran) = (input.cluster, source)
             earlier.metadata.namespace = String(key.split(separator: "/")[0])
             earlier.metadata.name = String(key.split(separator: "/")[1])
@@ -215,7 +215,7 @@ struct InitialDataTests {
     @Test("Mode Auto starts empty, resumes on retained data, or restores the latest point")
     func automatic() {
         var first = Play(replicas: 1) {
-            $0.backup = BackupSpec()
+            $0.backup = BackupSpec.onRequest
             $0.bootstrap = BootstrapSpec()
             $0.bootstrap?.mode = .auto
         }
@@ -318,7 +318,7 @@ struct InitialDataTests {
     func foreignFiles(name: String) {
         var bootstrap = BootstrapSpec()
         bootstrap.mode = .auto
-        let play = Play(replicas: 1) { ($0.backup, $0.bootstrap) = (BackupSpec(), bootstrap) }
+        let play = Play(replicas: 1) { ($0.backup, $0.bootstrap) = (BackupSpec.onRequest, bootstrap) }
         var input = play.input
         input.observed.snapshots?.foreign = [name]
         #expect(decide(input).status.blocked.contains { $0.reason.contains(name) } == (name != "lost+found"))

@@ -14,7 +14,7 @@ import Testing
 @Suite("Rules for background jobs")
 struct JobTests {
     private static func play(replicas: Int = 3, slow: JobKind) -> Play {
-        var play = Play(replicas: replicas) { $0.backup = BackupSpec() }
+        var play = Play(replicas: replicas) { $0.backup = BackupSpec.onRequest }
         play.requestSnapshot("first")
         #expect(play.run { $0.isSettled && $0.requests.snapshots.isEmpty })
         play.slowJobs = [slow]

@@ -60,7 +60,7 @@ import Testing
     func finalSnapshot(isDurable: Bool) {
         var play = Self.running {
             $0.deletionPolicy = .snapshotThenDelete
-            $0.backup = BackupSpec()
+            $0.backup = BackupSpec.onRequest
         }
         var observation = VolumeObservation()
         observation.controllerMounts = Mounts(["": !isDurable, ClusterPaths(play.cluster).backups.path: isDurable])

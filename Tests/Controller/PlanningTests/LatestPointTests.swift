@@ -15,7 +15,7 @@ struct LatestPointTests {
     /// A cluster with a snapshot at revision 10.
     private static func play(at revision: Int64 = 20, replicas: Int = 1, hasArchive: Bool = true) -> Play {
         var play = Play(replicas: replicas) {
-            $0.backup = BackupSpec()
+            $0.backup = BackupSpec.onRequest
             $0.backup?.archive = hasArchive ? ArchiveSpec() : nil
         }
         #expect(play.run { $0.isSettled })

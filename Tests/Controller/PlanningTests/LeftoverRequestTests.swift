@@ -15,7 +15,7 @@ struct LeftoverRequestTests {
     /// A cluster of one with snapshots at the revisions 10 and 20.
     private static func play() -> Play {
         var play = Play(replicas: 1) {
-            $0.backup = BackupSpec()
+            $0.backup = BackupSpec.onRequest
             $0.bootstrap = BootstrapSpec()
             $0.bootstrap?.mode = .auto
         }

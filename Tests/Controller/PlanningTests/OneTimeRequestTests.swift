@@ -16,7 +16,7 @@ struct OneTimeRequestTests {
     /// A cluster of one with a snapshot at revision 10, which is at revision 20 now.
     private static func play(_ change: (inout EtcdClusterSpec) -> Void = { _ in }) -> Play {
         var play = Play(replicas: 1) {
-            $0.backup = BackupSpec()
+            $0.backup = BackupSpec.onRequest
             change(&$0)
         }
         #expect(play.run { $0.isSettled })
@@ -443,7 +443,7 @@ struct OneTimeRequestTests {
     private static func again(isRunning: Bool = false) -> Play {
         let old = Self.play()
         var play = Play(replicas: 1) {
-            $0.backup = BackupSpec()
+            $0.backup = BackupSpec.onRequest
             $0.bootstrap = BootstrapSpec()
             $0.bootstrap?.restore = RestoreSource()
         }

@@ -33,7 +33,7 @@ struct OutageCauseTests {
     func observed() {
         var play = Play { spec in
             spec.tls = TLSSpec()
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
         }
         #expect(Self.messages(&play) { $0.isSettled }.contains("The cluster is being created."))
         play.requestSnapshot("early")

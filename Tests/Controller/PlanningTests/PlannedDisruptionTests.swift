@@ -11,7 +11,7 @@ import Testing
 @Suite("What the controller does on purpose is no problem")
 struct PlannedDisruptionTests {
     private static func settled(_ replicas: Int) -> Play {
-        var play = Play(replicas: replicas) { $0.backup = BackupSpec() }
+        var play = Play(replicas: replicas) { $0.backup = BackupSpec.onRequest }
         #expect(play.run { $0.isSettled })
         play.requestSnapshot("first")
         play.step(for: .seconds(10))

@@ -87,7 +87,7 @@ struct PodMemberTests {
     @Test("What is restored gets new names too: the old claims are kept, with theirs")
     func restored() {
         var play = Self.play(replicas: 3)
-        play.cluster.spec.backup = BackupSpec()
+        play.cluster.spec.backup = BackupSpec.onRequest
         #expect(play.run { $0.isSettled })
         var snapshot = EtcdSnapshot(metadata: ObjectMeta(name: "s"), spec: EtcdSnapshotSpec(clusterRef: "orders"))
         snapshot.metadata.creationTimestamp = play.now

@@ -70,7 +70,7 @@ struct QuotaTests {
     @Test("What is brought back gets a quota that it fits into")
     func restored() {
         var play = Self.settled()
-        play.cluster.spec.backup = BackupSpec()
+        play.cluster.spec.backup = BackupSpec.onRequest
         play.requests.snapshots = [EtcdSnapshot(metadata: ObjectMeta(name: "s"), spec: EtcdSnapshotSpec(clusterRef: "orders"))]
         #expect(play.run { $0.requests.snapshots.isEmpty })
         play.cluster.spec.storage.quota = 100 << 20

@@ -60,7 +60,7 @@ struct ReachabilityTests {
     @Test("An archive failure is blamed on a host only if the WAL there is unreachable", arguments: [5, 113], [false, true])
     func archiveSource(code: Int32, isInWAL: Bool) throws {
         var input = Self.settled().input
-        input.cluster.spec.backup = BackupSpec()
+        input.cluster.spec.backup = BackupSpec.onRequest
         input.cluster.spec.backup?.archive = ArchiveSpec()
         let member = try #require(input.observed.processes.first { $0.place.host == "a" }?.place)
         let path = isInWAL ? "\(member.dataDirectory)/member/wal" : "/backups/archive"

@@ -14,7 +14,7 @@ import Testing
 struct RestoreSafetyTests {
     /// A cluster of three with snapshots at revisions 10 and 15, which is at revision 20.
     private static func play(_ change: (inout BackupSpec) -> Void = { _ in }) -> Play {
-        var play = Play(replicas: 3) { $0.backup = BackupSpec() }
+        var play = Play(replicas: 3) { $0.backup = BackupSpec.onRequest }
         #expect(play.run { $0.isSettled })
         for revision in [10, 15, 20] as [Int64] {
             while play.model.agreements[0].revision < revision { play.model.put() }

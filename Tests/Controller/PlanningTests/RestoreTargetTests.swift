@@ -13,7 +13,7 @@ import Testing
 struct RestoreTargetTests {
     /// A cluster of one that serves, with a snapshot at each of some revisions and more writes after the last.
     private static func play(_ revisions: [Int64] = [10, 20], seen: Int64 = 30) -> Play {
-        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
         _ = play.run { $0.isSettled }
         for revision in revisions {
             while play.model.agreements[0].revision < revision { play.model.put() }

@@ -13,7 +13,7 @@ import Testing
 struct StaleDataTests {
     /// A cluster of one with a snapshot.
     private static func backedUp() -> Play {
-        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
         #expect(play.run { $0.isSettled })
         play.model.put()
         play.requestSnapshot("last")
@@ -24,7 +24,7 @@ struct StaleDataTests {
     /// A new cluster on the retained data of `a1`, which ends at entry 100, and one snapshot of a deleted cluster.
     private static func resuming(_ change: (inout SnapshotManifest) -> Void) throws -> DecisionInput {
         let old = Self.backedUp()
-        var play = Play(replicas: 1) { $0.backup = BackupSpec() }
+        var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
         (play.model, play.now) = (old.model, old.now + .seconds(60))
         play.model.change("orders-1") { $0.pid = nil }
         var snapshot = try #require(old.model.snapshots.last)

@@ -15,7 +15,7 @@ struct UndoTests {
     /// A cluster that has a snapshot at revision 10, and is at revision 20.
     private static func play(replicas: Int = 3, _ change: (inout EtcdClusterSpec) -> Void = { _ in }) -> Play {
         var play = Play(replicas: replicas) {
-            $0.backup = BackupSpec()
+            $0.backup = BackupSpec.onRequest
             change(&$0)
         }
         #expect(play.run { $0.isSettled })

@@ -12,7 +12,7 @@ import Testing
 struct ZoneTests {
     private static func play() -> Play {
         Play(replicas: 1) { spec in
-            var backup = BackupSpec()
+            var backup = BackupSpec.onRequest
             (backup.schedule, backup.timeZone) = ("* * * * *", "Nowhere/Town")
             spec.backup = backup
             var defragmentation = DefragmentationSpec()

@@ -254,7 +254,7 @@ struct Maker {
         if spec.runtime.kubernetes == nil { spec.runtime.ports = self.maybe { _ in MemberPorts() } }
         let isInPods = spec.runtime.kubernetes != nil
         spec.backup = self.maybe { make in
-            var backup = BackupSpec()
+            var backup = BackupSpec.onRequest
             backup.store = make.maybe { $0.store() } ?? BackupStoreSpec()
             backup.copies = make.maybe { [$0.copy()] } ?? []
             backup.replica = make.maybe { $0.replica() }

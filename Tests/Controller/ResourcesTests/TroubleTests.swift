@@ -9,7 +9,7 @@ struct TroubleTests {
     /// A cluster that runs, with backups, and with these conditions. The message of each is its reason.
     private static func cluster(_ conditions: [(String, Condition.Status, String)] = []) -> EtcdCluster {
         var cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())
-        cluster.spec.backup = BackupSpec()
+        cluster.spec.backup = BackupSpec.onRequest
         cluster.status.phase = .running
         cluster.status.conditions = conditions.map { type, status, reason in
             Condition(

@@ -234,6 +234,12 @@ struct Spec: Sendable {
     var path: String { "specs/\(self.name).yaml" }
     private var verification: String { self.proofs.map { "\n    verification: {schedule: \"\($0)\"}" } ?? "" }
 
+    /// A stage has only the parts that its test asks for.
+    private var disabled: String {
+        let parts = [("schedule", self.schedule), ("archive", self.archive), ("verification", self.proofs)]
+        return (parts.filter { $0.1 == nil }.map(\.0) + ["compression", "window"]).joined(separator: ", ")
+    }
+
     private var auth: String { self.rootPasswordFile.map { "\n  auth: {rootPasswordFile: \($0)}" } ?? "" }
 
     var text: String {
@@ -251,6 +257,7 @@ struct Spec: Sendable {
           backup:
             store: \(self.store ?? "{directory: {path: ./backups/\(self.name)}}")\(self.verification)
             \(self.schedule.map { "schedule: \"\($0)\"" } ?? "suspend: false")
+            disable: [\(self.disabled)]
             retention: {keepLast: \(self.keepLast)}\(self.archive.map { "\n    archive: {maxLag: \($0)}" } ?? "")
           recovery:
             quorumLoss: {mode: Approve, waitFor: 2s}

@@ -19,7 +19,7 @@ struct ExternalClusterTests {
         cluster.metadata.creationTimestamp = runner.clock.now()
         cluster.spec.external = ExternalSpec()
         cluster.spec.external?.endpoints = [try await runner.world.machine.runForeign(3).endpoints[0]]
-        cluster.spec.backup = BackupSpec()
+        cluster.spec.backup = BackupSpec.onRequest
         cluster.spec.backup?.schedule = "* * * * *"
         _ = try await runner.objects.create(cluster)
         let isBackedUp = await runner.run(Self.name) { $1?.status.backup.lastSnapshot != nil && $1?.status.readyReplicas == 3 }

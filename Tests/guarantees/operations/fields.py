@@ -63,6 +63,7 @@ GROUPS = {
             "backup.store": ["@first:backup.store", "@store:spare"],
             "backup.schedule": ["* * * * *", RARE_SCHEDULE, None],
             "backup.archive": ["@first:backup.archive", None],
+            "backup.disable": [["archive"], ["schedule", "window"], ["compression", "verification"], None],
             "backup.replica": [{}, None],
             **_from_schema("backup.suspend"),
         },

@@ -55,6 +55,13 @@ class Policy:
         return self.has_archive and not self.retention.get("walOnlyInWindow")
 
 
+def _first_store_rules(spec: Json) -> Json:
+    """The retention of a spec, with the default window where that applies."""
+    rules = lookup(spec, "backup.retention", {})
+    has_own_counts = rules.get("keepLast", 10) != 10 or rules.get("hourly") or rules.get("daily")
+    return rules if has_own_counts or "window" in lookup(spec, "backup.disable", []) else {"window": "7d"} | rules
+
+
 @dataclass
 class StoreHistory:
     """What one store has offered for one cluster."""
@@ -122,8 +129,8 @@ class History:
     def _note_policies(self, cluster: Cluster, spec: Json) -> None:
         retention = {copy["name"]: copy.get("retention") for copy in lookup(spec, "backup.copies", [])}
         for name, store in self._world.stores_of(spec).items():
-            rules = retention.get(name) or lookup(spec, "backup.retention", {})
-            policy = Policy(rules, lookup(spec, "backup.archive") is not None, self._world.clock.now())
+            rules = retention.get(name) or _first_store_rules(spec)
+            policy = Policy(rules, "archive" not in lookup(spec, "backup.disable", []), self._world.clock.now())
             self._stores.setdefault((cluster.label, store), StoreHistory()).policies.append(policy)
 
     def _compare(self, cluster: Cluster, store: Store, history: StoreHistory, timelines: list[Json]) -> None:

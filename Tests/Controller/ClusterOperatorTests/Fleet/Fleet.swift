@@ -70,7 +70,7 @@ struct Fleet {
 
     private static func spec(_ number: Int, snapshots: Int) -> EtcdCluster {
         var spec = EtcdClusterSpec()
-        var backup = BackupSpec()
+        var backup = BackupSpec.onRequest
         (backup.schedule, backup.retention.keepLast) = ("0 */12 * * *", snapshots)
         spec.backup = backup
         var metadata = ObjectMeta(name: "cluster-\(number)")

@@ -18,7 +18,7 @@ struct BackupSpecChangeTests {
         var world = LifecycleWorld(fixtures)
         var spec = EtcdClusterSpec()
         spec.replicas = 1
-        spec.backup = BackupSpec()
+        spec.backup = BackupSpec.onRequest
         let other = try AgeIdentity(key: [UInt8](repeating: 99, count: 32))
         spec.backup?.encryption = BackupEncryptionSpec(recipients: [other.recipient.description])
         spec.backup?.encryption?.identitySecret = IdentitySecretSpec(name: "identities")
@@ -34,7 +34,7 @@ struct BackupSpecChangeTests {
     @Test("A new store gets its first snapshot at once", arguments: [true, false])
     func changeOfStore(hasArchive: Bool) {
         var play = Play(replicas: 1) { spec in
-            spec.backup = BackupSpec()
+            spec.backup = BackupSpec.onRequest
             spec.backup?.schedule = "0 3 * * *"
             spec.backup?.archive = hasArchive ? ArchiveSpec() : nil
         }

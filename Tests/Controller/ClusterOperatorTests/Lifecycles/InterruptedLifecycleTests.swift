@@ -63,7 +63,7 @@ struct InterruptedLifecycleTests {
         var world = LifecycleWorld(try await LifecycleFixtures.make())
         var spec = EtcdClusterSpec()
         spec.replicas = 1
-        spec.backup = BackupSpec()
+        spec.backup = BackupSpec.onRequest
         spec.backup?.store.s3 = S3StoreSpec(bucket: LifecycleBucket.name)
         world.create(spec)
         world.requestSnapshot()
@@ -163,7 +163,7 @@ private struct RestartedController {
 
     init(isInBucket: Bool) throws {
         self.cluster.metadata.uid = "u1"
-        self.cluster.spec.backup = BackupSpec()
+        self.cluster.spec.backup = BackupSpec.onRequest
         self.cluster.spec.backup?.archive = ArchiveSpec()
         self.cluster.spec.backup?.store.s3 = isInBucket ? S3StoreSpec(bucket: "etcd") : nil
         self.cluster.spec.backup?.store.s3?.prefix = "orders"

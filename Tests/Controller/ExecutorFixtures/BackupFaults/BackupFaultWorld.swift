@@ -92,7 +92,7 @@ final class BackupFaultWorld {
     }
 
     private func makeBackupSpec() throws -> BackupSpec {
-        var backup = BackupSpec()
+        var backup = BackupSpec.onRequest
         backup.store = self.store.spec
         backup.schedule = "0 * * * *"
         backup.retention = Retention(keepLast: .random(in: 1...4, using: &self.random))

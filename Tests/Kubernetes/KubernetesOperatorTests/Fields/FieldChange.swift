@@ -67,8 +67,9 @@ struct FieldChange {
     private static let backups: [Self] =
         [
             Self("backup.schedule", "'0 0 1 1 *'", hours, given: scheduled),
+            Self("backup.disable", "[schedule]", hours, given: "backup: {retention: {keepLast: 1}}"),
             Self("backup.timeZone", "Asia/Tokyo", given: scheduled), Self("backup.suspend", "true", hours, given: scheduled),
-            Self("backup.archive.maxLag", "1s", hours, given: scheduled),
+            Self("backup.archive.maxLag", "1s", .readAtEachUse, given: scheduled),
             Self("backup.archive.spoolLimit", "1Gi", .readAtEachUse, given: "backup: {archive: {}}"),
             Self("backup.replica.history", "2h", .readAtEachUse, given: "backup: {archive: {}, replica: {}}"),
             Self("backup.verification.schedule", "'0 * * * *'", hours, given: scheduled),
@@ -80,6 +81,7 @@ struct FieldChange {
             Self("backup.copies", "[{name: b, store: {directory: {path: /b}}}]", .paths, given: scheduled, isWhole: true),
             Self("backup.heartbeat", "{urlSecret: {name: url}}", .readAtEachUse, given: scheduled, isWhole: true),
             Self("backup.sharedWith", "[staging]", .readAtEachUse, given: scheduled),
+            Self("backup.compression", "zstd", .readAtEachUse, given: scheduled),
         ]
         + ["keepLast", "hourly", "daily", "weekly", "monthly", "yearly"].map {
             Self("backup.retention.\($0)", "3", years, given: scheduled)
@@ -90,7 +92,7 @@ struct FieldChange {
     private static let stores: [Self] =
         changes(
             of: "backup", .paths, given: scheduled,
-            ["store.directory.path": "/b", "supersedes": "1a", "compression": "zstd", "encryption.recipients": recipients])
+            ["store.directory.path": "/b", "supersedes": "1a", "encryption.recipients": recipients])
         + changes(
             of: "backup.encryption", .paths, given: "backup: {encryption: {recipients: \(recipients)}}",
             ["identityFile": "/i", "identitySecret.name": "i"])
