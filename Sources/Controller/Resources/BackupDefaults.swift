@@ -50,9 +50,12 @@ extension BackupSpec {
     public var retention: Retention {
         get {
             var rules = self.statedRetention
-            if !self.disabled.contains(.window), rules.window == nil, !rules.countsRecentSnapshots {
-                rules.window = Self.defaultWindow
-            }
+            guard !self.disabled.contains(.window) else { return rules }
+            // Snapshots that are kept for months must not keep months of WAL that nobody has asked for.
+            let limitsWAL =
+                self.statedArchive == nil && self.archive != nil && max(rules.weekly, rules.monthly, rules.yearly) > 0
+            if limitsWAL || !rules.replacesDefaultWindow { rules.window = rules.window ?? Self.defaultWindow }
+            if limitsWAL { rules.walOnlyInWindow = true }
             return rules
         }
         set { self.statedRetention = newValue }
@@ -71,9 +74,9 @@ extension Retention {
     /// The rules that `quorate protect` used to write. Its users did not choose them.
     private static let generated = Retention(keepLast: 8, daily: 3)
 
-    /// Whether the user has chosen how many recent snapshots to keep. A default window would override that choice, and
-    /// multiply the size of the store.
-    fileprivate var countsRecentSnapshots: Bool {
-        self != Self.generated && (self.keepLast != Retention().keepLast || self.hourly > 0 || self.daily > 0)
+    /// Whether the user has asked for fewer snapshots than the default, or for a week of daily ones. A default window would
+    /// then only multiply the size of the store.
+    fileprivate var replacesDefaultWindow: Bool {
+        self != Self.generated && (self.keepLast < Retention().keepLast || self.daily >= 7)
     }
 }

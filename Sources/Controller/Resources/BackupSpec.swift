@@ -175,7 +175,7 @@ extension Retention: Fielded {
         list.field(
             "window", &self.window, .days(.seconds(60)...longest),
             "Keep the snapshots and the WAL that restore every point of this last period. In the first store, the default is "
-                + "7d unless keepLast, hourly or daily is changed.")
+                + "7d unless keepLast is below 10 or daily is 7 or more.")
         list.field(
             "walOnlyInWindow", &self.walOnlyInWindow, .bool,
             "Remove the WAL before the window. Older snapshots then have no point-in-time recovery.",

@@ -57,10 +57,19 @@ import Testing
         "The default window yields only to the user's own rules for recent snapshots",
         arguments: [
             ("keepLast: 10, hourly: 0, daily: 0, weekly: 0, monthly: 0, yearly: 0", true), ("monthly: 12", true),
-            ("keepLast: 8, daily: 3", true), ("keepLast: 3", false), ("hourly: 24, daily: 7", false),
+            ("keepLast: 8, daily: 3", true), ("keepLast: 12", true), ("hourly: 24", true), ("keepLast: 3", false),
+            ("hourly: 24, daily: 7", false),
         ])
     func window(rules: String, hasWindow: Bool) throws {
         #expect(try Self.backup("retention: {\(rules)}").retention.window == (hasWindow ? Self.week : nil))
+    }
+
+    @Test("Monthly snapshots keep their WAL only if the spec asks for the WAL archive")
+    func longRules() throws {
+        let implied = try Self.backup("retention: {daily: 7, monthly: 12}").retention
+        #expect(implied.window == Self.week && implied.walOnlyInWindow)
+        let stated = try Self.backup("archive: {}, retention: {daily: 7, monthly: 12}").retention
+        #expect(stated == Retention(daily: 7, monthly: 12))
     }
 
     @Test("A default is no edit of a shared policy, so it overrides no other host's setting")

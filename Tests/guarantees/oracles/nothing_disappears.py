@@ -58,8 +58,13 @@ class Policy:
 def _first_store_rules(spec: Json) -> Json:
     """The retention of a spec, with the default window where that applies."""
     rules = lookup(spec, "backup.retention", {})
-    has_own_counts = rules.get("keepLast", 10) != 10 or rules.get("hourly") or rules.get("daily")
-    return rules if has_own_counts or "window" in lookup(spec, "backup.disable", []) else {"window": "7d"} | rules
+    disabled = lookup(spec, "backup.disable", [])
+    if "window" in disabled:
+        return rules
+    has_default_archive = lookup(spec, "backup.archive") is None and "archive" not in disabled
+    if has_default_archive and any(rules.get(rule) for rule in ("weekly", "monthly", "yearly")):
+        return {"window": "7d"} | rules | {"walOnlyInWindow": True}
+    return rules if rules.get("keepLast", 10) < 10 or rules.get("daily", 0) >= 7 else {"window": "7d"} | rules
 
 
 @dataclass

@@ -76,6 +76,10 @@ extension SnapshotListing {
         policy.schedule = policy.schedule ?? earlier.policy.schedule
         policy.history = policy.history ?? earlier.policy.history
         if earlier.policy.hasArchive, !policy.hasArchive { causes.insert(.archiveDisabled) }
+        // A limit on the WAL takes nothing from a store that is only now getting an archive.
+        if policy.hasArchive, !earlier.policy.hasArchive, earlier.change == nil {
+            earlier.policy.rules.walOnlyInWindow = policy.rules.walOnlyInWindow
+        }
         if policy.hasShorterSchedule(than: earlier.policy) { causes.insert(.scheduleShortened) }
         if policy.restoredFrom != earlier.policy.restoredFrom,
             let source = self.snapshots.last(where: { $0.labels.clusterID == policy.restoredFrom }),
