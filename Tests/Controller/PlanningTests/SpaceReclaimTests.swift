@@ -51,7 +51,7 @@ struct SpaceReclaimTests {
 
     @Test("A file that is close to the quota only because of free pages is defragmented, and keeps its history")
     func freePages() {
-        var play = Self.play()
+        var play = Self.play { $0.engine.type = .etcd }
         Self.resize(&play, file: 1700, inUse: 300)
         #expect(play.actions.isEmpty)
         Self.resize(&play, file: 1800, inUse: 300)

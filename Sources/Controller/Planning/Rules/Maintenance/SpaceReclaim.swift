@@ -1,7 +1,9 @@
 internal import Backups
 internal import ClusterState
+internal import Domain
 internal import EtcdWire
 internal import Resources
+internal import Runtimes
 
 // Keeps a managed cluster below its quota where `spec.maintenance` does not. History is kept for as long as there is room for it.
 //
@@ -31,9 +33,10 @@ extension MaintenanceRules {
             why: "A database is close to its quota, so the oldest history is compacted.", yielding: true)
     }
 
-    /// Whether free pages have taken a member's file close to the quota, which counts them too.
+    /// Whether free pages have taken a member's file close to the quota. Only etcd counts them.
     func needsDefragmentationBeforeQuota(_ member: MemberView) -> Bool {
-        guard self.spec.external == nil, self.spec.maintenance.defragmentation == nil, let quota = self.runningQuota(of: member)
+        guard self.spec.external == nil, self.spec.maintenance.defragmentation == nil, member.process?.engine != .native,
+            let quota = self.runningQuota(of: member)
         else { return false }
         return member.fills(MemberView.urgentShare, of: quota) && self.shareInUse(of: member) < MemberView.reclaimShare
     }
