@@ -78,7 +78,7 @@ public struct EtcdClusterSpec: Sendable, Hashable, DefaultFielded {
         list.field("storage", &self.storage, .object, "Storage limits of each member.")
         list.field("options", &self.options, .object, "Options of etcd. A change causes a rolling restart.")
         list.field(
-            "tls", &self.tls, .object,
+            "tls", &self.tls, .object.refusingOff("to admit plaintext clients, write tls: {allowClearText: true}"),
             "TLS for clients and peers. With {}, the controller issues the certificates. That is the default for a new "
                 + "cluster, unless it is on loopback.")
         list.field(

@@ -32,7 +32,7 @@ import YAML
             #expect(cluster.spec.backup?.archive != nil && cluster.spec.tls != nil)
             try await api.apply("me", "tls: {}, backup: {store: {directory: {path: /b}}}")
             cluster = try await api.cluster()
-            #expect(cluster.spec.backup != nil && cluster.spec.backup?.archive == nil && cluster.spec.backup?.schedule == nil)
+            #expect(cluster.spec.backup?.statedArchive == nil && cluster.spec.backup?.hasDefaultSchedule == true)
             try await api.apply("me", "tls: {allowClearText: true}")
             cluster = try await api.cluster()
             #expect(cluster.spec.backup == nil && cluster.spec.tls?.allowClearText == true)

@@ -465,6 +465,7 @@ struct Maker {
         status.backup.replica = self.maybe { $0.replicaStatus() }
         status.backup.completedUnpins = self.list { $0.text() }
         status.backup.restoreSnapshots = self.list { $0.text() }
+        status.backup.foundSnapshots = self.list { $0.text() }
         status.backup.pendingRemovals = self.list { $0.pendingRemoval() }
         status.backup.lastFailure = self.maybe { $0.text() }
         status.backup.failedSnapshots = self.int()

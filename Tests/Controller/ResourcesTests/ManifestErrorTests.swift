@@ -105,7 +105,6 @@ import YAML
             "backup: {archive: {maxLag: 5}}",
             "5:30: spec.backup.archive.maxLag: 5: must be a duration such as 100ms, 1h30m or 7d"
         ),
-        ("backup: {verification: {}}", "5:26: spec.backup.verification.schedule: required"),
         ("backup: {store: {directory: {}}}", "5:31: spec.backup.store.directory.path: required"),
         (
             "backup: {schedule: '* * * *'}",
@@ -401,7 +400,7 @@ import YAML
                 + "restore from"
         ),
         (
-            "backup: {timeZone: UTC}",
+            "backup: {timeZone: UTC, disable: [schedule, verification]}",
             #"5:22: spec.backup.timeZone: "UTC": has no effect without schedule"#
         ),
     ])

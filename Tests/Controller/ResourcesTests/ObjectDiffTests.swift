@@ -14,8 +14,8 @@ struct ObjectDiffTests {
         "Less protection is a risk, and more is not",
         arguments: [
             ("backup: {}", "", "spec.backup is removed"),
-            ("backup: {schedule: '0 * * * *'}", "backup: {}", "spec.backup.schedule"),
-            ("backup: {archive: {}}", "backup: {}", "point-in-time recovery"),
+            ("backup: {}", "backup: {disable: [schedule]}", "no snapshots are scheduled"),
+            ("backup: {}", "backup: {disable: [archive]}", "point-in-time recovery"),
             ("backup: {copies: [{name: far, store: {directory: {path: /far}}}]}", "backup: {}", "spec.backup.copies"),
             ("backup: {retention: {keepLast: 9}}", "backup: {retention: {keepLast: 2}}", "keepLast is lowered"),
             ("backup: {}", "backup: {suspend: true}", "suspend"),

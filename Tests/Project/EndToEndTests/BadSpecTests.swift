@@ -40,8 +40,8 @@ extension EndToEnd {
             Mistake(line: 9, text: "    version: 3.5.x", place: "3.5.x"),
             Mistake(line: 12, text: "    store: *elsewhere", place: "*elsewhere"),
             Mistake(line: 13, text: "    schedule: \"61 * * * *\"", place: "\"61"),
-            Mistake(line: 16, text: "    quorumLoss: {mode: Approve, waitFor: soon}", place: "soon"),
-            Mistake(line: 18, text: "  replicas: 5", place: "replicas"),
+            Mistake(line: 17, text: "    quorumLoss: {mode: Approve, waitFor: soon}", place: "soon"),
+            Mistake(line: 19, text: "  replicas: 5", place: "replicas"),
         ]
 
         @Test("Each mistake is told with its place, and the running cluster is left alone", .timeLimit(.minutes(5)))

@@ -67,7 +67,7 @@ struct FieldChange {
     private static let backups: [Self] =
         [
             Self("backup.schedule", "'0 0 1 1 *'", hours, given: scheduled),
-            Self("backup.disable", "[schedule]", hours, given: "backup: {retention: {keepLast: 1}}"),
+            Self("backup.disable", "[schedule]", hours, given: scheduled),
             Self("backup.timeZone", "Asia/Tokyo", given: scheduled), Self("backup.suspend", "true", hours, given: scheduled),
             Self("backup.archive.maxLag", "1s", .readAtEachUse, given: scheduled),
             Self("backup.archive.spoolLimit", "1Gi", .readAtEachUse, given: "backup: {archive: {}}"),

@@ -42,6 +42,11 @@ import YAML
 
         var snapshot = try #require(try await desk.objects.list(EtcdSnapshot.self).items.first)
         snapshot.status.phase = phase
+        if phase == .succeeded {
+            snapshot.status.artifact = SnapshotArtifact(
+                uri: "s3://etcd/gate.snapshot", sizeBytes: 1, sha256: String(repeating: "a", count: 64), revision: 1,
+                raftIndex: 1, raftTerm: 1, clusterID: "a1", takenAt: desk.clock.now(), member: "orders-1")
+        }
         _ = try await desk.objects.update(snapshot)
         #expect(self.verdict(desk) == result)
 
