@@ -18,9 +18,6 @@ package struct SignOfLife: Sendable, Hashable {
     package static let idleInterval = Duration.seconds(3600)
     /// How long a request must stay unanswered. It is the delay of a recovery from a total loss.
     package static let timeout = Duration.seconds(30)
-    /// The same for a cluster that has been answered before. That one was not created to replace a lost cluster, and a restart
-    /// of the other's controller must not give it the store.
-    package static let timeoutAfterAnswer = Duration.seconds(3600)
 
     package static let prefix = ".life."
     private static let kind = "SignOfLife"

@@ -39,7 +39,9 @@ extension KeptSnapshots {
             let first = usable.min { $0.labels.takenAt < $1.labels.takenAt }.flatMap { UInt64($0.labels.clusterID, radix: 16) }
             for id in oldest.keys where id != first { oldest[id] = 0 }
         }
-        self.init(oldest: oldest, since: since)
+        // An ancestor's snapshots may stay forever, and must not keep this cluster's later timelines that have none left.
+        let inherited = usable.lastIndex { listing.otherClusters.undeleted.contains($0.labels.originUID) }.map { $0 + 1 }
+        self.init(oldest: oldest, since: usable.dropFirst(inherited ?? 0).map(\.labels.takenAt).min() ?? since)
         let expired = Set(own.flatMap(\.labels.ancestorClusterIDs))
             .subtracting((listing.snapshots + listing.others).map(\.labels.clusterID))
         self.expiredAncestors = Set(expired.compactMap { UInt64($0, radix: 16) })

@@ -35,8 +35,9 @@ package final class LifeKeeper: Sendable {
             job.ownsStore = owner.claimsStore && hasClaimedStore && listing != nil && listing?.conflict == nil
             job.supersededUID = cluster.spec.backup?.supersedes
             if let listing, cluster.metadata.deletionTimestamp == nil {
-                job.others = Set([cluster.awaitedHolder(in: listing)?.uid].compactMap(\.self))
-                if job.ownsStore { job.others.formUnion(listing.otherClusters.freshSigns.keys) }
+                var signs = [cluster.awaitedHolder(in: listing)].compactMap(\.self)
+                if job.ownsStore { signs += listing.otherClusters.freshSigns.values }
+                job.others = Set(signs.filter(job.mayExpire).map(\.uid))
             }
             jobs[store] = job
         }

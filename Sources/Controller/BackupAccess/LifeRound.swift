@@ -16,6 +16,12 @@ struct LifeRound: Sendable {
             self.writer = writer
         }
 
+        /// A cluster that has been answered was not created to replace a lost one, so no later outage gives it the store. Only a
+        /// person who names the other cluster says that it is lost.
+        func mayExpire(_ sign: SignOfLife) -> Bool {
+            !sign.answered.contains(self.writer.uid) || sign.uid == self.supersededUID
+        }
+
         var interval: Duration { self.others.isEmpty ? SignOfLife.answerInterval : SignOfLife.answerInterval / 2 }
     }
 
@@ -79,12 +85,12 @@ struct LifeRound: Sendable {
         self.renewedAt = uptime
     }
 
-    /// - Returns: Nil once the sign is expired or gone.
+    /// - Returns: Nil once the sign is expired or gone, or stays fresh in any case.
     private mutating func watch(
         _ uid: String, after last: Watch?, _ job: Job, in files: any BackupFiles, clock: any WallClock
     ) throws(BackupError) -> Watch? {
         let before = clock.uptime()
-        guard let sign = try SignOfLife.read(of: uid, in: files), sign.isFresh else {
+        guard let sign = try SignOfLife.read(of: uid, in: files), sign.isFresh, job.mayExpire(sign) else {
             self.hasNews = true
             return nil
         }
@@ -108,9 +114,7 @@ struct LifeRound: Sendable {
         }
         let silentSince = watch.silentSince ?? clock.uptime()
         watch.silentSince = silentSince
-        // A person who names the cluster has said that it is lost.
-        let isDoubted = sign.answered.contains(job.writer.uid) && uid != job.supersededUID
-        guard before - silentSince >= (isDoubted ? SignOfLife.timeoutAfterAnswer : SignOfLife.timeout) else { return watch }
+        guard before - silentSince >= SignOfLife.timeout else { return watch }
         changed.state = .expired
         try sign.replace(with: changed, in: files)
         self.hasNews = true

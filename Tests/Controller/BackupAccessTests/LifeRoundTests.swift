@@ -70,19 +70,27 @@ struct LifeRoundTests {
         #expect(try self.sign?.state == .alive)
     }
 
-    @Test("A running cluster stays fresh with few writes, and through an outage of its controller unless it is named")
+    @Test("A cluster that has answered stays fresh through any outage, until it is named")
+    mutating func answered() throws {
+        self.run(seconds: 10)
+        self.second.job.others = ["u1"]
+        self.run(seconds: 20)
+        self.second.round = LifeRound()
+        self.run(seconds: 7200, firstRuns: false)
+        #expect(try self.sign?.state == .alive && self.sign?.answered == ["u2"])
+        self.second.job.supersededUID = "u1"
+        self.run(seconds: 35, firstRuns: false)
+        #expect(try self.sign?.state == .expired)
+    }
+
+    @Test("A running cluster that is named stays fresh, with few writes")
     mutating func running() throws {
         self.run(seconds: 10)
         self.second.job.others = ["u1"]
+        self.second.job.supersededUID = "u1"
         self.run(seconds: 6 * 3600)
         let sign = try #require(try self.sign)
-        #expect(sign.isFresh && sign.answered == ["u2"] && sign.renewals < 70)
-        self.second.round = LifeRound()
-        self.run(seconds: 3000, firstRuns: false)
-        #expect(try self.sign?.state == .asked)
-        self.second.job.supersededUID = "u1"
-        self.run(seconds: 5, firstRuns: false)
-        #expect(try self.sign?.state == .expired)
+        #expect(sign.isFresh && (20..<70).contains(sign.renewals))
     }
 
     @Test("Time in which the store was not read does not count as silence")
@@ -97,7 +105,7 @@ struct LifeRoundTests {
 
     @Test("A stored sign is read")
     func stored() {
-        let text = TemporaryDirectory.readText(Repository.path("Tests/Project/EndToEndTests/Stored/first.life.json"))
+        let text = TemporaryDirectory.readText(Repository.path("Tests/Project/EndToEndTests/Stored/8a1147a.life.json"))
         let sign = SignOfLife(of: "u1", decoding: Array(text.utf8))
         #expect(sign.state == .asked && sign.renewals == 2 && sign.askedBy == ["u3"] && sign.answered == ["u2"])
         #expect(sign.renewedAt?.rfc3339 == "2027-01-05T16:00:00Z")

@@ -35,7 +35,7 @@ struct StoreTakeoverTests {
             }
         }
         #expect(try owners() == [nil, nil])
-        #expect(world.backupReady?.reason == "StoreNotOwned" && world.backupReady?.message.contains("is running") == true)
+        #expect(world.backupReady?.reason == "StoreNotOwned" && world.backupReady?.message.contains("has answered") == true)
 
         try await world.run(for: .seconds(180))
         #expect(try owners() == ["successor", "successor"])

@@ -55,7 +55,7 @@ struct SignOfLifeTests {
         input.observed.snapshots?.otherClusters.holder?.renew(at: Timestamp(seconds: 0))
         decision = decide(input)
         let available = try #require(decision.status.conditions[.available])
-        #expect(decision.action == nil && available.reason == "ExistingBackups" && available.message.contains("is running"))
+        #expect(decision.action == nil && available.reason == "ExistingBackups" && available.message.contains("has answered"))
         #expect(decision.status.backup.findings.contains { $0.severity == .critical && $0.reason == "ExistingBackups" })
 
         input.observed.snapshots?.otherClusters = OtherClusters()
@@ -104,6 +104,33 @@ struct SignOfLifeTests {
         rules = Retention(keepLast: 3)
         rules.daily = 2
         #expect(try [47, 48].map { try Self.inherited(afterHours: $0, rules: rules) } == [1, 0])
+    }
+
+    @Test(
+        "An ancestor keeps none of its descendant's WAL, and under the default schedule its requested snapshots",
+        arguments: [false, true])
+    func wal(isByDefault: Bool) throws {
+        var cluster = Play { $0.backup = BackupSpec() }.cluster
+        var rules = Retention(keepLast: 1)
+        cluster.spec.backup?.retention = rules
+        cluster.metadata.creationTimestamp = Timestamp(seconds: 0)
+        var snapshots = [("a", 1), ("a", 2), ("b", 3), ("b", 9000), ("b", 9001)].map { Self.snapshot(by: $0.0, atMinute: $0.1) }
+        snapshots[1].labels.isByDefaultSchedule = isByDefault
+        var listing = SnapshotListing(snapshots: snapshots, damaged: [:])
+        listing.pinned = ["b3", "b9000"]
+        rules.keepLast = 2
+        let policy = RetentionPolicy(rules: rules, hasArchive: true, schedule: isByDefault ? BackupSpec.defaultSchedule : nil)
+        listing.retentionRecords = [
+            "a": .readable(RetentionRecord(policy: policy)),
+            "b": .readable(RetentionRecord(policy: RetentionPolicy(try #require(cluster.spec.backup), cluster.status))),
+        ]
+        listing.otherClusters.undeleted = ["a"]
+        let retention = try #require(StoreRetention(cluster, cluster.status, listing))
+        var catalog = BackupCatalog(StoreContents(snapshots: snapshots))
+        #expect(retention.expired(in: catalog).map(\.name) == (isByDefault ? ["a2"] : []))
+        if isByDefault { catalog = BackupCatalog(StoreContents(snapshots: snapshots.filter { $0.name != "a2" })) }
+        #expect(retention.expired(in: catalog) == [])
+        #expect(retention.walBases(in: catalog)?.map(\.name) == (isByDefault ? ["b9001"] : ["a1", "a2", "b9001"]))
     }
 
     @Test("An ancestor that the spec names becomes a predecessor, with what it had inherited itself")

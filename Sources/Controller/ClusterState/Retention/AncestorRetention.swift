@@ -64,6 +64,14 @@ struct AncestorRetention: Sendable {
             verdict.reasons = reasons.filter { !ended.contains($0) }
             if verdict.isKept { kept[verdict.snapshot.name] = verdict }
         }
+        // Snapshots of the default schedule would never have replaced the requested ones, but their WAL would have expired.
+        guard policy.schedule == BackupSpec.defaultSchedule else { return kept }
+        policy.rules.window = nil
+        let requested = snapshots.filter { !$0.labels.isByDefaultSchedule && !$0.labels.isCheckpoint }
+        for var verdict in policy.rules.verdicts(on: requested) where verdict.isKept && kept[verdict.snapshot.name] == nil {
+            verdict.isBeforeWAL = true
+            kept[verdict.snapshot.name] = verdict
+        }
         return kept
     }
 

@@ -52,8 +52,17 @@ package struct StoreRetention: Sendable {
     /// Which snapshots stay, and why; oldest first.
     /// - Parameter catalog: Of the snapshots that retention applies to.
     package func verdicts(in catalog: BackupCatalog) -> [Retention.Verdict] {
-        var verdicts = catalog.verdicts(of: self.record.policy.rules, pinned: self.pins)
+        var verdicts = self.ownVerdicts(in: catalog)
         self.ancestors.apply(to: &verdicts)
+        for index in verdicts.indices where verdicts[index].isKeptByAncestor && !verdicts[index].isBeforeWAL {
+            verdicts[index].isInGracePeriod = false
+        }
+        return verdicts
+    }
+
+    /// The same without the policies of ancestors.
+    private func ownVerdicts(in catalog: BackupCatalog) -> [Retention.Verdict] {
+        var verdicts = catalog.verdicts(of: self.record.policy.rules, pinned: self.pins)
         guard self.record.change != nil else { return verdicts }
         for (index, earlier) in catalog.verdicts(of: self.effectiveRules).enumerated() where !verdicts[index].keepsWAL {
             verdicts[index].isInGracePeriod =
@@ -83,13 +92,17 @@ package struct StoreRetention: Sendable {
     /// their pins keep them, or if the rules limit the WAL: a snapshot from last year need not keep a year of WAL.
     package func walBases(in catalog: BackupCatalog) -> [SnapshotManifest]? {
         let hasExtra = self.listing.snapshots.contains(where: \.labels.isByDefaultSchedule)
-        guard hasExtra || !self.listing.pinned.isEmpty || self.record.policy.rules.walOnlyInWindow else {
+        let hasAncestors = !self.listing.otherClusters.undeleted.isEmpty
+        guard hasExtra || hasAncestors || !self.listing.pinned.isEmpty || self.record.policy.rules.walOnlyInWindow else {
             return catalog.usableSnapshots
         }
         let verdicts = self.verdicts(in: catalog)
-        let bare = verdicts.prefix { !$0.keepsWAL && ($0.isBeforeWAL || self.listing.pinned.contains($0.snapshot.name)) }
-        return bare.contains { self.inUse.contains($0.snapshot.name) }
-            ? nil : verdicts.dropFirst(bare.count).map(\.snapshot)
+        // An ancestor's policy keeps the WAL of its own timelines, and none of this cluster's.
+        let bare = zip(self.ownVerdicts(in: catalog), verdicts).prefix { own, verdict in
+            !own.keepsWAL && (own.isBeforeWAL || verdict.isKeptByAncestor || self.listing.pinned.contains(own.snapshot.name))
+        }.map(\.1)
+        guard !bare.contains(where: { !$0.keepsWAL && self.inUse.contains($0.snapshot.name) }) else { return nil }
+        return (bare.filter(\.keepsWAL) + verdicts.dropFirst(bare.count)).map(\.snapshot)
     }
 
     /// What only the grace period keeps; nil if that is nothing.

@@ -28,15 +28,17 @@ extension RuleContext {
                 why: "\(other) has used the backup store, and is being asked there whether it still runs",
                 until: "it has not answered for \(timeout)", isTransient: true)
         }
-        let ifLost =
-            self.spec.backup?.supersedes == sign.uid
-            ? "has not answered for \(timeout)"
-            : "has not answered for an hour. If it has been lost since, delete this cluster and apply it again, which "
-                + "shortens that to \(timeout)"
+        let lost =
+            if self.spec.backup?.supersedes == sign.uid {
+                " or has not answered for \(timeout)"
+            } else if self.status.clusterID == nil {
+                "; or, if it has been lost since, this cluster is deleted and applied again"
+            } else {
+                "; or, if it has been lost since, you set spec.backup.supersedes: \(sign.uid)"
+            }
         return HolderWait(
-            why: "\(other) is running, and the backup store is its own",
-            until: "\(field) names a store for this cluster alone; or the other cluster is deleted, or \(ifLost)",
-            isTransient: false)
+            why: "\(other) uses the backup store, and has answered there that it runs",
+            until: "\(field) names a store for this cluster alone; or the other cluster is deleted\(lost)", isTransient: false)
     }
 
     /// Why a cluster that is about to be created gets no data yet. It would serve beside the other one, and have no backups.
