@@ -10,6 +10,11 @@ extension SiteWorker {
     func store(_ wanted: StoredSiteRecord, of cluster: EtcdCluster, _ paths: ClusterPaths) async -> StoredSiteRecord {
         let status = cluster.status
         var result = wanted
+        var permitted = status.site == nil ? nil : paths.standbySource
+        if let path = permitted?.path, await self.stores.refusal(toRead: path, as: .standby, for: cluster) != nil {
+            permitted = nil
+        }
+        let source = permitted
         for (store, owner) in Self.ownStores(paths) {
             let isFirst = store == paths.backups
             // The first store is what a site resumes from, so no copy may be ahead of it.
@@ -24,8 +29,10 @@ extension SiteWorker {
                     }
                     return try SiteRecordFile.write(record, of: metadata, to: files) {
                         // Only a site with a cluster has claimed its stores, by which an empty mount point is recognized.
-                        guard status.clusterID != nil, status.standby == nil, record.role != .promoting else { return }
-                        try owner.boundWriter.requireOwnership(of: files, isClaimRequired: true)
+                        if status.clusterID != nil, status.standby == nil, record.role != .promoting {
+                            try owner.boundWriter.requireOwnership(of: files, isClaimRequired: true)
+                        }
+                        if let source { try self.requireSeparation(of: files, from: source, for: record, of: metadata) }
                     }
                 }
                 if isFirst { result.record = stored }
@@ -34,6 +41,22 @@ extension SiteWorker {
             }
         }
         return result
+    }
+
+    /// Keeps a site's first record from replacing the other site's, in a store that is the source under a second name. A source
+    /// that cannot be read does not delay a record: it may be lost. Blocks.
+    private func requireSeparation(
+        of files: any BackupFiles, from source: BackupLocation, for record: SiteRecord, of cluster: ObjectMeta
+    ) throws(BackupError) {
+        guard try SiteRecordFile.read(SiteRecordFile.name(of: cluster.name), in: files)?.id != record.id else { return }
+        let isSame = try files.probe(by: cluster.uid, at: self.stores.clock.now()) { name, token in
+            (try? self.stores.files(of: source).readIfPresent(name, limit: token.count)) == token
+        }
+        guard isSame else { return }
+        throw BackupError(
+            .refused,
+            "\(files.uri) is the store in spec.standby, \(source.path), under another name. Give each site a volume or a bucket "
+                + "of its own")
     }
 
     /// Reads the other site's record, and then the latest point of its store if that is needed. In this order, the point is at

@@ -55,6 +55,21 @@ import WriteAheadLog
         #expect(try await self.observe(cluster).obstacles == ["\(store): it no longer has entry 42"])
     }
 
+    @Test(arguments: [false, true]) func noRecordIsWrittenThroughASecondNameOfTheSource(isAlias: Bool) async throws {
+        let directory = try TemporaryDirectory()
+        defer { withExtendedLifetime(directory) {} }
+        let (path, disk) = (directory.path, RealDisk())
+        try disk.makeDirectory("\(path)/other")
+        if isAlias { try disk.link("\(path)/own", to: "\(path)/other") } else { try disk.makeDirectory("\(path)/own") }
+        var cluster = self.cluster(in: path)
+        cluster.spec.backup?.store.directory = DirectoryStoreSpec(path: "\(path)/own")
+        cluster.status.site = SiteRecord()
+        cluster.status.site?.id = "u1"
+        let stored = try #require(try await self.observe(cluster).stored)
+        #expect(stored.isWritten != isAlias && (stored.failure?.contains("under another name") == true) == isAlias)
+        #expect(try disk.list("\(path)/other") == [])
+    }
+
     @Test func aPromotionShowsBeforeItsFirstSnapshot() async throws {
         let directory = try TemporaryDirectory()
         defer { withExtendedLifetime(directory) {} }

@@ -52,16 +52,15 @@ final class CopySeparation: Sendable {
     /// Blocks.
     private static func isSame(_ job: CopyJob, as peer: BackupLocation, _ stores: StoreAccess) throws(BackupError) -> Bool {
         let (copy, other) = (try stores.files(of: job.location.store), try stores.files(of: peer))
-        let (writer, name) = (job.owner.writer, ".probe.\(job.owner.uid).\(job.location.name)")
-        // What a crash has left of an earlier probe may have been copied with the store.
-        let token = Array("\(stores.clock.now().nanoseconds)\n".utf8)
+        let (writer, id) = (job.owner.writer, "\(job.owner.uid).\(job.location.name)")
         func isVisible(from source: any BackupFiles, in target: any BackupFiles) throws(BackupError) -> Bool {
-            try FencedFiles(files: source, writer: writer, isClaimRequired: true).put(name, token, if: .always)
-            defer { try? source.remove([name]) }
-            if try target.readIfPresent(name, limit: token.count) == token { return true }
-            // An empty mount point lacks the file too.
-            try writer.requireOwnership(of: target, isClaimRequired: true)
-            return false
+            let fenced = FencedFiles(files: source, writer: writer, isClaimRequired: true)
+            return try fenced.probe(by: id, at: stores.clock.now()) { (name, token) throws(BackupError) in
+                if try target.readIfPresent(name, limit: token.count) == token { return true }
+                // An empty mount point lacks the file too.
+                try writer.requireOwnership(of: target, isClaimRequired: true)
+                return false
+            }
         }
         do throws(BackupError) {
             return try isVisible(from: copy, in: other)

@@ -328,7 +328,9 @@ extension RuleContext {
         if observed.snapshots?.conflict == .missing {
             missing.append("A backup store of its own: \(self.storePath) is not mounted, or has lost its files.")
         }
-        if let failure = observed.storeTrouble?.error.message { missing.append("A backup store of its own: \(failure).") }
+        if let failure = observed.storeTrouble?.error.message ?? observed.site?.stored?.failure {
+            missing.append("A backup store of its own: \(failure).")
+        }
         if self.spec.tls != nil, self.spec.tls?.client == nil {
             missing.append("The source's CA: this site has its own, so clients need its certificates.")
         }
