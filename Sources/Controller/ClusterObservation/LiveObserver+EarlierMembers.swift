@@ -53,9 +53,9 @@ private enum RetainedLogs {
             else { return nil }
             let key = Key(path: "\(log)/\(name)", info: info)
             if let found = Self.known.withLock({ $0[key] }) { return found }
-            guard let id = LogIdentity.clusterID(ofData: directory, disk) else { return nil }
-            let found = RetainedLog(
-                clusterID: id, lastIndex: LogIdentity.lastIndex(ofLog: log, disk), writtenAt: info.modified)
+            guard let id = LogIdentity.clusterID(ofData: directory, disk), let last = LogIdentity.lastIndex(ofLog: log, disk)
+            else { return nil }
+            let found = RetainedLog(clusterID: id, lastIndex: last, writtenAt: info.modified)
             Self.known.withLock { known in
                 if known.count >= Self.maxKnown { known = [:] }
                 known[key] = found

@@ -85,6 +85,7 @@ public struct LiveObserver: ClusterObserver {
         self.authorities = authorities
         self.credentials = members.credentials
         self.clock = stores.clock
+        self.disk = stores.disk
         self.clientScans = ClientScans()
         self.userPoll = UserPollState()
         self.externalTasks = externalTasks

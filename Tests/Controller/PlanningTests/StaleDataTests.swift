@@ -86,19 +86,29 @@ struct StaleDataTests {
         #expect(decide(ancestor).action?.name == "Start")
     }
 
-    @Test("Retained data waits until it can be compared with the backups", arguments: [true, false])
-    func unknown(isStore: Bool) throws {
+    @Test("A clock that was ahead does not hide newer backups")
+    func clock() throws {
+        var input = try Self.resuming { ($0.number, $0.labels.takenAt) = (1, $0.labels.takenAt + .seconds(86_400)) }
+        var later = try #require(input.observed.snapshots?.snapshots.first)
+        (later.number, later.labels.takenAt) = (2, input.now)
+        (later.labels.clusterID, later.labels.ancestorClusterIDs) = ("b2", ["a1"])
+        input.observed.snapshots?.snapshots.insert(later, at: 0)
+        #expect(Self.reason(decide(input)) == "ExistingBackups")
+    }
+
+    @Test("Retained data waits until it can be compared with the backups", arguments: 0..<3)
+    func unknown(cause: Int) throws {
         var input = try Self.resuming { _ in }
-        if isStore {
+        if cause == 0 {
             input.observed.snapshots = nil
             input.observed.backupFailure = "403"
         } else {
             input.observed.earlierMembers?.logs = [:]
-            input.observed.processes[0].isUnreachable = true
+            input.observed.processes[0].isUnreachable = cause == 1
         }
         let decision = decide(input)
         #expect(decision.action == nil && decision.status.operation == nil)
-        #expect(decision.status.blocked.contains { $0.action == "Bootstrap" })
+        #expect(Self.reason(decision) == (cause == 0 ? "BackupStoreUnreadable" : "ExistingBackups"))
     }
 
     @Test("Nothing is created or restored beside members that the controller does not know", arguments: 0..<3, [true, false])

@@ -23,8 +23,8 @@ public enum LogIdentity {
         return nil
     }
 
-    /// The highest Raft index in the last segment of a stopped member's WAL, committed or not; nil if that cannot be read to
-    /// its end.
+    /// The highest Raft index in the last segment of a stopped member's WAL, committed or not, up to any damage; nil if
+    /// the file cannot be read.
     package static func lastIndex(ofLog log: String, _ disk: any Disk) -> UInt64? {
         guard let segment = (try? LogReader.segments(log, disk: disk))?.last else { return nil }
         // A segment is named after the index of its first entry.
@@ -38,7 +38,6 @@ public enum LogIdentity {
         } catch {
             return nil
         }
-        if case .damaged? = cursor.end { return nil }
         return last
     }
 }

@@ -108,29 +108,35 @@ extension RuleContext {
                 until: "the store can be read, or spec.backup is removed until then")
         }
         let snapshots = listing.snapshots + listing.others.filter { $0.labels.cluster == self.name && !$0.labels.isReleased }
-        guard let newest = snapshots.max(by: { $0.labels.takenAt < $1.labels.takenAt }),
+        // The chain of manifests orders them without the clocks of the hosts that took them.
+        guard let newest = snapshots.max(by: { ($0.number, $0.labels.takenAt) < ($1.number, $1.labels.takenAt) }),
             newest.labels.originUID != self.spec.backup?.supersedes
         else { return nil }
-        let quorum = ClusterView.quorum(of: retained.count)
-        let unread = retained.filter { $0.isUnreachable && $0.process?.data == .present }.map(\.name)
-        if logs.count < quorum, !unread.isEmpty {
-            return StartObstacle(
-                why: "the retained data of \(unread.joined(separator: ", ")) has not been compared with the backups",
-                until: "their \(self.whereabouts) respond")
-        }
-        guard let evidence = self.evidence(of: newest, among: snapshots, after: Array(logs.values), quorum: quorum) else {
-            return nil
-        }
         let restore =
             self.spec.bootstrap?.restore == nil
             ? "set spec.bootstrap.restore.from: \(self.storePath)"
             : "set spec.bootstrap.restore to only from: \(self.storePath) and a new requestID"
+        let choices =
+            "To restore the backups and move that data aside, \(restore). To resume with the retained data, set "
+            + "spec.backup.supersedes: \(newest.labels.originUID)"
+        let quorum = ClusterView.quorum(of: retained.count)
+        let unread = retained.filter { $0.process?.data == .present && logs[$0.name] == nil }.map(\.name)
+        if logs.count < quorum, !unread.isEmpty {
+            // Pods need a moment to start on their PVCs.
+            let isEarly = self.now - (self.cluster.metadata.creationTimestamp ?? self.now) < .seconds(60)
+            return StartObstacle(
+                reason: isEarly ? nil : "ExistingBackups",
+                why: "the retained data of \(unread.joined(separator: ", ")) cannot be read, so the backups may be newer",
+                until: "it can be read, or you decide. \(choices)")
+        }
+        guard let evidence = self.evidence(of: newest, among: snapshots, after: Array(logs.values), quorum: quorum) else {
+            return nil
+        }
         return StartObstacle(
             reason: "ExistingBackups",
             why: "the backups in \(self.storePath) are newer than the retained data of "
                 + "\(retained.map(\.name).joined(separator: ", ")): \(evidence)",
-            until: "you decide. To restore the backups and move that data aside, \(restore). To resume with the older data, "
-                + "set spec.backup.supersedes: \(newest.labels.originUID)")
+            until: "you decide. \(choices)")
     }
 
     /// What shows that the backups go on where these WALs end; nil if nothing does.
