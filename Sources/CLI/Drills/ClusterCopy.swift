@@ -14,6 +14,8 @@ extension EtcdCluster {
         in directory: String, from snapshot: String?, resolve: (String) -> String
     ) -> (cluster: EtcdCluster, notes: [String]) {
         var (copy, notes) = self.copy(store: "\(directory)/backups", from: snapshot, resolve: resolve)
+        // It may run beside the original, whose name it has. With that name as the value, it would be deleted as a leftover.
+        copy.metadata.annotations[Self.drillCopyAnnotation] = "local copy"
         // The copy's controller has neither machines nor Kubernetes.
         copy.spec.runtime = RuntimeSpec()
         if self.spec.runtime.kind != .processes {
@@ -109,9 +111,13 @@ extension EtcdCluster {
     /// What its owner would write: no status, and nothing that is the server's.
     public var specDocument: Node {
         let document = self.document
+        var metadata: Mapping = ["name": .string(self.metadata.name)]
+        metadata["annotations"] = self.metadata.annotations[Self.drillCopyAnnotation].map {
+            .mapping([Self.drillCopyAnnotation: .string($0)])
+        }
         return .mapping([
             "apiVersion": .string(apiVersion), "kind": .string(Self.kind),
-            "metadata": .mapping(["name": .string(self.metadata.name)]), "spec": document["spec"] ?? .mapping([:]),
+            "metadata": .mapping(metadata), "spec": document["spec"] ?? .mapping([:]),
         ])
     }
 }

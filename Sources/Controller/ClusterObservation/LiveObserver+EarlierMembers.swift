@@ -14,7 +14,8 @@ extension LiveObserver {
             cluster.metadata.deletionTimestamp == nil
         else { return nil }
         var earlier = EarlierMembers()
-        if configuration.runtime != .pods {
+        // A drill's copy is meant to run beside its original.
+        if configuration.runtime != .pods, cluster.metadata.annotations[EtcdCluster.drillCopyAnnotation] == nil {
             for kept in try await self.runtime.records(below: [configuration.dataDirectory])
             where kept.record.cluster == configuration.key && kept.record.uid != configuration.uid {
                 // The two sites of a cluster may share a host.
