@@ -72,7 +72,7 @@ public enum Installation {
         let header = """
             # Quorate for all namespaces of a Kubernetes cluster:
             #   kubectl apply -f manifests/setup/setup.yaml -f manifests/install.yaml
-            # To upgrade, apply this file alone. Deleting it keeps all clusters and backups.
+            # Deleting this file keeps all clusters and backups.
             \(self.origin)
             """
         return CustomResourceDefinitions.File(name: "install.yaml", text: header + documents.joined(separator: "---\n"))

@@ -55,9 +55,10 @@ struct ClientRegistryTests {
 
     @Test("The stored form is read, and written back unchanged")
     func storedForm() async throws {
-        let sample = #"{"authorities":[],"clients":[{"ends":20,"id":"aa11","issuedAt":10,"name":"app"}],"cluster":"orders"}"#
-        let record = try AuthorityRecord(stored: Array(sample.utf8), modRevision: 1)
-        #expect(record.clients?.count == 1 && record.storedBytes() == Array(sample.utf8))
+        let text = TemporaryDirectory.readText(Repository.path("Tests/Project/EndToEndTests/Stored/2a608c3.authorities.json"))
+        let sample = Array(text.utf8.dropLast())
+        let record = try AuthorityRecord(stored: sample, modRevision: 1)
+        #expect(record.clients?.map(\.id) == ["5089879f295c1133"] && record.storedBytes() == sample)
         try await self.store.close()
     }
 

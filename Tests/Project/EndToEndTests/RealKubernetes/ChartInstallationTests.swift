@@ -84,11 +84,11 @@ extension EndToEnd {
             cannot admin patch etcdclusters --subresource status -n shop
             """#
 
-        /// The API server accepts every example, except those that set a field for process members.
+        /// The API server accepts every example, except the one that sets a field for process members.
         private static let examples = #"""
             kubectl create namespace etcd-backup
             for file in "$EXAMPLES"/*.yaml; do
-                case ${file##*/} in fullest.yaml | orders.yaml) expected=refused ;; *) expected=accepted ;; esac
+                case ${file##*/} in fullest.yaml) expected=refused ;; *) expected=accepted ;; esac
                 if kubectl apply --dry-run=server -f "$file" >&2; then result=accepted; else result=refused; fi
                 [ $result = $expected ] || fail "$file is $result"
             done
