@@ -23,7 +23,9 @@ struct CommandRulesTests {
 
     @Test("Where an argument is a cluster, ec/NAME means the same as NAME")
     func clusterNames() throws {
-        let required = ["replace": "--member a", "scale": "--replicas 3", "adopt": "--endpoints http://a:1"]
+        let required = [
+            "replace": "--member a", "scale": "--replicas 3", "adopt": "--endpoints http://a:1", "certificates forget": "aa11",
+        ]
         // These name a host, or a member too, or resolve the word when they run.
         let others: Set = ["cordon", "uncordon", "drain", "logs", "report"]
         let named = Self.commands.filter { ["name", "cluster-or-store"].contains($0.positionals.first) }

@@ -106,6 +106,7 @@ extension EndToEnd {
                     try Files.write(Self.manifest("orders", ["runtime: {hosts: {}}", "tls: {}"] + fields), to: path)
                     try #require(try await site.run(on: "c", ["apply", "-f", path]).exitCode == 0)
                 }
+                try Files.makeDirectory("\(site.path)/orders-backups")
                 try await apply()
                 _ = try await site.awaitsSettled(1)
                 try await apply(Self.standby(of: "west"), "hibernated: true")

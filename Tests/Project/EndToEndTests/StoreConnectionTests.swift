@@ -46,7 +46,9 @@ extension EndToEnd {
                 let spec = try await Quorate.run(["diagnose", "--endpoints", url, "-o", "spec"], in: stage.path)
                 try #require(spec.exitCode == 0 && spec.text.contains(url), "\(spec.text)")
                 let path = "\(directory.path)/spec.yaml"
-                try Files.write(spec.text, to: path)
+                // The note on the new identity goes to standard error, which `text` has too.
+                let lines = spec.text.split(separator: "\n").filter { !$0.contains("is the key of the backups") }
+                try Files.write(lines.joined(separator: "\n"), to: path)
                 let validated = try await Quorate.run(["validate", path], in: stage.path)
                 #expect(validated.exitCode == 0, "\(validated.text)")
                 let applied = try await Quorate.run(
