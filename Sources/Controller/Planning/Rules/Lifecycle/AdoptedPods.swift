@@ -51,7 +51,8 @@ extension MembershipRules {
         var fields: [String] = []
         if self.spec.engine.kind == .etcd, pods.image == nil {
             let image = old.lazy.compactMap(\.image).first ?? "an image with etcd \(self.spec.engine.version) on its PATH"
-            fields.append("runtime.kubernetes.image: \(image) (or engine.type: Native, which replaces etcd)")
+            // The manifest needs the engine too: a cluster that is created from it later has no adoption to take it from.
+            fields.append("engine.type: Etcd and runtime.kubernetes.image: \(image) (or engine.type: Native, to replace etcd)")
         }
         // Root is not carried over: the default has fewer privileges.
         if pods.securityContext == nil, let user = old.lazy.compactMap(\.runAsUser).first, user != 0 {
