@@ -33,8 +33,9 @@ public struct ObservedCluster: Sendable, Hashable {
     /// Whether authentication is enabled. Nil where no leader said so, and where it makes no difference: members are asked
     /// where the spec has `auth`.
     public var isAuthEnabled: Bool?
-    /// Whether a member has the keys of a kube-apiserver. False also where nobody looked.
-    package var holdsKubernetesData = false
+    /// Whether a member has the keys of a kube-apiserver. Nil if the first backup depends on that, and no member has said it;
+    /// false where it makes no difference.
+    package var holdsKubernetesData: Bool? = false
     /// Nil where the spec has no `auth`, or nobody looked.
     public var root: RootObservation?
     /// The cluster that `spec.bootstrap.adopt` names; nil where the spec names none.

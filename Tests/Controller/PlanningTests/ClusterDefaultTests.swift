@@ -112,6 +112,7 @@ struct ClusterDefaultTests {
         #expect((play.status.lastRestore == nil) == (origin == .retainedData))
         #expect(Self.clients(of: play) == [isOld ? .clearText : .tls])
         #expect(play.status.applies(.tls) == !isOld)
+        #expect(!isOld || !play.actionNames.contains("MakeAuthority"), "a recovery would need its key")
         #expect(play.status.maintenance.keepRemoved.inForce == (isOld ? nil : .seconds(7 * 86_400)))
     }
 
@@ -153,6 +154,18 @@ struct ClusterDefaultTests {
         }
         #expect(play.run { $0.model.snapshots.contains { $0.name == "first" } })
         #expect(play.step().work.archive != .stop)
+    }
+
+    @Test func noFirstBackupWhileTheDataIsUnknown() {
+        var play = Self.play { $0.runtime.process.host = "127.0.0.1" }
+        #expect(play.run { $0.isSettled })
+        play.requestSnapshot("first")
+        var input = play.input
+        input.observed.memberWAL = MemberWAL(dataDirectory: "/data", clientURL: "http://127.0.0.1:2379")
+        input.cluster.spec.backup?.archive = ArchiveSpec()
+        #expect(decide(input).action?.name == "TakeSnapshot" && decide(input).work.archive.hasSource)
+        input.observed.holdsKubernetesData = nil
+        #expect(decide(input).action == nil && !decide(input).work.archive.hasSource)
     }
 
     @Test func anAdoptedClusterKeepsPlaintext() {

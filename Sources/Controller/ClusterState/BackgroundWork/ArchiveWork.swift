@@ -49,6 +49,10 @@ package enum ArchiveWork: Sendable, Hashable {
             self = .stop
             return
         }
+        guard observed.holdsKubernetesData != nil else {
+            self = .keep
+            return
+        }
         let read = observed.memberWAL.map { Self.readWAL($0, isUrgent: isRestoreRequested && $0.commit == nil) }
         self = spec.external == nil ? read ?? .keep : Self.watching(status, observed)
     }

@@ -154,6 +154,8 @@ extension BackupRules {
     /// The member that costs least: a follower in step with the leader, the furthest along first; else the leader. One whose
     /// data directory is gone is asked only where all are such.
     func snapshotSource() -> MemberView? {
+        // No member has served the read that decides whether the snapshot must be encrypted.
+        guard self.input.observed.holdsKubernetesData != nil else { return nil }
         let all = self.view.voters.filter { $0.isHealthy && $0.name != self.jobs.defragmentingMember }
         let differing = self.differing
         let serving = all.filter { !differing.contains($0) }

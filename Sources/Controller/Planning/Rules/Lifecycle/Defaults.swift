@@ -23,6 +23,15 @@ extension SecurityRules {
         return self.wait(next.hasDefaultTLS ? "The cluster uses TLS." : "The cluster keeps plaintext.", for: .milliseconds(10))
     }
 
+    /// Whether the data that the cluster starts with may still turn out to be that of a plaintext cluster. It gets no CA until
+    /// then, because `quorate run --recover` would need the key of that unused CA.
+    var mayKeepPlaintext: Bool {
+        guard self.cluster.hasDefaultTLS, self.spec.runtime.kind != .hosts, self.status.token == nil,
+            self.status.clusterID == nil
+        else { return false }
+        return self.status.standby == nil ? self.initialData != .local : self.ancestor == nil
+    }
+
     /// For a status without the list: that of a new object, or one that an earlier version wrote.
     private var initialDefaults: [ClusterDefault] {
         let status = self.status
@@ -42,7 +51,7 @@ extension SecurityRules {
         case .tls:
             if self.spec.bootstrap?.adopt != nil { return false }
             guard !retained.isEmpty, self.spec.listensOnNetwork else { return recorded ?? true }
-            return retained.contains { ($0.security?.clients ?? .clearText) != .clearText }
+            return recorded == true || retained.contains { ($0.security?.clients ?? .clearText) != .clearText }
         case .keepRemoved:
             // Retained data without a snapshot does not tell its age.
             return self.spec.bootstrap?.adopt == nil && recorded ?? retained.isEmpty
@@ -63,7 +72,7 @@ extension SecurityRules {
     mutating func recordKubernetesData() {
         let observed = self.input.observed
         let isExternal = observed.external.map { $0.isCompactedByKubernetes || $0.identity?.kubeSystemUID != nil } ?? false
-        if isExternal || observed.holdsKubernetesData { self.state.holdsKubernetesData = true }
+        if isExternal || observed.holdsKubernetesData == true { self.state.holdsKubernetesData = true }
     }
 
     /// The newest snapshot of the cluster that this one continues; nil if it starts empty, or as a clone under another name.

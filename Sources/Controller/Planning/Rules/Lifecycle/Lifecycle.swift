@@ -112,7 +112,7 @@ extension MembershipRules {
         let differing = self.differing
         let sources = self.view.voters.filter { $0.isHealthy && !differing.contains($0) }
         guard let source = sources.first(where: { $0.name == self.view.leader }) ?? sources.first,
-            let endpoint = source.endpoint
+            let endpoint = source.endpoint, self.input.observed.holdsKubernetesData != nil
         else { return self.wait("No healthy member has the majority's data.") }
         let next = Action.takeSnapshot(
             name: self.finalSnapshotName(at: self.now), labels: self.snapshotLabels(member: source.name), endpoint: endpoint)

@@ -39,7 +39,7 @@ extension SecurityRules {
     /// Gives members the certificates that they need, before anything is started with them. Files alone change, so that this is
     /// safe whatever the state of the cluster, and brings back one whose certificates all ended.
     mutating func issueCertificates() -> RuleResult? {
-        guard self.issuesCertificates else { return nil }
+        guard self.issuesCertificates, !self.mayKeepPlaintext else { return nil }
         let tls = self.spec.tls ?? TLSSpec()
         guard let authorities = self.input.observed.authorities else {
             let failure = self.input.observed.authorityFailure ?? "the CAs could not be read"
