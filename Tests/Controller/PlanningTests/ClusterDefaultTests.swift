@@ -138,6 +138,7 @@ struct ClusterDefaultTests {
         var play = Play(replicas: 1) { spec in
             spec.backup = BackupSpec.onRequest
             spec.backup?.store.s3 = S3StoreSpec(bucket: "backups")
+            spec.backup?.archive = ArchiveSpec()
         }
         var input = play.input
         input.observed.holdsKubernetesData = true
