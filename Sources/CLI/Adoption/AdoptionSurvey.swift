@@ -54,7 +54,9 @@ package struct AdoptionSurvey: Sendable {
         cluster.members = await self.members(try await Self.list(connection), of: cluster.clusterID, given)
         cluster.revision = cluster.members.compactMap { $0.status?.header.revision }.max() ?? 0
         do throws(EtcdError) {
-            cluster.hasUsers = try await connection.isAuthEnabled()
+            // A later version writes an entry for this question, on which etcd 3.4 crashes.
+            let old = cluster.members.first { $0.status?.isLearner == false && $0.status?.version.hasPrefix("3.4.") == true }
+            cluster.hasUsers = try await (old?.endpoint.map { self.connect([$0]) } ?? connection).isAuthEnabled()
             cluster.alarms = try await connection.alarm(AlarmRequest()).alarms
         } catch {
             // Without quorum nobody answers that. That there is none is told by itself.

@@ -144,7 +144,9 @@ extension LiveObserver {
     /// and for as long as the log has no other new entry.
     func isAuthEnabled(of cluster: EtcdCluster, _ observed: ObservedCluster, _ leader: String?) async -> Bool? {
         if observed.userRefusal != nil || observed.probes.contains(where: \.needsUser) { return true }
-        guard cluster.spec.auth != nil, let member = observed.member(named: leader) else { return nil }
+        guard cluster.spec.auth != nil, let member = observed.memberToAskAboutAuth(leader: leader, cluster.status) else {
+            return nil
+        }
         let now = self.clock.uptime()
         let id = cluster.status.clusterID
         let index = observed.probes.first { $0.name == leader }?.status?.raftIndex ?? 0
@@ -152,5 +154,17 @@ extension LiveObserver {
         let isEnabled = try? await self.connect([member.endpoint], timeout: Self.probeTimeout).isAuthEnabled()
         if isEnabled == true { self.credentials.rememberUsers(of: id, until: now + .seconds(60), index: index + 1) }
         return isEnabled
+    }
+}
+
+extension ObservedCluster {
+    /// The leader, unless a member runs etcd 3.4. That crashes on the entry that a later version writes when it is asked whether
+    /// authentication is enabled, so it is asked itself, or nobody is.
+    func memberToAskAboutAuth(leader: String?, _ status: EtcdClusterStatus) -> ObservedMember? {
+        guard let leading = self.member(named: leader) else { return nil }
+        let old = self.members.filter { member in
+            (member.status?.version ?? status.members.first { $0.name == member.name }?.version)?.hasPrefix("3.4.") == true
+        }
+        return old.isEmpty || old.contains(leading) ? leading : old.first { $0.status?.isLearner == false }
     }
 }

@@ -1,10 +1,13 @@
 import Backups
+import ClusterState
 import EtcdAPI
+import EtcdWire
+import Resources
 import Testing
 
 @testable import ClusterObservation
 
-@Suite("Reading the users of an external cluster")
+@Suite("Reading a cluster's users")
 struct UserPollTests {
     private let users = UserFingerprint(users: ["root"])
 
@@ -17,6 +20,26 @@ struct UserPollTests {
         #expect(
             !poll.isDue(clusterID: 1, index: 104, at: .seconds(1)) && poll.isDue(clusterID: 1, index: 104, at: .seconds(10)))
         #expect(poll.isDue(clusterID: 1, index: 5, at: .seconds(1)) && poll.isDue(clusterID: 2, index: 103, at: .seconds(1)))
+    }
+
+    @Test("While a member runs etcd 3.4, no later one is asked whether authentication is enabled")
+    func mixedVersions() {
+        func asked(_ versions: String?..., recorded: String = "") -> String? {
+            var observed = ObservedCluster()
+            observed.probes = zip(["leader", "follower"], versions).map { name, version in
+                var probe = MemberProbe(
+                    name: name, status: version.map { StatusResponse(header: ResponseHeader(), version: $0) })
+                probe.endpoint = "http://\(name):2379"
+                return probe
+            }
+            var status = EtcdClusterStatus()
+            status.members = [MemberStatus(name: "follower")]
+            status.members[0].version = recorded
+            return observed.memberToAskAboutAuth(leader: "leader", status)?.name
+        }
+        #expect(asked("3.5.30", "3.5.30", recorded: "3.4.23") == "leader" && asked("3.4.23", "3.4.23") == "leader")
+        #expect(asked("3.5.30", "3.4.23") == "follower")
+        #expect(asked("3.5.30", nil, recorded: "3.4.23") == nil)
     }
 
     @Test("A failure keeps the last result, is tried again, and is reported if it lasts")
