@@ -115,6 +115,9 @@ import WriteAheadLog
         try self.writeLog(in: "/m", [Self.put("a"), operation])
         let error = #expect(throws: RecoveryError.self) { try self.restore("/m/member/wal") }
         #expect(error?.what.contains("entry 4 refers to revision 900") == true)
+        var request = RestoreRequest(from: ["/m/member/wal"], to: "/new", bump: .by(0))
+        request.allowsDamagedLog = true
+        #expect(try Restore.run(request, disk: self.disk).losses.contains { $0.contains("before the WAL's first entry") })
     }
 
     @Test("An archive needs a snapshot if that has more revisions than entries", arguments: [50, 5000] as [Int64])

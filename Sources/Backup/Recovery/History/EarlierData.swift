@@ -8,6 +8,8 @@ struct EarlierData {
     var lastEntry: UInt64 = 1
     /// A clause without a full stop.
     var reason: String
+    /// False if it rests on a request alone, whose client may have been wrong.
+    var isCertain = true
 
     /// Looks for revisions that the entries cannot have made. A member that was started on a database without its WAL writes
     /// the same first records as one of a new cluster, so only its revisions show the difference.
@@ -31,7 +33,8 @@ struct EarlierData {
             if case .request(let request)? = try? EntryContent(entry) {
                 if judgesRequests, let revision = request.operation?.namedRevision, revision > highest {
                     return EarlierData(
-                        reason: "entry \(entry.index) refers to revision \(revision), which the entries before it cannot reach")
+                        reason: "entry \(entry.index) refers to revision \(revision), which the entries before it cannot reach",
+                        isCertain: false)
                 }
                 if request.operation?.mayMakeRevision == true { highest += 1 }
             }
@@ -99,12 +102,13 @@ extension HistoryPart {
     }
 
     /// The same, and what the revisions show. It may read all entries.
-    func findEarlierData() throws(RecoveryError) -> EarlierData? {
+    func findEarlierData(judgesRequests: Bool = true) throws(RecoveryError) -> EarlierData? {
         guard let first = self.firstLog else { return nil }
         if let recorded = self.recordedEarlierData { return recorded }
         let databases = self.evidence.databases.map { (path: $0.file.path, index: $0.index, revision: $0.revision) }
         // One wrong request must not make a store fail its verification. The catalog judges an archive by its snapshots.
-        return try EarlierData.find(in: EntryStream(self, after: 0), databases: databases, judgesRequests: !first.isArchive)
+        return try EarlierData.find(
+            in: EntryStream(self, after: 0), databases: databases, judgesRequests: judgesRequests && !first.isArchive)
     }
 
     /// Whether the WAL alone can be restored.
@@ -151,7 +155,10 @@ extension HistoryPart {
             hasDatabase
             ? "Choose a later target, or add an older snapshot of this cluster"
             : "Add another member's data directory, or a snapshot that was taken while this WAL was written"
-        let what = "the WAL is not the whole history, although it starts at entry 1: \(earlier.reason). \(remedy)"
+        let override =
+            earlier.isCertain
+            ? "" : ". If that request was a client's mistake, restore with --allow-damaged-log (in a spec: allowDamagedLog)"
+        let what = "the WAL is not the whole history, although it starts at entry 1: \(earlier.reason). \(remedy)\(override)"
         return self.evidence.unreadable.first.map { RecoveryError($0, "; \(what)") }
             ?? RecoveryError(.unreachable, self.firstLog?.directory ?? "", what)
     }

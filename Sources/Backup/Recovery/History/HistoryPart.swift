@@ -96,7 +96,10 @@ struct HistoryPart {
         guard let best = bases.first else { throw self.refusal(of: goal) }
         // etcd leaves an empty database behind if it is started without one.
         let applied = best.database.map { databases[$0].raftIndex } ?? 0
-        if let earlier = applied == 0 && best.replays ? try self.findEarlierData() : self.recordedEarlierData {
+        let earlier =
+            applied == 0 && best.replays
+            ? try self.findEarlierData(judgesRequests: !self.input.options.allowsDamagedLog) : self.recordedEarlierData
+        if let earlier {
             bases = ReplayBase.choose(databases, entries: self.entries, goal: goal, earlier: earlier, term: self.term(at:))
             if bases.isEmpty { throw self.refusal(because: earlier) }
         }

@@ -359,6 +359,9 @@ struct StateBuilder {
             guard case .revision(let revision) = self.goal else { return true }
             return self.report.revision == revision
         }
+        if self.report.index == 0, self.part.input.options.allowsDamagedLog, let earlier = try self.part.findEarlierData() {
+            self.report.omit("any data from before the WAL's first entry is not restored: \(earlier.reason)")
+        }
         var outcome = Replay.Outcome(revision: self.report.revision, first: last)
         if !self.isBuiltUpToGoal {
             var replay = Replay(database: self.part.writer.database, part: self.part, replica: try self.openReplica())
