@@ -191,7 +191,7 @@ package struct Restorer: Sendable {
                     request.base = BuiltDatabase(path: path)
                     let (file, report) = try builder.materialize(request, skipping: survivors, &skipped)
                     let isSuperseded = try database.isSuperseded(by: report)
-                    if options.keepsAllWrites, !isSuperseded || !skipped.isEmpty && !report.hasMajority {
+                    if options.keepsAllWrites, !isSuperseded {
                         try staged.removeWork()
                         throw Self.unreadLastWrites(skipped)
                     }
@@ -217,6 +217,8 @@ package struct Restorer: Sendable {
             try staged.keep(try built.requireDatabase(), as: name, survivors: built.survivors)
             logs = built.survivors
         }
+        // Only a majority is certain to have every acknowledged write.
+        if options.keepsAllWrites, logs?.hasMajority != true { throw Self.unreadLastWrites([]) }
         var result = try database.revisions(lastSeen: options.lastSeen, hasMajority: lost != nil && logs?.hasMajority == true)
         if planted(.restoreStopsEarly) { result.revision = max(result.revision, options.revision) }
         if options.keepsRevision { result.startRevision = result.revision }
@@ -233,7 +235,7 @@ package struct Restorer: Sendable {
         let causes = skipped.map { "; \($0.path): \($0.cause)" }.joined()
         return ActionError(
             action: "Restore", reason: "LastWritesUnreadable",
-            message: "the last acknowledged writes cannot be read from the old members' data\(causes). To restore what "
+            message: "the last acknowledged writes cannot be read from a majority of the old members\(causes). To restore what "
                 + "remains without them, approve a new plan")
     }
 

@@ -51,7 +51,9 @@ struct ClusterDefaultTests {
             play.model.change("orders-1") { $0.pid = nil }
         }
         if origin == .request {
-            var restore = EtcdRestore(metadata: ObjectMeta(name: "back"), spec: EtcdRestoreSpec(clusterRef: name))
+            // As `quorate restore` names it. An approved request from a manifest is refused until the cluster has data.
+            let metadata = ObjectMeta(name: "\(name)-\(play.now.namePart)")
+            var restore = EtcdRestore(metadata: metadata, spec: EtcdRestoreSpec(clusterRef: name))
             restore.metadata.creationTimestamp = play.now
             (restore.spec.source, restore.spec.approved) = (source, true)
             play.requests.restores = [restore]

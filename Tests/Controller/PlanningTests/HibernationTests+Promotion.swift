@@ -106,8 +106,15 @@ extension HibernationTests {
         play.promote()
         play.expect { $0.requests.restores.isEmpty }
         #expect(play.actions.isEmpty && play.status.backup.findings.map(\.reason) == ["SourceBehind"])
-        play.promote(isFenced: true)
+        play.promote(named: "fenced", isFenced: true)
         play.expect { $0.isSettled }
+    }
+
+    @Test func aPromotionThatIsAppliedWithItsStandbyIsRefused() {
+        var play = self.play(isStandby: true)
+        play.promote(isFenced: true)
+        play.cluster.metadata.creationTimestamp = play.now
+        #expect(play.step().restores.map { $0.status.message.contains("left over") } == [true])
     }
 
     @Test(arguments: [false, true], [false, true]) func aPromotionIsRefusedAtTheActiveSite(isFenced: Bool, isApproved: Bool) {

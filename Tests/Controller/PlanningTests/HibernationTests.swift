@@ -308,6 +308,8 @@ extension Play {
     }
 
     mutating func promote(named name: String = "promote", isApproved: Bool = true, isFenced: Bool = false) {
+        // The model has no replica, and a new standby without one refuses a request that may have been applied with it.
+        self.cluster.metadata.creationTimestamp = self.now - OneTimeRequests.timeout
         var restore = EtcdRestore(metadata: ObjectMeta(name: name), spec: EtcdRestoreSpec(clusterRef: "orders"))
         restore.metadata.creationTimestamp = self.now
         restore.spec.approved = isApproved

@@ -76,7 +76,7 @@ struct LatestPointTests {
     func lateWrite() {
         var play = Self.play(at: 10)
         Self.request(in: &play)
-        #expect(play.run { $0.status.operation?.type == .restore })
+        #expect(play.run { $0.status.operation?.details["keepsAllWrites"] == "true" })
         play.model.put()
         #expect(Self.ending(&play)?.phase == .succeeded && play.model.agreements.last?.revision == 11)
     }

@@ -217,6 +217,7 @@ struct OneTimeRequestTests {
             (601, nil, false), (599, nil, true), (601, 700, true), (10, 9, false),
         ] as [(Int, Int?, Bool)] {
             var play = Self.play()
+            play.cluster.metadata.creationTimestamp = play.now - .seconds(3600)
             var restore = Self.restore(given: play.now - .seconds(age))
             restore.spec.expires = expires.map { play.now - .seconds(age) + .seconds($0) }
             play.requests.restores = [restore]

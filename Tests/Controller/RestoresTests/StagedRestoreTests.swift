@@ -97,6 +97,15 @@ struct StagedRestoreTests {
         #expect(try SnapshotInspector.inspect(site.database, RealDisk()).keys == 2)
     }
 
+    @Test("Nor does it complete with the WALs of a minority")
+    func minority() async throws {
+        let site = try LostSite()
+        let approved = try await site.resolve(approving: nil, stages: true)
+        try site.addPeer()
+        let error = await #expect(throws: ActionError.self) { try await site.restore(approved, keepsAllWrites: true) }
+        #expect(error?.message.contains("majority") == true)
+    }
+
     @Test("A staged database that is gone is built again")
     func lostDatabase() async throws {
         let site = try LostSite()
@@ -180,6 +189,14 @@ private final class LostSite {
         try log.close()
         self.otherSurvivors.append("\(self.directory.path)/failing")
         self.disk.unreadablePrefix.withLock { $0 = "\(data)/\(path)" }
+    }
+
+    /// Adds a member to the cluster, of which no data is left.
+    func addPeer() throws {
+        let member = #"{"id":8,"peerURLs":["http://127.0.0.1:2381"],"name":"n"}"#
+        let change = ConfChange(kind: .addNode, nodeID: 8, context: Array(member.utf8))
+        let entry = RaftEntry(kind: .confChange, term: 2, index: 3, data: change.encoded())
+        try self.log.append([entry], HardState(term: 2, vote: 7, commit: 3))
     }
 
     func putLater() throws { try self.log.append([Self.put(3)], HardState(term: 2, vote: 7, commit: 3)) }

@@ -6,7 +6,7 @@ internal import TestSupport
 internal import Testing
 
 extension Story {
-    /// Applies a restore from a subdirectory of a repository, adds a target after reading its plan, and then approves it.
+    /// Applies a restore from a subdirectory of a repository, changes its target after reading its plan, and then approves it.
     func editRestoreInRepository() async throws {
         let repository = "\(self.workspace.home)/repository"
         try await self.workspace.run(["mkdir", "-p", "repository/restores"])
@@ -26,7 +26,7 @@ extension Story {
                 return isDone(restore) ? restore.status.report : nil
             }
         }
-        _ = try await apply("approved: false") { $0.isPlan }
+        _ = try await apply("target: {latest: true}, approved: false") { $0.isPlan }
         let kept = try await self.clients.nextWrite()
         try await self.waitUntilBackedUp(kept.acknowledgedAt)
         try await self.wait(until: "the controller has seen the write") { $0.status.revision >= kept.revision }

@@ -57,12 +57,17 @@ extension RuleContext {
     /// - Parameter resolved: Nil until the data is built.
     func obstacleToKeepingWrites(_ question: TargetQuery, _ resolved: ResolvedTarget? = nil) -> String? {
         guard question.keepsAllWrites else { return nil }
-        let voters = self.view.voters
-        let others = voters.filter { $0.process?.data != .present || $0.isUnreachable }.map(\.name)
-        if voters.count - others.count < ClusterView.quorum(of: max(1, voters.count)) {
+        // The stopped members' data does not tell learners from voters, so a majority of both is needed.
+        for members in [self.view.voters, self.view.members.filter { $0.entry != nil }] {
+            let others = members.filter { $0.process?.data != .present || $0.isUnreachable }.map(\.name)
+            guard members.count - others.count < ClusterView.quorum(of: max(1, members.count)) else { continue }
             return
                 "\(others.joined(separator: ", ")) cannot be stopped or read, and may acknowledge writes that the restore would "
                 + "lose. Try again when they can; or give a revision or a time, to accept that loss"
+        }
+        // Without an archive, the members' WALs may not reach back to the snapshot, and one of their databases is used.
+        if !self.archivesWrites, let member = self.differing.first {
+            return "the data of \(member.name) differs from the others', and could be restored. Try again once it is replaced"
         }
         guard let resolved, !["", question.clusterID].contains(resolved.clusterID) else { return nil }
         return "\(self.name) has no intact snapshot since its last restore, so the writes since then would be lost; "
