@@ -141,8 +141,13 @@ class Cluster:
 
     @property
     def uses_tls(self) -> bool:
-        """Members on several hosts have TLS whatever the spec says. The others listen on loopback."""
-        return "tls" in self.spec or "hosts" in self.spec.get("runtime", {})
+        """The spec does not tell: TLS is the default, except for a cluster of the previous release."""
+        return "tls" in self.status()
+
+    def follow_new_authority(self) -> None:
+        """A re-created or promoted cluster has another CA, so its client needs a new certificate."""
+        if self.uses_tls and not self.writer.serves(2):
+            self.renew_client_certificate()
 
     def renew_client_certificate(self) -> None:
         directory = SHARED / "secrets" / f"client-{self.label}"

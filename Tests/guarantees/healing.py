@@ -115,6 +115,7 @@ def _follow_remedies(world: World, cluster: Cluster) -> None:
                 _follow(world, cluster, remedy)
                 acted_at = time.monotonic()
                 tried[remedy] = 0 if remedy in tried else acted_at
+        cluster.follow_new_authority()
         time.sleep(3)
 
 

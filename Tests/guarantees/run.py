@@ -118,7 +118,6 @@ def _has_settled(cluster: Cluster) -> bool:
     if not (stored := cluster.stored_object()):
         return True
     status = stored.get("status", {})
-    if "tls" in status and not cluster.writer.serves(2):
-        cluster.renew_client_certificate()
+    cluster.follow_new_authority()
     is_observed: bool = status.get("observedGeneration") == lookup(stored, "metadata.generation")
     return is_observed and condition(status, "Progressing").get("status") != "True" and status.get("phase") != "Hibernating"

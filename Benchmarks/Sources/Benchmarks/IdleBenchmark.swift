@@ -13,7 +13,8 @@ enum IdleBenchmark: Benchmark {
         var table = Table(
             title: "A controller with \(self.clusters) idle clusters of three native members",
             columns: ["", "% of a core for each cluster", "MB in all"])
-        for (title, archive) in [("with snapshots", "disable: [archive]"), ("with a WAL archive", "")] where settings.selects(title) {
+        for (title, archive) in [("with snapshots", "disable: [archive]"), ("with a WAL archive", "")]
+        where settings.selects(title) {
             table.add([title] + (try await self.measure(archive: archive, settings)))
         }
         return table

@@ -19,6 +19,8 @@ import WALArchive
             $0.backup?.schedule = "* * * * *"
             $0.recovery.quorumLossMode = .automatic
         }
+        // A standby that has only just been created takes no approved promotion from a manifest.
+        play.cluster.metadata.creationTimestamp = play.now - OneTimeRequests.timeout
         play.sites = ModelSites()
         play.model.trustsSources = true
         if isStandby { play.nameOtherSite() }

@@ -218,6 +218,7 @@ struct OneTimeRequestTests {
         ] as [(Int, Int?, Bool)] {
             var play = Self.play()
             play.cluster.metadata.creationTimestamp = play.now - .seconds(3600)
+            play.cluster.metadata.creationTimestamp = play.now - .seconds(3600)
             var restore = Self.restore(given: play.now - .seconds(age))
             restore.spec.expires = expires.map { play.now - .seconds(age) + .seconds($0) }
             play.requests.restores = [restore]

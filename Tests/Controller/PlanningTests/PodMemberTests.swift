@@ -44,6 +44,8 @@ struct PodMemberTests {
     @Test("The first names are those after all that a claim or a pod has")
     func takenNames() {
         var input = Self.play(replicas: 3).input
+        // The first turn only chooses these.
+        input.cluster.status.defaults = []
         input.observed.takenNames = ["orders-4", "orders-2", "orders-x"]
         let decision = decide(input)
         guard case .provision(let members, _, _)? = decision.action else {
