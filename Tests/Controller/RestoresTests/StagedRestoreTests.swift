@@ -100,8 +100,8 @@ struct StagedRestoreTests {
     @Test("Nor does it complete with the WALs of a minority")
     func minority() async throws {
         let site = try LostSite()
-        let approved = try await site.resolve(approving: nil, stages: true)
         try site.addPeer()
+        let approved = try await site.resolve(approving: nil, stages: true)
         let error = await #expect(throws: ActionError.self) { try await site.restore(approved, keepsAllWrites: true) }
         #expect(error?.message.contains("majority") == true)
     }
