@@ -1480,7 +1480,7 @@ spec:
                       window:
                         type: string
                         pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
-                        description: "Keep the snapshots and the WAL that restore every point of this last period. In the first store, the default is 7d unless keepLast, hourly or daily is changed."
+                        description: "Keep the snapshots and the WAL that restore every point of this last period. In the first store, the default is 7d unless keepLast is below 10 or daily is 7 or more."
                       walOnlyInWindow:
                         type: boolean
                         description: Remove the WAL before the window. Older snapshots then have no point-in-time recovery.
@@ -1662,7 +1662,7 @@ spec:
                             window:
                               type: string
                               pattern: "^([0-9]+(d|h|m|s|ms|us|ns))+$"
-                              description: "Keep the snapshots and the WAL that restore every point of this last period. In the first store, the default is 7d unless keepLast, hourly or daily is changed."
+                              description: "Keep the snapshots and the WAL that restore every point of this last period. In the first store, the default is 7d unless keepLast is below 10 or daily is 7 or more."
                             walOnlyInWindow:
                               type: boolean
                               description: Remove the WAL before the window. Older snapshots then have no point-in-time recovery.
