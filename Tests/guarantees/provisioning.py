@@ -55,7 +55,9 @@ def template(world: World, label: str, host: Host) -> Json:
         "backup": {"store": store.spec(), **backup_policy(world, label)},
     }
     if layout.agents:
-        spec |= {"runtime": {"hosts": {}}} | ({} if layout.shortest else {"tls": {}})
+        spec["runtime"] = {"hosts": {}}
+        if not layout.shortest:
+            spec["tls"] = {}
     if layout.auto_bootstrap:
         spec["bootstrap"] = {"mode": "Auto"}
     if layout.encrypted:
