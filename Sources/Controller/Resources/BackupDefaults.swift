@@ -49,16 +49,29 @@ extension BackupSpec {
 
     public var retention: Retention {
         get {
-            var rules = self.statedRetention
-            guard !self.disabled.contains(.window) else { return rules }
-            // Snapshots that are kept for months must not keep months of WAL that nobody has asked for.
-            let limitsWAL =
-                self.statedArchive == nil && self.archive != nil && max(rules.weekly, rules.monthly, rules.yearly) > 0
-            if limitsWAL || !rules.replacesDefaultWindow { rules.window = rules.window ?? Self.defaultWindow }
-            if limitsWAL { rules.walOnlyInWindow = true }
+            var rules = self.limitingWAL(of: self.statedRetention)
+            // Counts that were chosen for requested snapshots would keep only hours of WAL under the default schedule.
+            let needsWindow = !rules.replacesDefaultWindow || self.hasDefaultSchedule && self.statedArchive != nil
+            if needsWindow, !self.disabled.contains(.window) { rules.window = rules.window ?? Self.defaultWindow }
             return rules
         }
         set { self.statedRetention = newValue }
+    }
+
+    /// The rules of the copy of this name, or else those of the first store.
+    package func retention(ofCopy name: String?) -> Retention {
+        self.copies.first { $0.name == name }?.retention.map(self.limitingWAL) ?? self.retention
+    }
+
+    /// Snapshots that are kept for months must not keep months of WAL that nobody has asked for.
+    private func limitingWAL(of stated: Retention) -> Retention {
+        guard self.statedArchive == nil, self.disabled.isDisjoint(with: [.archive, .window]),
+            max(stated.weekly, stated.monthly, stated.yearly) > 0
+        else { return stated }
+        var rules = stated
+        rules.window = rules.window ?? Self.defaultWindow
+        rules.walOnlyInWindow = true
+        return rules
     }
 
     /// Whether snapshots are scheduled although the spec names no schedule.

@@ -34,6 +34,8 @@ extension EtcdCluster {
     /// Whether the spec omits `tls`, and the cluster has it all the same. Members on several hosts have always had it.
     package var hasDefaultTLS: Bool {
         let spec = self.declaredSpec ?? self.spec
-        return spec.tls == nil && spec.listensOnNetwork && (spec.runtime.kind == .hosts || self.status.applies(.tls))
+        // An outdated CRD drops `status.defaults`. That must not open a cluster.
+        let applies = self.status.defaults?.contains(.tls) ?? (self.status.tls != nil)
+        return spec.tls == nil && spec.listensOnNetwork && (spec.runtime.kind == .hosts || applies)
     }
 }

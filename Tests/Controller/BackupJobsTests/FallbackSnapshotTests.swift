@@ -38,6 +38,17 @@ struct FallbackSnapshotTests {
         #expect(listing.conflict == nil && listing.storeID != world.status.backup.storeID)
     }
 
+    @Test("A fallback snapshot of the default schedule is marked as such")
+    func defaultSchedule() async throws {
+        let world = try await Self.start(seed: 12)
+        defer { world.killController() }
+        world.stored.cluster.spec.backup?.statedSchedule = nil
+        world.setMounted(false)
+        for _ in 0..<7 { try await Self.passHour(in: world) }
+        let listing = try #require(await world.controller?.listCopies(of: world.stored.cluster).first?.snapshots)
+        #expect(listing.snapshots.filter { $0.name.contains("-fallback-") }.map(\.labels.isByDefaultSchedule) == [true])
+    }
+
     // A managed cluster with a directory, an external one with an encrypted bucket, and a bucket that can still be listed.
     @Test(
         "The copy gets each scheduled snapshot, verifies it, and expires it once the first store is back",

@@ -5,11 +5,13 @@ import Digests
 import Domain
 import EmbeddedStore
 import EtcdAPI
+import EtcdWire
 import Logging
 import Platform
 import Resources
 import StateStore
 import Testing
+import WriteAheadLog
 
 @testable import ClusterState
 @testable internal import ExecutorFixtures
@@ -30,9 +32,14 @@ private struct Site {
     init(mark: String?) async throws {
         self.store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 2))
         self.archives = LogArchives(disk: self.disk, clock: self.clock)
-        for path in ["snap", "wal"] { try self.disk.makeDirectory("\(self.place.data)/member/\(path)") }
+        try self.disk.makeDirectory("\(self.place.data)/member/snap")
         try self.disk.replace("\(self.place.data)/member/snap/db", with: [1])
-        try self.disk.replace("\(self.place.data)/member/wal/0000000000000000-0000000000000000.wal", with: [1])
+        // The WAL reaches as far as the snapshot, so the backups are not newer than this data.
+        let log = try WriteAheadLog.create(
+            "\(self.place.data)/member/wal", metadata: WALMetadata(nodeID: 7, clusterID: 0xabc).encoded(), disk: self.disk,
+            configuration: WALConfiguration(preallocates: false))
+        try log.append((1...9).map { RaftEntry(term: 2, index: $0, data: []) }, HardState(term: 2, vote: 7, commit: 9))
+        try log.close()
         var former = RuntimeConfiguration(
             name: "orders", dataDirectory: "/srv/data/orders", host: "127.0.0.1",
             engine: EngineChoice(type: .etcd, version: "3.5", binaryDirectory: nil))

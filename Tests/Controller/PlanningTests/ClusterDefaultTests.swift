@@ -107,6 +107,27 @@ struct ClusterDefaultTests {
         #expect(Self.clients(of: play) == [isOld ? .clearText : .tls] && !play.actionNames.contains("Restart"))
     }
 
+    @Test("A CRD that drops the list never lets a new cluster start in plaintext")
+    func outdatedDefinition() {
+        var play = Self.play()
+        for _ in 0..<20 {
+            play.cluster = play.cluster.effective
+            play.step()
+            play.cluster = play.cluster.declared
+            play.cluster.status.defaults = nil
+        }
+        #expect(play.actions.isEmpty && play.status.blocked.contains { $0.unblockedWhen.contains("CRD") })
+        #expect(play.runInForce { $0.isSettled })
+        #expect(Self.clients(of: play) == [.tls])
+    }
+
+    @Test func retainedDataWithoutBackupsMustStillBeEncrypted() {
+        var play = Self.successor(of: Self.running(isOld: false), .retainedData)
+        play.model.snapshots = []
+        #expect(play.runInForce { $0.isSettled })
+        #expect(play.status.applies(.encryption))
+    }
+
     @Test("The same manifest gives clients the cluster that they had", arguments: Origin.allCases, [true, false])
     func successor(origin: Origin, isOld: Bool) {
         var play = Self.successor(of: Self.running(isOld: isOld), origin)

@@ -68,8 +68,15 @@ import Testing
     func longRules() throws {
         let implied = try Self.backup("retention: {daily: 7, monthly: 12}").retention
         #expect(implied.window == Self.week && implied.walOnlyInWindow)
-        let stated = try Self.backup("archive: {}, retention: {daily: 7, monthly: 12}").retention
+        let stated = try Self.backup("schedule: '@daily', archive: {}, retention: {daily: 7, monthly: 12}").retention
         #expect(stated == Retention(daily: 7, monthly: 12))
+        let copied = try Self.backup("copies: [{name: far, store: {directory: {path: /far}}, retention: {yearly: 7}}]")
+        #expect(copied.retention(ofCopy: "far").walOnlyInWindow && !copied.retention(ofCopy: nil).walOnlyInWindow)
+    }
+
+    @Test("The default schedule does not shorten a WAL archive that the spec asks for to a few hours")
+    func archiveWithoutSchedule() throws {
+        #expect(try Self.backup("archive: {}, retention: {keepLast: 3}").retention.window == Self.week)
     }
 
     @Test("A default is no edit of a shared policy, so it overrides no other host's setting")

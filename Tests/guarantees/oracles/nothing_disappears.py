@@ -55,16 +55,19 @@ class Policy:
         return self.has_archive and not self.retention.get("walOnlyInWindow")
 
 
-def _first_store_rules(spec: Json) -> Json:
-    """The retention of a spec, with the default window where that applies."""
-    rules = lookup(spec, "backup.retention", {})
+def _rules_in_force(spec: Json, of_copy: Json) -> Json:
+    """A copy's retention if it has one, or else the first store's, with the default window where that applies."""
+    rules = of_copy or lookup(spec, "backup.retention", {})
     disabled = lookup(spec, "backup.disable", [])
     if "window" in disabled:
         return rules
     has_default_archive = lookup(spec, "backup.archive") is None and "archive" not in disabled
     if has_default_archive and any(rules.get(rule) for rule in ("weekly", "monthly", "yearly")):
         return {"window": "7d"} | rules | {"walOnlyInWindow": True}
-    return rules if rules.get("keepLast", 10) < 10 or rules.get("daily", 0) >= 7 else {"window": "7d"} | rules
+    has_default_schedule = lookup(spec, "backup.schedule") is None and "schedule" not in disabled
+    is_replaced = rules.get("keepLast", 10) < 10 or rules.get("daily", 0) >= 7
+    needs_window = not is_replaced or (has_default_schedule and lookup(spec, "backup.archive") is not None)
+    return {"window": "7d"} | rules if needs_window and not of_copy else rules
 
 
 @dataclass
@@ -134,7 +137,7 @@ class History:
     def _note_policies(self, cluster: Cluster, spec: Json) -> None:
         retention = {copy["name"]: copy.get("retention") for copy in lookup(spec, "backup.copies", [])}
         for name, store in self._world.stores_of(spec).items():
-            rules = retention.get(name) or _first_store_rules(spec)
+            rules = _rules_in_force(spec, retention.get(name))
             policy = Policy(rules, "archive" not in lookup(spec, "backup.disable", []), self._world.clock.now())
             self._stores.setdefault((cluster.label, store), StoreHistory()).policies.append(policy)
 

@@ -8,7 +8,7 @@ extension RetentionPolicy {
     /// - Parameter copy: The name of a copy; nil for the first store.
     package init(_ backup: BackupSpec, _ status: EtcdClusterStatus, copy: String? = nil) {
         self.init(
-            rules: backup.copies.first { $0.name == copy }?.retention ?? backup.retention, hasArchive: backup.archive != nil,
+            rules: backup.retention(ofCopy: copy), hasArchive: backup.archive != nil,
             schedule: backup.schedule)
         self.restoredFrom = status.lastRestore?.sourceClusterID
         guard copy == nil, status.timelineID != nil else { return }

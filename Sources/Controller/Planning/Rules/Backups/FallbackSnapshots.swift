@@ -18,6 +18,10 @@ extension BackupRules {
             if self.awaitsArchive(since: time) { continue }
             var labels = self.snapshotLabels(member: source.name)
             labels.destinationCopy = copy.name
+            let isRequested = self.input.requests.snapshots.contains {
+                !$0.isScheduled && $0.metadata.creationTimestamp == time
+            }
+            labels.isByDefaultSchedule = !isRequested && self.spec.backup?.hasDefaultSchedule == true
             // The first store may not have been listed since this controller started.
             labels.ancestorClusterIDs = SnapshotLineage(self.cluster, self.status, copy.snapshots).ancestorClusterIDs
             let name = DerivedName.name(self.name, "fallback-\(self.now.namePart)")

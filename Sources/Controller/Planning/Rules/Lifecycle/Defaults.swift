@@ -20,6 +20,11 @@ extension SecurityRules {
         var next = self.cluster
         next.status.defaults = defaults
         guard next.hasDefaultTLS != self.cluster.hasDefaultTLS else { return nil }
+        if self.cluster.status.defaults == nil, self.status.acceptedRequests != nil {
+            let (why, until) = ("its status did not keep the choice of TLS", "the CRD of EtcdCluster is upgraded")
+            self.block("Bootstrap", why, until: until, isTransient: true)
+            return self.wait("\(self.name) is not created: \(why).", for: .seconds(1))
+        }
         return self.wait(next.hasDefaultTLS ? "The cluster uses TLS." : "The cluster keeps plaintext.", for: .milliseconds(10))
     }
 
@@ -32,15 +37,12 @@ extension SecurityRules {
         return self.status.standby == nil ? self.initialData != .local : self.ancestor == nil
     }
 
-    /// For a status without the list: that of a new object, or one that an earlier version wrote.
+    /// For a status without the list: that of a new object, one that an earlier version wrote, or one under an outdated CRD.
     private var initialDefaults: [ClusterDefault] {
         let status = self.status
-        let isNew =
-            status.acceptedRequests == nil && status.token == nil && status.clusterID == nil && status.standby == nil
-            && status.site == nil
-        if isNew { return ClusterDefault.allCases }
-        // An outdated CRD drops the list. That must not open a cluster.
-        return status.tls != nil && self.spec.tls == nil && self.spec.listensOnNetwork ? [.tls] : []
+        let isNew = status.token == nil && status.clusterID == nil && status.standby == nil && status.site == nil
+        if isNew, self.spec.external == nil || status.acceptedRequests == nil { return ClusterDefault.allCases }
+        return status.tls != nil && self.cluster.hasDefaultTLS ? [.tls] : []
     }
 
     /// Whether a default suits the data that the cluster is about to start with.
@@ -57,7 +59,7 @@ extension SecurityRules {
             return self.spec.bootstrap?.adopt == nil && recorded ?? retained.isEmpty
         case .encryption:
             let wasInBucket = self.ancestor.map { $0.isPlaintext && !$0.uri.hasPrefix("file:") } ?? false
-            return !wasInBucket && recorded ?? retained.isEmpty
+            return !wasInBucket && recorded ?? true
         }
     }
 
