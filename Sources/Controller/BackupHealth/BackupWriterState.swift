@@ -41,10 +41,22 @@ package struct BackupWriterState {
         let single = [
             self.firstStore, self.missedRestore, self.rollback, self.verification, self.observed.heartbeatFinding,
             self.election, self.olderSnapshotDamage, self.retentionDiffers,
-            self.policyDiffers, self.replayMismatch, self.replicaFailure, self.unreadableIdentity,
+            self.policyDiffers, self.replayMismatch, self.replicaFailure, self.unreadableIdentity, self.plaintext,
         ]
         return single.compactMap(\.self) + self.copies + self.retention
             + self.status.backup.copies.compactMap(self.verificationFailure)
+    }
+
+    /// An etcd usually gets its first backup before kube-apiserver writes to it, and backups that run are never stopped.
+    private var plaintext: BackupFinding? {
+        guard self.status.applies(.encryption), self.status.holdsKubernetesData, !self.status.awaitsFirstBackup,
+            let field = self.spec.unencryptedBucket
+        else { return nil }
+        return BackupFinding(
+            .critical, "EncryptionRequired",
+            "The data of a Kubernetes cluster, with its Secrets, goes to the bucket of \(field) in plaintext. Add a public key from "
+                + "age-keygen to spec.backup.encryption.recipients, or accept that with spec.backup.disable: [encryption].",
+            condition: .backupReady)
     }
 
     /// An identity that is kept offline on purpose is not named in the spec. A Secret may just not have been read yet.

@@ -180,6 +180,22 @@ struct ClusterDefaultTests {
         #expect(play.step().work.archive != .stop)
     }
 
+    @Test("Kubernetes' data that arrives after the first backup stops nothing, and is reported until the spec decides")
+    func laterKubernetesData() {
+        var play = Play(replicas: 1) { spec in
+            spec.backup = BackupSpec.onRequest
+            spec.backup?.store.s3 = S3StoreSpec(bucket: "backups")
+        }
+        play.requestSnapshot("first")
+        #expect(play.run { $0.isSettled && $0.status.backup.lastSnapshot != nil })
+        play.cluster.status.holdsKubernetesData = true
+        play.requestSnapshot("second")
+        #expect(play.run { $0.model.snapshots.count == 2 })
+        #expect(play.status.backup.findings.map(\.reason) == ["EncryptionRequired"])
+        play.cluster.spec.backup?.disabled.insert(.encryption)
+        #expect(play.run { $0.status.backup.findings.isEmpty })
+    }
+
     @Test func noFirstBackupWhileTheDataIsUnknown() {
         var play = Self.play { $0.runtime.process.host = "127.0.0.1" }
         #expect(play.run { $0.isSettled })

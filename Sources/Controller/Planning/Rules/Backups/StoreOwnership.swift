@@ -121,7 +121,7 @@ extension RuleContext {
         case .otherCluster(let uid)?:
             return (
                 "\(self.storePath) holds the backups of an earlier \(self.name) (uid \(uid)), which was never deleted",
-                "you decide. \(self.choices(insteadOf: uid))"
+                "you decide. If that cluster still runs, give this one another store. \(self.choices(insteadOf: uid))"
             )
         case .unknown(let reason)?: failure = reason
         default: break
