@@ -63,11 +63,12 @@ extension SecurityRules {
         }
     }
 
-    /// Whether one of its stores shows that the cluster is already backed up in plaintext.
+    /// Whether one of its stores shows that an ancestor or another controller already backs the data up in plaintext.
     private var hasPlaintextBackups: Bool {
         let listings = [self.input.observed.snapshots] + self.input.observed.copies.map(\.snapshots)
         return listings.compactMap(\.self).contains { listing in
-            (listing.snapshots.last ?? listing.others.last { $0.labels.cluster == self.name })?.isPlaintext == true
+            let last = listing.snapshots.last ?? listing.others.last { $0.labels.cluster == self.name }
+            return last?.isPlaintext == true && last?.labels.originUID != self.cluster.metadata.uid
         }
     }
 
