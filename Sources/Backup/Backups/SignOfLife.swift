@@ -127,11 +127,20 @@ package struct OtherClusters: Sendable, Hashable {
 }
 
 extension StoreOwners {
-    /// The fresh sign of a cluster that would lose the store to `owner`, given the verdict on that. Blocks.
+    /// Whether the store still belongs to a controller of an earlier term of the writer's own cluster. The cluster's sign is
+    /// then that controller's.
+    package func hasEarlierTerm(than writer: StoreWriter) -> Bool {
+        self[writer.uid].map { $0.term < writer.term } ?? false
+    }
+
+    /// The fresh sign of a cluster, or of an earlier term of its own, that would lose the store to `owner`, given the verdict on
+    /// that. Blocks.
     func holder(against owner: SnapshotOwner, _ verdict: Verdict, in files: any BackupFiles) -> SignOfLife? {
         let rivals: [String] =
             switch verdict {
-            case .claim(let claimed): claimed.entries.filter { $0.supersededBy == owner.uid }.map(\.uid)
+            case .claim(let claimed):
+                claimed.entries.filter { $0.supersededBy == owner.uid }.map(\.uid)
+                    + (self.hasEarlierTerm(than: owner.writer) ? [owner.uid] : [])
             case .conflict(.otherCluster(let uid)):
                 [uid] + self.entries.filter { $0.cluster == owner.key && $0.uid != uid }.map(\.uid)
             case .owned, .conflict: []

@@ -71,11 +71,12 @@ package struct RecoveryRun: Sendable, Hashable {
                 scratch: "\(keyFile).outgoing", disk: disk, clock: clock, log: log)
         }
         let runtime: any Runtime = hosts.map { ChosenRuntime(processes: processes, hosts: $0, pods: nil) } ?? processes
-        let takeover = Takeover(
+        var takeover = Takeover(
             directories: self.directories, stores: self.stores, keyFile: keyFile, replacesAuthorities: self.replacesAuthorities,
             runtime: runtime, buckets: BackupStoreCache.shared, disk: HostsDisk(own: disk, remote: hosts.map { [$0] } ?? []),
             clock: clock, names: self.names, specs: await self.specifiedClusters(client, disk),
             defaultEndpoint: { BackupStoreCache.defaultEndpoint(of: $0) })
+        takeover.onWait = { log.notice("\($0)") }
         let result: Result<Value, CommandError>
         do throws(CommandError) { result = .success(try await body(takeover)) } catch { result = .failure(error) }
         await hosts?.shutdown()

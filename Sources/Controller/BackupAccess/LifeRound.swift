@@ -1,5 +1,5 @@
-internal import Backups
-internal import Platform
+package import Backups
+package import Platform
 
 /// What one cluster remembers of the signs of life in one store, from one read to the next. All times are its own uptimes.
 struct LifeRound: Sendable {
@@ -75,6 +75,8 @@ struct LifeRound: Sendable {
         var sign = stored ?? SignOfLife(uid: job.writer.uid)
         sign.renew(at: clock.now())
         if let stored, stored.state != .alive {
+            // A recovered controller would answer its own request to the former one.
+            if job.writer.term > 0, (try? StoreOwners(reading: files))?.hasEarlierTerm(than: job.writer) == true { return }
             try sign.write(to: files)
         } else if job.ownsStore, stored == nil || uptime - renewedAt >= SignOfLife.idleInterval {
             // The fence keeps it out of an empty mount point, and out of a store that was just released.
@@ -119,5 +121,25 @@ struct LifeRound: Sendable {
         try sign.replace(with: changed, in: files)
         self.hasNews = true
         return nil
+    }
+}
+
+extension SignOfLife {
+    /// Asks for a renewal, and waits until there is one or the sign has expired.
+    /// - Returns: Whether a controller has answered. False also if the store takes no request; the sign then stays fresh.
+    package func isAnswered(in files: any BackupFiles, clock: any WallClock) async throws -> Bool {
+        var job = LifeRound.Job(writer: StoreWriter(cluster: "", uid: "recovery"))
+        job.others = [self.uid]
+        // An answer to an earlier attempt says nothing about this one.
+        job.supersededUID = self.uid
+        let deadline = clock.uptime() + Self.timeout + Self.answerInterval
+        var round = LifeRound()
+        while clock.uptime() < deadline {
+            round = try await blocking { [round, job] in round.next(job, in: files, clock: clock) }
+            try await clock.sleep(for: .seconds(1))
+            guard let sign = try await blocking({ Self.fresh(of: self.uid, in: files) }) else { return false }
+            if sign.renewedAt != nil, sign.renewals != self.renewals { return true }
+        }
+        return false
     }
 }

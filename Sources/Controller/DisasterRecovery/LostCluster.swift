@@ -97,7 +97,7 @@ package struct LostCluster: Sendable {
             if names.isEmpty, let controller = cluster.runningController {
                 cluster.obstacle =
                     "its controller is still running on this host (pid \(controller.pid)). Stop that controller, "
-                    + "or take the cluster over anyway with --clusters \(cluster.name)"
+                    + "or, if it hangs, take the cluster over with --clusters \(cluster.name)"
             }
             // Two clusters of one name cannot both be taken over.
             let rival = clusters.first {
@@ -170,7 +170,11 @@ extension LostCluster {
                 lines.append("  its key file is lost: it gets another CA, and clients need new certificates")
             }
             if let controller = cluster.runningController, cluster.obstacle == nil {
-                lines.append("  its controller is still running on this host (pid \(controller.pid)), and will lose it")
+                lines.append("  its controller is still running on this host (pid \(controller.pid))")
+            }
+            if cluster.cluster.spec.backup != nil, cluster.obstacle == nil {
+                let timeout = SignOfLife.timeout.components.seconds
+                lines.append("  it is taken over unless its former controller answers in the backup store within \(timeout) s")
             }
             lines += cluster.obstacle.map { ["  cannot be taken over: \($0)"] } ?? cluster.writtenPlaces
         }

@@ -1,3 +1,4 @@
+internal import BackupAccess
 package import Backups
 internal import Certificates
 internal import ClusterState
@@ -30,6 +31,8 @@ package struct Takeover: Sendable {
     package var specs: [EtcdCluster] = []
     /// The S3 endpoint that the environment or the AWS profile gives a bucket without one; empty for AWS.
     package var defaultEndpoint: @Sendable (S3Location) -> String
+    /// Is told what a takeover waits for.
+    package var onWait: @Sendable (String) -> Void = { _ in }
 
     package init(
         directories: [String], stores: [BackupLocation], keyFile: String, replacesAuthorities: Bool = false,
@@ -181,7 +184,7 @@ package struct Takeover: Sendable {
     package func take(_ clusters: [LostCluster], into client: any StoreClient) async throws(CommandError) -> [String] {
         let objects = ObjectStore(client)
         var remarks: [String] = []
-        for lost in clusters {
+        for lost in try await self.askingFormerControllers(try await self.known(clusters, to: client)) {
             if let obstacle = lost.obstacle {
                 remarks.append("\(lost.name) was not taken over: \(obstacle)")
                 continue
@@ -201,6 +204,37 @@ package struct Takeover: Sendable {
             remarks.append("\(lost.name) was taken over\(store ?? "")")
         }
         return remarks
+    }
+
+    /// The clusters, with an obstacle for each whose controller answers in its backup store, wherever that controller runs.
+    private func askingFormerControllers(_ clusters: [LostCluster]) async throws(CommandError) -> [LostCluster] {
+        do {
+            return try await withThrowingTaskGroup(of: (Int, String?).self) { group in
+                for (index, lost) in clusters.enumerated() where lost.obstacle == nil {
+                    group.addTask { (index, try await self.liveControllerObstacle(to: lost)) }
+                }
+                var clusters = clusters
+                for try await (index, obstacle) in group { clusters[index].obstacle = obstacle }
+                return clusters
+            }
+        } catch {
+            throw CommandError(.failed, "nothing was taken over: \(error)")
+        }
+    }
+
+    /// A store that fails does not delay the takeover of the members. The controller asks there before it takes that store.
+    private func liveControllerObstacle(to lost: LostCluster) async throws -> String? {
+        let store = ClusterPaths(lost.cluster).backups
+        guard lost.cluster.spec.backup != nil, let files = try? await blocking({ try self.buckets.files(of: store) }),
+            let sign = try? await blocking({ try SignOfLife.read(of: lost.record.uid, in: files) }), sign.isFresh
+        else { return nil }
+        self.onWait(
+            "\(lost.name): waiting \(SignOfLife.timeout.components.seconds) s for its former controller to answer in "
+                + store.label)
+        guard try await sign.isAnswered(in: files, clock: self.clock) else { return nil }
+        return "its controller is still running, and has answered in \(store.label). To move the cluster here, stop that "
+            + "controller, and run this command again. For a duplicate, give it a store of its own, and set "
+            + "spec.bootstrap.restore.from: \(store.path)"
     }
 
     private func obstacle(to lost: LostCluster, in objects: ObjectStore) async throws -> String? {

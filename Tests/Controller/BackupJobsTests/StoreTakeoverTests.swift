@@ -40,4 +40,32 @@ struct StoreTakeoverTests {
         try await world.run(for: .seconds(180))
         #expect(try owners() == ["successor", "successor"])
     }
+
+    @Test("Nor does a later term of the same cluster, which does not answer in the former controller's place")
+    func laterTerm() async throws {
+        let world = try BackupFaultWorld(seed: 6)
+        defer { world.killController() }
+        world.addCopy()
+        world.startController()
+        try await world.run(for: .seconds(60))
+        let uid = ClusterPaths(world.stored.cluster).snapshotOwner.uid
+        func terms() throws -> [Int64?] { try [world.bucket, world.copy].map { try StoreOwners(reading: $0)[uid]?.term } }
+
+        world.stored.cluster.spec.backup?.supersedes = uid
+        try world.changeWriter()
+        for _ in 0..<12 {
+            try await world.run(for: .seconds(10))
+            for files in [world.bucket, world.copy] {
+                var sign = try #require(try SignOfLife.read(of: uid, in: files))
+                sign.renew(at: Timestamp(seconds: 0))
+                try sign.write(to: files)
+            }
+        }
+        #expect(try terms() == [0, 0])
+        #expect(world.backupReady?.message.contains("another controller of orders uses the backup store") == true)
+
+        try await world.run(for: .seconds(180))
+        #expect(try terms() == [1, 1])
+        #expect(try SignOfLife.read(of: uid, in: world.bucket)?.state == .alive)
+    }
 }

@@ -11,6 +11,7 @@ import Resources
 import Runtimes
 import S3
 internal import StateStore
+import TestSupport
 import Testing
 
 @testable import BackupClients
@@ -144,6 +145,46 @@ struct RecoverStoreTests {
         #expect(try await self.takeover([]).take([lost], into: state) == ["default/orders was taken over"])
         let taken = try #require(try await ObjectStore(state).get(EtcdCluster.self, key: cluster.storeKey))
         #expect(ClusterPaths(taken).cluster.term == term + 1)
+        try await state.close()
+    }
+
+    /// Time passes without a wait, and a controller on another host may answer meanwhile.
+    private struct AnsweringClock: WallClock {
+        let base = TestClock()
+        let files: DirectoryFiles?
+
+        func now() -> Timestamp { self.base.now() }
+        func uptime() -> Duration { self.base.uptime() }
+
+        func sleep(for duration: Duration) async throws {
+            self.base.advance(by: duration)
+            guard let files, self.uptime().components.seconds.isMultiple(of: 10),
+                var sign = try SignOfLife.read(of: "u1", in: files), sign.state != .alive
+            else { return }
+            sign.renew(at: self.now())
+            try sign.write(to: files)
+        }
+    }
+
+    @Test("A cluster is not taken over while its controller answers in the store, even if it is named")
+    func liveController() async throws {
+        let (store, cluster) = ("/srv/backups/orders", Self.cluster())
+        let files = DirectoryFiles(path: store, disk: self.disk)
+        try self.put(ClusterRecord(cluster, authorities: nil).fileBytes, in: store)
+        try SignOfLife(uid: "u1").write(to: files)
+        let state = try await EmbeddedStore.open(directory: "/state", disk: self.disk)
+        var takeover = self.takeover([.directory(store)])
+        takeover.names = ["orders"]
+        let found = try await takeover.find()
+        #expect(try SignOfLife.read(of: "u1", in: files)?.state == .alive, "a preview asks nobody")
+
+        takeover.clock = AnsweringClock(files: files)
+        #expect(try await takeover.take(found, into: state).first?.contains("not taken over: its controller is still") == true)
+        #expect(try await ObjectStore(state).get(EtcdCluster.self, key: cluster.storeKey) == nil)
+
+        takeover.clock = AnsweringClock(files: nil)
+        #expect(try await takeover.take(found, into: state) == ["default/orders was taken over"])
+        #expect(takeover.clock.uptime() >= SignOfLife.timeout && SignOfLife.fresh(of: "u1", in: files) == nil)
         try await state.close()
     }
 

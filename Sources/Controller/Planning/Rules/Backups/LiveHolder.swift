@@ -16,7 +16,8 @@ extension RuleContext {
     /// - Parameter field: The field of the spec that names the store.
     func holderWait(in listing: SnapshotListing?, field: String = "spec.backup.store") -> HolderWait? {
         guard let listing, let sign = self.cluster.awaitedHolder(in: listing) else { return nil }
-        let other = "another \(self.name) (uid \(sign.uid))"
+        let isOwn = sign.uid == self.input.paths.snapshotOwner.uid
+        let other = isOwn ? "another controller of \(self.name)" : "another \(self.name) (uid \(sign.uid))"
         let timeout = "\(SignOfLife.timeout.components.seconds) s"
         if let failure = listing.otherClusters.askFailure {
             return HolderWait(
@@ -38,7 +39,8 @@ extension RuleContext {
             }
         return HolderWait(
             why: "\(other) uses the backup store, and has answered there that it runs",
-            until: "\(field) names a store for this cluster alone; or the other cluster is deleted\(lost)", isTransient: false)
+            until: "\(field) names a store for this cluster alone; or the other "
+                + "\(isOwn ? "controller is stopped" : "cluster is deleted")\(lost)", isTransient: false)
     }
 
     /// Why a cluster that is about to be created gets no data yet. It would serve beside the other one, and have no backups.

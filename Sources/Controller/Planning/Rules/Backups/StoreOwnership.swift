@@ -121,7 +121,8 @@ extension RuleContext {
         case .otherCluster(let uid)?:
             return (
                 "\(self.storePath) holds the backups of an earlier \(self.name) (uid \(uid)), which was never deleted",
-                "you decide. If that cluster still runs, give this one another store. \(self.choices(insteadOf: uid))"
+                "you decide. If that cluster still runs, give this one another store. If it is lost: "
+                    + self.choices(insteadOf: uid)
             )
         case .unknown(let reason)?: failure = reason
         default: break
@@ -152,7 +153,7 @@ extension RuleContext {
         let recover =
             "restart the controller once with --recover --approve --clusters \(self.namespacedName)\(newAuthority), and only if "
             + "it then has no quorum, run quorate restore \(self.name); or, for a new cluster with its data, \(fromSpec)"
-        return "To restore it, \(self.runtime.usesSecrets ? fromSpec : recover). To start empty and keep its backups, set "
+        return "to restore it, \(self.runtime.usesSecrets ? fromSpec : recover). To start empty and keep its backups, set "
             + "spec.backup.supersedes: \(uid)"
     }
 
