@@ -26,14 +26,18 @@ package struct Restorer: Sendable {
     /// in the warm replica builds nothing that needs keeping.
     /// - Parameters:
     ///   - isServing: Whether the cluster has clients that this work could stall.
+    ///   - memberIDs: Of the cluster's members.
     ///   - refusal: Why the source that the query names must not be read.
     /// - Throws: Only errors that may pass, such as an unavailable store, and none for a preview.
     package func resolve(
-        _ question: TargetQuery, _ places: ClusterPaths, isServing: Bool = false, refusal: SourceRefusal? = nil,
-        _ report: @escaping ActionProgress.Report
+        _ question: TargetQuery, _ places: ClusterPaths, isServing: Bool = false, memberIDs: Set<UInt64> = [],
+        refusal: SourceRefusal? = nil, _ report: @escaping ActionProgress.Report
     ) async throws -> TargetResolution {
         let job = IOJob(!isServing ? .outage : question.stagesData ? .prompt : .background)
         let disk = self.stores.backupDisk(for: places, job: job, progress: ActionProgress.decoding(report))
+        if question.keepsAllWrites, let obstacle = try await self.unreadableLogs(of: memberIDs, places, disk, report) {
+            return .refused(obstacle)
+        }
         let name = "\(self.stores.clock.now().nanoseconds).db"
         let staged = StagedData(places.cluster, disk: disk)
         staged.beginWork()
@@ -76,6 +80,28 @@ package struct Restorer: Sendable {
             if question.stagesData, isStoreAway(error) || isUnreadable { throw error }
             return .refused("\(error)")
         }
+    }
+
+    /// Why the last writes could not be read once the members have stopped; nil if a majority of their WALs is sound.
+    ///
+    /// It is found out while they still serve: a member does not read its own WAL until it starts, and then fails on damage.
+    private func unreadableLogs(
+        of memberIDs: Set<UInt64>, _ places: ClusterPaths, _ disk: any Disk, _ report: @escaping ActionProgress.Report
+    ) async throws -> String? {
+        guard !memberIDs.isEmpty else { return nil }
+        var (sound, causes) = (Set<UInt64>(), "")
+        for member in try await self.runtime.members(of: places.cluster) where member.data == .present && !member.isUnreachable
+        {
+            let directory = "\(member.place.dataDirectory)/member/wal"
+            let log = try await blocking { RunningLog(directory, disk: disk, progress: ActionProgress.progress(report)) }
+            switch log {
+            case .sound(let id): if memberIDs.contains(id) { sound.insert(id) }
+            case .unreadable(let cause): causes += "; \(member.place.name): \(cause)"
+            }
+            if sound.count * 2 > memberIDs.count { return nil }
+        }
+        return "the WALs of a majority of the members cannot be read, so their last writes would be lost\(causes). No member "
+            + "was stopped. Fix that, or replace those members one at a time; or give a revision or a time, to accept the loss"
     }
 
     /// Builds the database in the work directory, or takes the one that the preview of this restore built. Cancelling the task
@@ -234,9 +260,8 @@ package struct Restorer: Sendable {
     private static func unreadLastWrites(_ skipped: [SkippedSurvivor]) -> ActionError {
         let causes = skipped.map { "; \($0.path): \($0.cause)" }.joined()
         return ActionError(
-            action: "Restore", reason: "LastWritesUnreadable",
-            message: "the last acknowledged writes cannot be read from a majority of the old members\(causes). To restore what "
-                + "remains without them, approve a new plan")
+            action: "Restore", reason: ActionError.lastWritesUnreadable,
+            message: "the last acknowledged writes cannot be read from a majority of the old members\(causes)")
     }
 
     /// Builds the database again, where the staged one is gone or an earlier version began the restore.

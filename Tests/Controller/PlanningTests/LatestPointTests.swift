@@ -81,6 +81,18 @@ struct LatestPointTests {
         #expect(Self.ending(&play)?.phase == .succeeded && play.model.agreements.last?.revision == 11)
     }
 
+    @Test("While the stopped members' WALs cannot be read, it names the way back")
+    func unreadableLastWrites() throws {
+        var play = Self.play()
+        play.failing = [.restore]
+        Self.request(in: &play) { $0.namesLatest = true }
+        #expect(play.run { $0.actionNames.contains("Restore") })
+        play.memory.record(
+            ActionError(action: "Restore", reason: ActionError.lastWritesUnreadable, message: "unreadable"),
+            of: try #require(play.actions.last { $0.id.kind == .restore }), at: play.now)
+        #expect(decide(play.input).status.blocked.contains { $0.unblockedWhen.contains("quorate restore orders") })
+    }
+
     @Test("The latest point is refused if the backups are only those from before the last restore")
     func earlierTimeline() {
         var play = Self.play()

@@ -97,7 +97,33 @@ struct StagedRestoreTests {
         #expect(try SnapshotInspector.inspect(site.database, RealDisk()).keys == 2)
     }
 
-    @Test("Nor does it complete with the WALs of a minority")
+    enum LogFault: CaseIterable { case none, ioError, changedByte }
+
+    @Test("It is refused before any member stops if their WALs cannot be read", arguments: LogFault.allCases)
+    func unreadableBeforeStop(fault: LogFault) async throws {
+        let site = try LostSite()
+        try await site.restore(try await site.resolve(approving: nil, stages: true))
+        let wal = "\(site.data)/orders-1/data/member/wal"
+        try RealDisk().removeTree(wal)
+        try site.putLater()
+        try RealDisk().rename("\(site.survivor)/data/member/wal", to: wal)
+        if fault == .ioError { site.disk.unreadablePrefix.withLock { $0 = "\(wal)/" } }
+        if fault == .changedByte {
+            let path = "\(wal)/\(try #require(try RealDisk().list(wal).first { $0.hasSuffix(".wal") }))"
+            var bytes = try #require(try RealDisk().contents(of: path))
+            bytes[try #require(bytes.firstRange(of: "peerURLs".utf8)).lowerBound] ^= 1
+            try RealDisk().replace(path, with: bytes)
+        }
+        var cluster = site.cluster
+        cluster.status.members = [MemberStatus(name: "orders-1")]
+        cluster.status.members[0].id = "7"
+        var question = TargetQuery(asker: "r", target: .latest, snapshots: [], clusterID: "9")
+        (question.replaysArchive, question.stagesData) = (true, true)
+        let outcome = try await site.executor.perform(.resolveTarget(question), on: cluster)
+        #expect("\(outcome)".contains("No member was stopped") == (fault != .none), "\(outcome)")
+    }
+
+    @Test("It does not complete with the WALs of a minority")
     func minority() async throws {
         let site = try LostSite()
         try site.addPeer()
@@ -120,8 +146,8 @@ struct StagedRestoreTests {
 private final class LostSite {
     let disk = FaultyRenames()
     private let directory: TemporaryDirectory
-    private let executor: LiveExecutor
-    private let cluster: EtcdCluster
+    let executor: LiveExecutor
+    let cluster: EtcdCluster
     private let log: WriteAheadLog
     private var otherSurvivors: [String] = []
 

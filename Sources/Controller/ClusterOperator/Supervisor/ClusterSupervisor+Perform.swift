@@ -93,8 +93,11 @@ extension ClusterSupervisor {
                 try await self.snapshots.verify(manifest, level, inCopy: order.copy, of: cluster, agreed: agreed, report))
         case .resolveTarget(let question):
             let (refusal, isServing) = (await self.refusal(of: question, for: cluster, places), cluster.status.leader != nil)
+            let ids = Set(cluster.status.members.compactMap { UInt64($0.id, radix: 16) })
             return try await self.stores.holdingBackups(of: places, and: question.from) {
-                .resolved(try await self.restorer.resolve(question, places, isServing: isServing, refusal: refusal, report))
+                .resolved(
+                    try await self.restorer.resolve(
+                        question, places, isServing: isServing, memberIDs: ids, refusal: refusal, report))
             }
         case .restore(let member, let uri, let options):
             // Root gets no password that is not kept, because the spec may name another before the first login.

@@ -378,6 +378,11 @@ extension RestoreRules {
                 if failure.reason == ActionError.unrestorable || !isWanted && failure.isFinal(at: self.now) {
                     return self.fail(restoration, because: failure.message)
                 }
+                // They were readable before the members stopped, so their hosts or disks may be back soon.
+                if failure.reason == ActionError.lastWritesUnreadable {
+                    let plan = self.cluster.howTo(.planRestore, "", " plans a restore of what remains")
+                    self.block("Restore", failure.message, until: "they can; or \(plan)", since: failure.first)
+                }
             }
             return self.act(action, why: "The restored data becomes the data of the first member.")
         }
