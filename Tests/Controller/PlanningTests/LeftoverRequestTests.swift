@@ -65,8 +65,46 @@ struct LeftoverRequestTests {
 
         Self.rollBack(&play, given: play.now)
         #expect(Self.revision(&play) == 20, "nor when its object is created again")
-        Self.rollBack(&play, named: "new", given: play.now)
-        #expect(Self.revision(&play) == 10)
+    }
+
+    enum Binding: CaseIterable { case none, earlierTime, earlierRevision, uid, plan }
+
+    @Test("Applied once the new cluster serves, it runs only if it was written for that one", arguments: Binding.allCases)
+    func appliedLater(binding: Binding) {
+        var old = Self.play()
+        // Both clusters have the same uid in the model.
+        for index in old.model.snapshots.indices { old.model.snapshots[index].labels.uid = "earlier" }
+        var play = Self.successor(of: old)
+        #expect(play.run { $0.isSettled })
+        play.step(for: .seconds(3600))
+        Self.rollBack(&play, given: play.now)
+        switch binding {
+        case .none: break
+        case .earlierTime: play.requests.restores[0].spec.source = RestoreSource(target: .time(old.now))
+        case .earlierRevision: play.requests.restores[0].spec.source = RestoreSource(target: .revision(10))
+        case .uid: play.requests.restores[0].spec.source.requestID = "ticket-1-\(play.cluster.metadata.uid)"
+        case .plan:
+            play.requests.restores[0].spec.approved = false
+            #expect(play.run { $0.requests.restores.first?.isPlan == true })
+            play.requests.restores[0].spec.approved = true
+        }
+        let runs = binding == .uid || binding == .plan
+        #expect(Self.revision(&play) == (runs ? 10 : 20))
+        #expect(play.events.contains { $0.message.contains("follows an earlier cluster") } == !runs)
+    }
+
+    @Test("A snapshot or a time of the new cluster shows that the request is not left over", arguments: [false, true])
+    func ownPoint(isTime: Bool) throws {
+        var play = Self.successor(of: Self.play())
+        #expect(play.run { $0.isSettled })
+        play.requestSnapshot("own")
+        #expect(play.run { $0.requests.snapshots.isEmpty })
+        Self.rollBack(&play, given: play.now)
+        var source = RestoreSource(target: isTime ? .time(play.now) : .latest)
+        source.from = isTime ? nil : try #require(play.model.snapshots.last).uri
+        play.requests.restores[0].spec.source = source
+        play.events = []
+        #expect(play.run { $0.events.contains { $0.reason == "RecoveryApproved" } })
     }
 
     @Test("A command can restore a cluster that has no data yet, but an old copy of its request cannot", arguments: [0, 3600])
