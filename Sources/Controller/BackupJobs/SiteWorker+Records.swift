@@ -5,6 +5,16 @@ internal import ControllerRuntime
 internal import Platform
 internal import Resources
 
+private struct AliasOfSource: Error, CustomStringConvertible {
+    let store: String
+    let source: String
+
+    var description: String {
+        "\(self.store) is the store in spec.standby, \(self.source), under another name. Give each site a volume or a bucket "
+            + "of its own"
+    }
+}
+
 extension SiteWorker {
     /// Writes the site's record to its first store, and then to the copies. Without a record in the status, it only reads.
     func store(_ wanted: StoredSiteRecord, of cluster: EtcdCluster, _ paths: ClusterPaths) async -> StoredSiteRecord {
@@ -38,6 +48,7 @@ extension SiteWorker {
                 if isFirst { result.record = stored }
             } catch {
                 result.failures[store.path] = "\(error)"
+                if error is AliasOfSource { result.aliasOfSource = store.path }
             }
         }
         return result
@@ -47,16 +58,12 @@ extension SiteWorker {
     /// that cannot be read does not delay a record: it may be lost. Blocks.
     private func requireSeparation(
         of files: any BackupFiles, from source: BackupLocation, for record: SiteRecord, of cluster: ObjectMeta
-    ) throws(BackupError) {
+    ) throws {
         guard try SiteRecordFile.read(SiteRecordFile.name(of: cluster.name), in: files)?.id != record.id else { return }
         let isSame = try files.probe(by: cluster.uid, at: self.stores.clock.now()) { name, token in
             (try? self.stores.files(of: source).readIfPresent(name, limit: token.count)) == token
         }
-        guard isSame else { return }
-        throw BackupError(
-            .refused,
-            "\(files.uri) is the store in spec.standby, \(source.path), under another name. Give each site a volume or a bucket "
-                + "of its own")
+        if isSame { throw AliasOfSource(store: files.uri, source: source.path) }
     }
 
     /// Reads the other site's record, and then the latest point of its store if that is needed. In this order, the point is at

@@ -35,6 +35,8 @@ package struct StoredSiteRecord: Sendable, Hashable {
     package var record: SiteRecord?
     /// By the store's path.
     package var failures: [String: String] = [:]
+    /// The path of a store that has failed because it is the one in `spec.standby`, under another name.
+    package var aliasOfSource: String?
 
     package init(wanted: SiteRecord?, paths: [String]) {
         self.wanted = wanted

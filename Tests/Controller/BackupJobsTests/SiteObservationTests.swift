@@ -67,6 +67,7 @@ import WriteAheadLog
         cluster.status.site?.id = "u1"
         let stored = try #require(try await self.observe(cluster).stored)
         #expect(stored.isWritten != isAlias && (stored.failure?.contains("under another name") == true) == isAlias)
+        #expect(stored.aliasOfSource == (isAlias ? stored.paths.first : nil))
         #expect(try disk.list("\(path)/other") == [])
     }
 

@@ -42,6 +42,16 @@ extension HibernationTests {
         #expect(missing?.contains { $0.contains("backupVolume") } == !hasVolume)
     }
 
+    @Test(arguments: [false, true]) func aFenceDoesNotPromoteOntoASecondMountOfTheSource(isAlias: Bool) {
+        var play = self.play(isStandby: true)
+        play.sites?.storeFailure = "it is the store in spec.standby"
+        play.promote(isFenced: true)
+        var input = play.input
+        input.observed.site?.stored?.aliasOfSource = isAlias ? ClusterPaths(play.cluster).backups.path : nil
+        let refused = decide(input).restores.first { $0.status.phase == .failed }
+        #expect(refused?.status.reason == (isAlias ? "StoreNotOwned" : nil))
+    }
+
     @Test func aStandbyWithAnUnknownMemberIsNotPromoted() {
         var play = self.play(isStandby: true)
         play.hibernateSource(at: 7)

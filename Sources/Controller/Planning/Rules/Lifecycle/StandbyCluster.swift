@@ -65,6 +65,11 @@ extension RestoreRules {
                     + "promote and fenced).")
             return false
         }
+        // The promoted cluster would take the source's store, and the source could never learn of the promotion.
+        if let stored = self.input.observed.site?.stored, let failure = stored.aliasOfSource.flatMap({ stored.failures[$0] }) {
+            self.refuse(restore, reason: "StoreNotOwned", "Nothing was restored: \(failure), and make a new request.")
+            return false
+        }
         let isUnplanned = restore.spec.approved && restore.status.basis == nil
         // The source may have stopped just before the request, or started while the data was built.
         let due = [restore.metadata.creationTimestamp, self.memory.resolved[name]?.time].compactMap(\.self).max() ?? self.now
