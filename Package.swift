@@ -86,8 +86,8 @@ let sources: KeyValuePairs<String, [Module]> = [
             "Certificates ClusterState ControllerRuntime EtcdAPI MemberAccess Platform Resources Runtimes StateStore"),
         Module(
             "DisasterRecovery",
-            "AdmissionRules Agents BackupJobs Backups Certificates ClusterState ControllerRuntime Domain EtcdAPI PKI Platform",
-            "Resources Runtimes StateStore"),
+            "AdmissionRules Agents BackupAccess BackupJobs Backups Certificates ClusterState ControllerRuntime Domain EtcdAPI",
+            "PKI Platform Resources Runtimes StateStore"),
         Module(
             "APIServer", "AdmissionRules Certificates ClusterOperator ClusterState ControllerRuntime Domain EtcdAPI EtcdWire",
             "ExternalBackups HTTPServer MemberAccess ObjectRecovery Planning Platform Resources Runtimes StateStore YAML",

@@ -282,7 +282,10 @@ extension StoreOwners {
                 others.holder = owners.holder(against: owner, found, in: files)
                 if let holder = others.holder, case .claim = found {
                     others.isTaking = true
-                    if claiming || owner.claimsStore { verdict = .conflict(.otherCluster(uid: holder.uid)) }
+                    // Under the same uid, even a deletion, which claims nothing, would release the other's backups.
+                    if claiming || owner.claimsStore || holder.uid == owner.uid {
+                        verdict = .conflict(.otherCluster(uid: holder.uid))
+                    }
                 }
                 guard claiming else {
                     owners.addAncestors(of: owner, among: snapshots, in: files, to: &others)
