@@ -51,6 +51,7 @@ extension DecisionBuilder {
         self.backups {
             $0.followVerification()
             $0.completeSnapshots()
+            $0.followStoredSnapshots()
             $0.followDivergences()
             $0.reportStoreOwnership()
         }

@@ -40,13 +40,15 @@ public enum SnapshotPhase: String, Sendable, Hashable, CaseIterable {
 public struct EtcdSnapshotStatus: Sendable, Hashable {
     public var phase: SnapshotPhase = .pending
     public var artifact: SnapshotArtifact?
-    /// Why it failed, for programs; empty while it has not, but for ``refusedByStore``.
+    /// Why it failed, for programs; empty while it has not, but for ``refusedByStore`` and ``snapshotMissing``.
     public var reason = ""
     public var message = ""
     public var completedAt: Timestamp?
 
     /// The reason of one that waits for a store which will refuse it until a person does what the message says.
     public static let refusedByStore = "RefusedByStore"
+    /// The reason of one that has succeeded, while its file is not in the store although Quorate has not removed it.
+    package static let snapshotMissing = "SnapshotMissing"
 
     public init() {}
 }

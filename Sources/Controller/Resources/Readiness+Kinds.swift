@@ -10,7 +10,7 @@ extension EtcdSnapshot: ReadinessReporting {
         }
         let state: Readiness.State =
             switch status.phase {
-            case .succeeded: .ready
+            case .succeeded: status.reason == EtcdSnapshotStatus.snapshotMissing ? .stalled : .ready
             case .failed: .stalled
             case .pending, .inProgress: status.reason == EtcdSnapshotStatus.refusedByStore ? .stalled : .reconciling
             }
