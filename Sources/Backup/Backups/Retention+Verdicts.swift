@@ -67,18 +67,31 @@ extension Retention {
         return verdicts
     }
 
-    /// Counts the other snapshots once more without those of the default schedule. With `keepLast: 10` and a pipeline that takes
-    /// one snapshot a week, ten weeks thus stay. The WAL is not kept for them: one old snapshot would keep it forever.
+    /// What the rules keep if the snapshots of the default schedule are not counted; oldest first. With `keepLast: 10` and a
+    /// pipeline that takes one snapshot a week, that is ten weeks. Their WAL is kept only with `keepsRequestedWAL`: one old
+    /// snapshot keeps it forever.
+    package func keptRequests(among snapshots: [SnapshotManifest]) -> [Verdict] {
+        var rules = self
+        rules.window = self.requestedWindow
+        let requested = snapshots.filter { !$0.labels.isByDefaultSchedule && !$0.labels.isCheckpoint }
+        return rules.ruleVerdicts(on: requested).map { verdict in
+            var verdict = verdict
+            verdict.reasons.removeAll { $0 == .newest }
+            if !self.keepsRequestedWAL { verdict.isBeforeWAL = true }
+            return verdict
+        }.filter(\.isKept)
+    }
+
     private func keepRequested(in verdicts: inout [Verdict]) {
-        let others = verdicts.map(\.snapshot).filter { !$0.labels.isByDefaultSchedule && !$0.labels.isCheckpoint }
         guard verdicts.contains(where: \.snapshot.labels.isByDefaultSchedule) else { return }
-        var counts = self
-        counts.window = nil
-        let reasons = Dictionary(counts.ruleVerdicts(on: others).map { ($0.snapshot.name, $0.reasons) }) { first, _ in first }
-        let firstWithWAL = verdicts.firstIndex(where: \.keepsWAL) ?? 0
-        for place in verdicts.indices where !verdicts[place].isKept {
-            verdicts[place].reasons = reasons[verdicts[place].snapshot.name]?.filter { $0 != .newest } ?? []
-            if place < firstWithWAL, verdicts[place].isKept { verdicts[place].isBeforeWAL = true }
+        let kept = self.keptRequests(among: verdicts.map(\.snapshot))
+        let requests = Dictionary(kept.map { ($0.snapshot.name, $0) }) { first, _ in first }
+        let firstWithWAL = verdicts.firstIndex { $0.keepsWAL || requests[$0.snapshot.name]?.keepsWAL == true } ?? 0
+        for place in verdicts.indices {
+            if place >= firstWithWAL { verdicts[place].isBeforeWAL = false }
+            guard !verdicts[place].isKept, let request = requests[verdicts[place].snapshot.name] else { continue }
+            verdicts[place].reasons = request.reasons
+            verdicts[place].isBeforeWAL = place < firstWithWAL
         }
     }
 

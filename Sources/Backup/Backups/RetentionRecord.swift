@@ -15,6 +15,8 @@ package struct RetentionPolicy: Sendable, Hashable {
     package var hasArchive: Bool
     /// The snapshot schedule, which decides how fast `keepLast` replaces snapshots.
     package var schedule: String?
+    /// Whether ``schedule`` is only the last one that the cluster has had. It is kept for comparison with the next.
+    package var isScheduleDisabled = false
     /// The etcd cluster that the data was last restored from. A restore can bring a predecessor's snapshots under the rules.
     package var restoredFrom: String?
     /// The compaction in force for an external cluster. The controller that takes over compares its own with it.
@@ -75,6 +77,7 @@ package struct RetentionRecord: Sendable, Hashable {
         self.policy = RetentionPolicy(
             rules: try reader.rules("rules"), hasArchive: reader.object["archive"]?.bool ?? true,
             schedule: reader.object["schedule"]?.string)
+        self.policy.isScheduleDisabled = reader.object["scheduleDisabled"]?.bool ?? false
         self.policy.restoredFrom = reader.object["restoredFrom"]?.string
         if let period = reader.object["historyNanoseconds"]?.int, period > 0 {
             self.policy.history = .period(.nanoseconds(Int64(clamping: period)))
@@ -96,6 +99,7 @@ package struct RetentionRecord: Sendable, Hashable {
             "archive": .bool(self.policy.hasArchive),
         ]
         if let schedule = self.policy.schedule { object["schedule"] = .string(schedule) }
+        if self.policy.isScheduleDisabled { object["scheduleDisabled"] = .bool(true) }
         if let source = self.policy.restoredFrom { object["restoredFrom"] = .string(source) }
         switch self.policy.history {
         case .period(let period)?: object["historyNanoseconds"] = .int(period.nanoseconds)
@@ -132,6 +136,8 @@ extension Retention {
             monthly: max(self.monthly, other.monthly), yearly: max(self.yearly, other.yearly))
         union.window = [self.window, other.window].compactMap(\.self).max()
         union.walOnlyInWindow = self.walOnlyInWindow && other.walOnlyInWindow
+        union.requestedWindow = [self.requestedWindow, other.requestedWindow].compactMap(\.self).max()
+        union.keepsRequestedWAL = self.keepsRequestedWAL || other.keepsRequestedWAL
         return union
     }
 
@@ -143,6 +149,8 @@ extension Retention {
         for rule in self.spans { object[rule.reason.rawValue] = .int(rule.limit) }
         if let window { object["windowNanoseconds"] = .int(window.nanoseconds) }
         if self.walOnlyInWindow { object["walOnlyInWindow"] = .bool(true) }
+        if let requestedWindow { object["requestedWindowNanoseconds"] = .int(requestedWindow.nanoseconds) }
+        if self.keepsRequestedWAL { object["keepsRequestedWAL"] = .bool(true) }
         return .mapping(object)
     }
 }
@@ -156,6 +164,10 @@ extension FieldReader {
             weekly: try reader.integer("weekly"), monthly: try reader.integer("monthly"), yearly: try reader.integer("yearly"))
         if object["windowNanoseconds"] != nil { rules.window = .nanoseconds(try reader.integer("windowNanoseconds") as Int64) }
         rules.walOnlyInWindow = object["walOnlyInWindow"]?.bool ?? false
+        if object["requestedWindowNanoseconds"] != nil {
+            rules.requestedWindow = .nanoseconds(try reader.integer("requestedWindowNanoseconds") as Int64)
+        }
+        rules.keepsRequestedWAL = object["keepsRequestedWAL"]?.bool ?? false
         return rules
     }
 }

@@ -64,6 +64,9 @@ public struct StoreOwners: Sendable, Hashable {
         public var term: Int64
         /// The uid of the cluster that took the store from this one.
         public var supersededBy: String?
+        /// The number of the newest snapshot that it had then. The snapshots do not show that: the next cluster replaces their
+        /// marks, and this one may only have inherited them.
+        var lastSnapshotNumber: Int64?
     }
 
     /// What a cluster must do before it writes.
@@ -103,18 +106,19 @@ public struct StoreOwners: Sendable, Hashable {
             if let conflict = known.conflict(with: writer) { return .conflict(conflict) }
             if self[owner.uid] == Entry(writer) { return .owned }
             // Clusters of one name that already share the store continue to do so.
-            return .claim(self.claimed(by: writer, superseding: known.supersededBy == nil ? [] : self.entries))
+            let others = known.supersededBy == nil ? [] : self.entries
+            return .claim(self.claimed(by: writer, superseding: others, among: snapshots))
         }
         let predecessors = self.predecessors(of: owner, records: records, snapshots: snapshots)
         switch owner.succession {
-        case .shares: return .claim(self.claimed(by: writer, superseding: []))
+        case .shares: return .claim(self.claimed(by: writer, superseding: [], among: snapshots))
         case .supersedesAny: break
         case .supersedes(let uid):
             if let newest = predecessors.last, !predecessors.contains(where: { $0.uid == uid }) {
                 return .conflict(.otherCluster(uid: newest.uid))
             }
         }
-        return .claim(self.claimed(by: writer, superseding: self.entries + predecessors))
+        return .claim(self.claimed(by: writer, superseding: self.entries + predecessors, among: snapshots))
     }
 
     /// False if either ID is unknown: earlier versions drop the store's, and the next claim puts it back.
@@ -168,11 +172,15 @@ public struct StoreOwners: Sendable, Hashable {
         }
     }
 
-    private func claimed(by writer: StoreWriter, superseding others: [Entry]) -> StoreOwners {
+    private func claimed(
+        by writer: StoreWriter, superseding others: [Entry], among snapshots: [SnapshotManifest]
+    ) -> StoreOwners {
         var owners = self
         for other in others where other.cluster == writer.cluster && other.uid != writer.uid {
             var entry = self[other.uid] ?? other
             entry.supersededBy = writer.uid
+            entry.lastSnapshotNumber =
+                entry.lastSnapshotNumber ?? snapshots.filter { $0.labels.uid == other.uid }.map(\.number).max()
             owners.set(entry)
         }
         owners.set(Entry(writer))
@@ -195,6 +203,7 @@ extension StoreOwners.Entry {
             let term = node["term"]?.int.flatMap({ Int64(exactly: $0) })
         else { return nil }
         self.init(cluster: cluster, uid: uid, term: term, supersededBy: node["supersededBy"]?.string)
+        self.lastSnapshotNumber = node["lastSnapshotNumber"]?.int.flatMap { Int64(exactly: $0) }
     }
 
     /// Why a controller of this entry's cluster may not write; nil if it may.
@@ -242,6 +251,7 @@ extension StoreOwners {
         let entries = self.entries.map { entry in
             var fields: Mapping = ["cluster": .string(entry.cluster), "uid": .string(entry.uid), "term": .int(entry.term)]
             fields["supersededBy"] = entry.supersededBy.map { .string($0) }
+            fields["lastSnapshotNumber"] = entry.lastSnapshotNumber.map { .int($0) }
             return Node.mapping(fields)
         }
         var fields: Mapping = ["owners": .sequence(entries)]

@@ -15,6 +15,10 @@ public struct Retention: Sendable, Hashable {
     package var window: Duration?
     /// Whether snapshots from before the ``window`` are kept without the WAL after them.
     package var walOnlyInWindow = false
+    /// The rules also count the snapshots without those of the default schedule. These are the window of that second count, and
+    /// whether it keeps the WAL too. No spec has them: they are set for a cluster that is older than that schedule.
+    package var requestedWindow: Duration?
+    package var keepsRequestedWAL = false
 
     /// A negative count means zero.
     public init(

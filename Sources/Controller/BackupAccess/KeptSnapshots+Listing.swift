@@ -40,7 +40,7 @@ extension KeptSnapshots {
             for id in oldest.keys where id != first { oldest[id] = 0 }
         }
         // An ancestor's snapshots may stay forever, and must not keep this cluster's later timelines that have none left.
-        let inherited = usable.lastIndex { listing.otherClusters.undeleted.contains($0.labels.originUID) }.map { $0 + 1 }
+        let inherited = usable.lastIndex { listing.otherClusters.had($0) }.map { $0 + 1 }
         self.init(oldest: oldest, since: usable.dropFirst(inherited ?? 0).map(\.labels.takenAt).min() ?? since)
         let expired = Set(own.flatMap(\.labels.ancestorClusterIDs))
             .subtracting((listing.snapshots + listing.others).map(\.labels.clusterID))

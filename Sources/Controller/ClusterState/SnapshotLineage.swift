@@ -26,8 +26,12 @@ package struct SnapshotLineage: Sendable {
         links.connect(snapshots)
         let connected = snapshots.filter { links.contains($0) }
         // An ancestor's policy keeps its snapshots. Naming it is how the user gets to remove them sooner.
-        let named = cluster.spec.backup?.supersedes.flatMap { listing?.otherClusters.undeleted.contains($0) == true ? $0 : nil }
-        let count = status.currentTimeline == nil ? nil : connected.lastIndex { $0.labels.originUID == named }.map { $0 + 1 }
+        var count: Int?
+        if let uid = cluster.spec.backup?.supersedes, let ancestors = listing?.otherClusters, ancestors.undeleted.contains(uid),
+            status.currentTimeline != nil
+        {
+            count = connected.lastIndex { ancestors.had($0, in: uid) }.map { $0 + 1 }
+        }
         self.own = Array(connected.dropFirst(count ?? 0))
         let ids = Set(connected.map(\.labels.clusterID) + [source])
         self.ancestorClusterIDs = ids.subtracting(["", status.currentTimeline ?? ""]).sorted()

@@ -63,6 +63,15 @@ extension BackupSpec {
         self.copies.first { $0.name == name }?.retention.map(self.limitingWAL) ?? self.retention
     }
 
+    /// The same for one cluster. Without ``ClusterDefault/walExpiry``, it keeps all that its spec would keep without any default.
+    package func retention(ofCopy name: String?, _ status: EtcdClusterStatus) -> Retention {
+        var rules = self.retention(ofCopy: name)
+        guard !status.applies(.walExpiry) else { return rules }
+        rules.requestedWindow = (self.copies.first { $0.name == name }?.retention ?? self.statedRetention).window
+        rules.keepsRequestedWAL = self.statedArchive != nil
+        return rules
+    }
+
     /// Snapshots that are kept for months must not keep months of WAL that nobody has asked for.
     private func limitingWAL(of stated: Retention) -> Retention {
         guard self.statedArchive == nil, self.disabled.isDisjoint(with: [.archive, .window]),

@@ -10,6 +10,8 @@ package enum ClusterDefault: String, Sendable, Hashable, CaseIterable {
     case keepRemoved = "KeepRemoved"
     /// The first backup of a Kubernetes cluster's data waits until the spec encrypts it, or says that it does not.
     case encryption = "Encryption"
+    /// Snapshots that the spec does not ask for let the WAL after older ones expire, although the spec has `archive`.
+    case walExpiry = "WALExpiry"
 }
 
 extension EtcdClusterStatus {

@@ -142,6 +142,23 @@ struct StoreOwnersTests {
         #expect(listing.conflict == nil && listing.snapshots.count == 1 && listing.otherClusters == OtherClusters())
     }
 
+    @Test("A lost cluster that took no snapshot stays the ancestor of those that it had inherited, and of no later ones")
+    func ancestorWithoutSnapshot() async throws {
+        let deleted = Self.owner("u1")
+        try await self.take(1, as: deleted)
+        try await self.store.release(deleted)
+        #expect(try await self.conflict(Self.owner("u2")) == nil)
+        for (second, uid, lost) in [(Int64(2), "u3", "u2"), (3, "u4", "u3")] {
+            var next = Self.owner(uid, .supersedesAny)
+            next.predecessorUID = lost
+            #expect(try await self.store.tend(next).otherClusters.inherited["u2"] == ["s1"])
+            try await self.take(second, as: next)
+        }
+        // A later restore has replaced the status that named the predecessor.
+        let others = try await self.store.tend(Self.owner("u4")).otherClusters
+        #expect(others.undeleted == ["u2", "u3"] && others.inherited == ["u2": ["s1"], "u3": ["s1"]])
+    }
+
     @Test("A new cluster takes a lost one's store only by naming it", arguments: [true, false], [true, false])
     func lost(hasRecord: Bool, isLegacy: Bool) async throws {
         let lost = Self.owner("u1")

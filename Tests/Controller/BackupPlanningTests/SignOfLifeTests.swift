@@ -150,6 +150,31 @@ struct SignOfLifeTests {
         #expect(lineage.ancestorClusterIDs == ["1"])
     }
 
+    @Test("An ancestor that had disabled its schedule keeps what it had only inherited, until the spec names it")
+    func withoutSnapshot() throws {
+        var cluster = Play { $0.backup = BackupSpec.onRequest }.cluster
+        cluster.spec.backup?.retention = Retention(keepLast: 1)
+        cluster.status.clusterID = "2"
+        cluster.status.lastRestore = LastRestore(name: "", startRevision: 1)
+        cluster.status.lastRestore?.sourceClusterID = "1"
+        let snapshots = [("a", 1), ("a", 2), ("b", 9000), ("b", 9001)].map { Self.snapshot(by: $0.0, atMinute: $0.1) }
+        var listing = SnapshotListing(snapshots: Array(snapshots.prefix(2)), damaged: [:])
+        var policy = RetentionPolicy(rules: Retention(keepLast: 2), hasArchive: false, schedule: "0 * * * *")
+        listing.retentionRecords = ["a": .readable(RetentionRecord(policy: policy))]
+        policy.schedule = nil
+        listing.retentionRecords = [
+            "heir": .readable(listing.retentionRecord(under: policy)),
+            "b": .readable(RetentionRecord(policy: RetentionPolicy(try #require(cluster.spec.backup), cluster.status))),
+        ]
+        listing.snapshots = snapshots
+        listing.otherClusters.undeleted = ["heir"]
+        listing.otherClusters.inherited = ["heir": ["a1", "a2"]]
+        let retention = try #require(StoreRetention(cluster, cluster.status, listing))
+        #expect(retention.expired(in: BackupCatalog(StoreContents(snapshots: snapshots))).map(\.name) == ["b9000"])
+        cluster.spec.backup?.supersedes = "heir"
+        #expect(SnapshotLineage(cluster, cluster.status, listing).predecessors.map(\.name) == ["a1", "a2"])
+    }
+
     @Test("Those of an ancestor that runs stay, and those of a deleted one follow the new cluster's rules")
     func runningOrDeleted() throws {
         #expect(try Self.inherited(afterHours: 9000) { $0.freshSigns["a"] = SignOfLife(uid: "a") } == 3)

@@ -24,6 +24,8 @@ struct CopyJob: Sendable {
     private(set) var snapshots: [SnapshotManifest]
     /// The uids of the clusters whose snapshots in the first store have passed to this one, whether or not it has their data.
     private let earlierOwners: Set<String>
+    /// Those whose data it has.
+    private let ancestors: Set<String>
     let archive: ArchiveObservation?
     /// What the spool has of the current timeline, and where that ends. Nil unless this controller archives it.
     var spool: (archive: ArchiveObservation, end: SpoolEnd)?
@@ -43,7 +45,8 @@ struct CopyJob: Sendable {
         self.location = location
         self.peers = CopySeparation.Peer.all(before: place, cluster, paths, observed)
         self.snapshots = Self.copyable(in: listing, cluster)
-        self.earlierOwners = Set(listing?.snapshots.map(\.labels.originUID) ?? []).subtracting([""])
+        self.earlierOwners = Self.owners(of: listing?.snapshots ?? [], in: listing)
+        self.ancestors = Self.owners(of: self.snapshots, in: listing)
         self.archive = observed.archive.flatMap { $0.clusterID == status.currentTimeline ? $0 : nil }
         self.spool = Self.spool(of: observed.archive, status)
         // A bucket charges for each piece, and a directory does not.
@@ -79,6 +82,13 @@ struct CopyJob: Sendable {
         return (archive, end)
     }
 
+    /// The uids of the clusters that took the snapshots, or had inherited them and were never deleted.
+    private static func owners(of snapshots: [SnapshotManifest], in listing: SnapshotListing?) -> Set<String> {
+        let others = listing?.otherClusters ?? OtherClusters()
+        let heirs = others.undeleted.filter { uid in snapshots.contains { others.had($0, in: uid) } }
+        return heirs.union(snapshots.map(\.labels.originUID)).subtracting([""])
+    }
+
     private static func copyable(in listing: SnapshotListing?, _ cluster: EtcdCluster) -> [SnapshotManifest] {
         let damaged = cluster.status.backup.verification?.results(for: []).damagedSnapshots ?? [:]
         return SnapshotLineage(cluster, cluster.status, listing).own.filter {
@@ -104,10 +114,9 @@ struct CopyJob: Sendable {
     /// one. A restored cluster claims the copy without a conflict, and must take them over too, with their retention record.
     func predecessor(in listing: SnapshotListing) -> String? {
         guard self.mayCopy else { return nil }
-        let origins = Set(self.snapshots.map(\.labels.originUID)).subtracting([""])
         switch listing.conflict {
         case .otherCluster(let uid)?: return self.earlierOwners.contains(uid) ? uid : nil
-        case nil: return listing.others.last { origins.contains($0.labels.uid) }?.labels.uid
+        case nil: return listing.others.last { self.ancestors.contains($0.labels.uid) }?.labels.uid
         default: return nil
         }
     }

@@ -26,11 +26,11 @@ struct AncestorRetention: Sendable {
         let others = self.listing.otherClusters
         guard !others.undeleted.isEmpty else { return }
         // As for a window, time passes with the second-newest snapshot, so that one wrong date removes nothing.
-        let own = verdicts.map(\.snapshot.labels).filter { !others.undeleted.contains($0.originUID) }
-        let now = own.suffix(2).map(\.takenAt).min()
+        let own = verdicts.map(\.snapshot).filter { !others.had($0) }
+        let now = own.suffix(2).map(\.labels.takenAt).min()
         for uid in others.undeleted.sorted() {
             // Its policy has also applied to the older ones, which it had inherited itself.
-            guard let last = verdicts.lastIndex(where: { $0.snapshot.labels.originUID == uid }) else { continue }
+            guard let last = verdicts.lastIndex(where: { others.had($0.snapshot, in: uid) }) else { continue }
             let places = 0...last
             let kept = self.kept(
                 of: places.map { verdicts[$0].snapshot }, by: uid, at: others.freshSigns[uid] == nil ? now : nil)
@@ -50,6 +50,7 @@ struct AncestorRetention: Sendable {
         switch self.listing.retentionRecords?[uid] {
         case .readable(let record)?:
             policy = record.policy
+            if policy.isScheduleDisabled { policy.schedule = nil }
             policy.rules = record.change?.earlierRules.union(policy.rules) ?? policy.rules
         case .unreadable?: now = nil
         case nil: break
@@ -64,12 +65,10 @@ struct AncestorRetention: Sendable {
             verdict.reasons = reasons.filter { !ended.contains($0) }
             if verdict.isKept { kept[verdict.snapshot.name] = verdict }
         }
-        // Snapshots of the default schedule would never have replaced the requested ones, but their WAL would have expired.
+        // Snapshots of the default schedule would never have replaced the requested ones.
         guard policy.schedule == BackupSpec.defaultSchedule else { return kept }
-        policy.rules.window = nil
-        let requested = snapshots.filter { !$0.labels.isByDefaultSchedule && !$0.labels.isCheckpoint }
-        for var verdict in policy.rules.verdicts(on: requested) where verdict.isKept && kept[verdict.snapshot.name] == nil {
-            verdict.isBeforeWAL = true
+        for verdict in policy.rules.keptRequests(among: snapshots) where kept[verdict.snapshot.name] == nil || verdict.keepsWAL
+        {
             kept[verdict.snapshot.name] = verdict
         }
         return kept

@@ -8,8 +8,7 @@ extension RetentionPolicy {
     /// - Parameter copy: The name of a copy; nil for the first store.
     package init(_ backup: BackupSpec, _ status: EtcdClusterStatus, copy: String? = nil) {
         self.init(
-            rules: backup.retention(ofCopy: copy), hasArchive: backup.archive != nil,
-            schedule: backup.schedule)
+            rules: backup.retention(ofCopy: copy, status), hasArchive: backup.archive != nil, schedule: backup.schedule)
         self.restoredFrom = status.lastRestore?.sourceClusterID
         guard copy == nil, status.timelineID != nil else { return }
         self.history = status.maintenance.compaction.inForce.map { rule in
@@ -73,6 +72,7 @@ extension SnapshotListing {
             }
         }
         // The next schedule is compared with the last one, also if there was none in between.
+        policy.isScheduleDisabled = policy.schedule == nil && earlier.policy.schedule != nil
         policy.schedule = policy.schedule ?? earlier.policy.schedule
         policy.history = policy.history ?? earlier.policy.history
         if earlier.policy.hasArchive, !policy.hasArchive { causes.insert(.archiveDisabled) }

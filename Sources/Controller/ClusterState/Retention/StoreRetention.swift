@@ -126,9 +126,12 @@ package struct StoreRetention: Sendable {
 
     private func describe(_ change: RetentionChange) -> String {
         let rules = self.record.policy.rules
-        let shortened =
-            rules.covers(change.earlierRules)
-            ? [] : ["retention changed from \(change.earlierRules.summary) to \(rules.summary)"]
+        let earlier = change.earlierRules.summary
+        guard earlier != rules.summary || !change.causes.isEmpty else {
+            return "spec.backup.archive or retention.window was removed, so the default applies"
+        }
+        let isShortened = earlier != rules.summary && !rules.covers(change.earlierRules)
+        let shortened = isShortened ? ["retention changed from \(earlier) to \(rules.summary)"] : []
         let others = RetentionChange.Cause.allCases.filter(change.causes.contains).map { cause in
             switch cause {
             case .policyUnknown: "the store had no readable record of the retention before \(rules.summary)"

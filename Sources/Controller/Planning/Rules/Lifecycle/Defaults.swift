@@ -15,6 +15,10 @@ extension SecurityRules {
         var defaults = self.status.defaults ?? self.initialDefaults
         if self.status.token == nil, self.status.clusterID == nil { defaults.removeAll { !self.inherits($0) } }
         if self.status.backup.lastSnapshot == nil, self.hasPlaintextBackups { defaults.removeAll { $0 == .encryption } }
+        // Another host of an external cluster, or a later restore, can also continue older backups.
+        defaults.removeAll { rule in
+            rule == .walExpiry && self.lineage.own.contains { !$0.labels.defaults.contains(rule.rawValue) }
+        }
         guard defaults != self.status.defaults else { return nil }
         self.state.defaults = defaults
         var next = self.cluster
@@ -60,6 +64,7 @@ extension SecurityRules {
         case .encryption:
             let wasInBucket = self.ancestor.map { $0.isPlaintext && !$0.uri.hasPrefix("file:") } ?? false
             return !wasInBucket && recorded ?? true
+        case .walExpiry: return recorded ?? true
         }
     }
 
