@@ -118,6 +118,8 @@ package struct OtherClusters: Sendable, Hashable {
     package var isTaking = false
     /// The uids of the clusters that were never deleted, and whose snapshots this one has inherited or may be asked to remove.
     package var undeleted: Set<String> = []
+    /// The names of the snapshots that each of those had inherited itself, by uid.
+    package var inherited: [String: Set<String>] = [:]
     /// The signs of those that are fresh, by uid.
     package var freshSigns: [String: SignOfLife] = [:]
     /// Why ``holder`` cannot be asked for a renewal, as in a store that is full or read-only. Only a controller sets it.
@@ -149,21 +151,6 @@ extension StoreOwners {
             if let sign = SignOfLife.fresh(of: uid, in: files) { return sign }
         }
         return nil
-    }
-
-    /// Adds the clusters that have snapshots here under the owner's name, and the one that it supersedes. Blocks.
-    func addAncestors(
-        of owner: SnapshotOwner, among snapshots: [SnapshotManifest], in files: any BackupFiles, to others: inout OtherClusters
-    ) {
-        for labels in snapshots.map(\.labels)
-        where labels.originUID != owner.uid && !owner.deletedUIDs.contains(labels.originUID) {
-            let uid = labels.originUID
-            // A deletion removes the entry. A cluster that is older than that file has none before it is superseded.
-            guard self[uid] != nil || labels.uid == uid && uid == owner.predecessorUID,
-                labels.cluster == owner.name || uid == owner.supersededUID, others.undeleted.insert(uid).inserted
-            else { continue }
-            others.freshSigns[uid] = SignOfLife.fresh(of: uid, in: files)
-        }
     }
 }
 

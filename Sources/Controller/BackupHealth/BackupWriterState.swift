@@ -387,7 +387,7 @@ package struct BackupWriterState {
     /// On a standby that keeps less than the writer, and has no shared policy because it has no identity.
     private var retentionDiffers: BackupFinding? {
         guard self.status.isPassive, self.status.backup.policy?.shared.id.isEmpty != false,
-            let own = self.spec.backup?.retention,
+            let own = self.spec.backup?.retention(ofCopy: nil, self.status),
             let writers = StoreRetention(self.cluster, self.status, self.observed.snapshots)?.record.policy.rules,
             !own.covers(writers)
         else { return nil }

@@ -172,7 +172,8 @@ private struct Copies: Sendable {
         let onRequest: @Sendable (String) -> Void = { cluster in if clusters.has(cluster) { wake(cluster) } }
         self.wakeIfKnown = onRequest
         self.snapshots = Informer(
-            client: client, clock: clock, seed: seed &+ 1, logger: log, groupedBy: { $0.waitingCluster }, onChange: onRequest)
+            client: client, clock: clock, seed: seed &+ 1, logger: log, groupedBy: { $0.followingCluster }, onChange: onRequest
+        )
         self.restores = Informer(
             client: client, clock: clock, seed: seed &+ 2, logger: log, groupedBy: { $0.waitingCluster }, onChange: onRequest)
     }

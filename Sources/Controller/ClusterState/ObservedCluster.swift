@@ -184,13 +184,17 @@ public struct Requests: Sendable, Hashable {
     public var restores: [EtcdRestore] = []
     /// The snapshots that a restore or `spec.bootstrap.restore` names in `from`, by name. They may be another cluster's.
     package var namedSnapshots: [String: EtcdSnapshotStatus] = [:]
+    /// The finished requests that name a snapshot in a store.
+    package var storedSnapshots: [EtcdSnapshot] = []
 
     public init() {}
 
     /// Of all objects, those that concern a cluster and are not finished.
     public init(of cluster: EtcdCluster, snapshots: some Sequence<EtcdSnapshot>, restores: some Sequence<EtcdRestore>) {
         let key = ObjectKey.key(plural: EtcdCluster.plural, namespace: cluster.metadata.namespace, name: cluster.metadata.name)
-        self.snapshots = snapshots.filter { $0.waitingCluster == key }
+        let followed = snapshots.filter { $0.followingCluster == key }
+        self.snapshots = followed.filter { $0.status.phase != .succeeded }
+        self.storedSnapshots = followed.filter { $0.status.phase == .succeeded }
         self.restores = restores.filter { $0.waitingCluster == key }
     }
 
@@ -208,10 +212,11 @@ public struct Requests: Sendable, Hashable {
 }
 
 extension EtcdSnapshot {
-    /// The key of the cluster that has this to do; nil once it is finished, or was deleted before it began.
-    package var waitingCluster: String? {
-        guard self.status.phase == .pending || self.status.phase == .inProgress else { return nil }
-        if self.status.phase == .pending, self.metadata.deletionTimestamp != nil { return nil }
+    /// The key of the cluster that has this to do, or has its snapshot; nil once it has failed, its snapshot was removed, or it was
+    /// deleted while it was not in progress.
+    package var followingCluster: String? {
+        guard self.status.phase != .failed, self.status.phase != .succeeded || self.status.artifact != nil else { return nil }
+        if self.status.phase != .inProgress, self.metadata.deletionTimestamp != nil { return nil }
         return ObjectKey.key(plural: EtcdCluster.plural, namespace: self.metadata.namespace, name: self.spec.clusterRef)
     }
 }

@@ -57,7 +57,7 @@ extension EndToEnd {
                 metadata: {name: c}
                 spec:
                   external: {endpoints: ['\(intact.clientURL)']}
-                  backup: {store: {directory: {path: \(workspace.backups)}}, archive: {}}
+                  backup: {store: {directory: {path: \(workspace.backups)}}, archive: {}, disable: [schedule, verification]}
 
                 """
             try Files.write(manifest, to: "\(workspace.home)/c.yaml")

@@ -58,7 +58,9 @@ extension EndToEnd {
                   replicas: 1
                   tls: {}
                   auth: {rootPasswordFile: ./root.txt}
-                  backup: {archive: {}, encryption: {recipients: [\(recipient)], identityFile: ./key.txt}}
+                  backup:
+                    encryption: {recipients: [\(recipient)], identityFile: ./key.txt}
+                    disable: [schedule, verification]
                 """
             try Files.write(manifest, to: "\(stage.path)/cluster.yaml")
             let drill = Self.drill.replacing("name: bad-day", with: "name: bad-day, namespace: shop")

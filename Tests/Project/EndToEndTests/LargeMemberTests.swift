@@ -70,7 +70,7 @@ extension EndToEnd {
                 metadata: {name: c}
                 spec:
                   external: {endpoints: ['\(member.clientURL)']}
-                  backup: {store: {directory: {path: \(workspace.backups)}}, archive: {}, replica: {}}
+                  backup: {store: {directory: {path: \(workspace.backups)}}, replica: {}, disable: [schedule, verification]}
 
                 """
             try Files.write(manifest, to: "\(workspace.home)/c.yaml")

@@ -295,7 +295,7 @@ struct Site: Sendable {
               runtime: {hosts: {}}
               tls: {}
               recovery: {memberLoss: {replaceAfter: \(replaceAfter)}}
-              backup: {store: {directory: {path: \(self.path)/backups}}}
+              backup: {store: {directory: {path: \(self.path)/backups}}, disable: [schedule, verification]}
             """
         try Files.makeDirectory("\(self.path)/backups")
         try Files.write(text, to: "\(self.path)/orders.yaml")

@@ -13,7 +13,7 @@ extension EndToEnd {
             metadata: {name: \(name)}
             spec:
               replicas: 1
-              backup: {store: {directory: {path: ./\(name)-backups}}, archive: {}, replica: {}}
+              backup: {store: {directory: {path: ./\(name)-backups}}, replica: {}, disable: [schedule, verification]}
               \(fields.joined(separator: "\n  "))
 
             """

@@ -48,6 +48,7 @@ private final class FailoverSite {
                 store: {directory: {path: \(self.workspace.backups)}}
                 encryption: {recipients: [\(self.workspace.recipient)]}
                 archive: {}
+                disable: [schedule, verification]
             """
         try Files.write(manifest, to: "\(self.workspace.home)/c.yaml")
         try Files.write(manifest.replacing("retention: 5000", with: "retention: 1"), to: "\(self.workspace.home)/short.yaml")

@@ -220,7 +220,7 @@ final class Story {
                 archive: \(self.archive)
                 \(self.supersedes.map { "supersedes: \($0)" } ?? "")
                 retention: {keepLast: \(self.keepLast)}
-                disable: [window]
+                disable: [schedule, verification, window]
                 \(self.backupFields.joined(separator: "\n    "))
                 \(self.configuration.has(.encrypted) ? encryption : "")
 

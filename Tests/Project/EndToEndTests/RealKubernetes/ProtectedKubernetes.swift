@@ -33,7 +33,7 @@ struct ProtectedKubernetes {
             metadata: {name: kubernetes}
             spec:
               external: {endpoints: ["\(etcd.clientURL)"]\(hostFiles)}
-              backup: {store: {directory: {path: ./store}}, archive: {}\(recipients)}
+              backup: {store: {directory: {path: ./store}}, disable: [schedule, verification]\(recipients)}
             """, to: "\(directory.path)/cluster.yaml")
         try Files.makeDirectory("\(directory.path)/store")
         let controller = try ControllerProcess("controller", in: directory.path, specs: ["cluster.yaml"])

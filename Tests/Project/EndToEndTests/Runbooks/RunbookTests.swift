@@ -146,7 +146,7 @@ extension EndToEnd {
         private static func store(_ name: String) -> String { "{directory: {path: /mnt/\(name)/orders}}" }
 
         private static func backup(in name: String = "backups", _ fields: String...) -> String {
-            "backup: {\((["store: \(Self.store(name))", "archive: {}"] + fields).joined(separator: ", "))}"
+            "backup: {\((["store: \(Self.store(name))", "disable: [schedule, verification]"] + fields).joined(separator: ", "))}"
         }
 
         /// Writes `orders.yaml` in the directory that all hosts share.
