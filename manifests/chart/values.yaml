@@ -82,7 +82,7 @@ networkPolicy:
   # helm uninstall, Argo CD and Flux keep their policies, also when you remove a namespace or disable networkPolicy.
   memberNamespaces: []
   # Who may reach the client port (2379) in those namespaces, besides members and the operator: items of a NetworkPolicy's
-  # `from`. When empty, the pods of the cluster's own namespace may; an existing policy that admits every source stays so.
+  # `from`. When empty, the pods of a new cluster's own namespace may; adopted and older clusters admit every source.
   clients: []
   # Who may reach the metrics port (7303) of members and the operator, in the same form. When empty, every source may.
   metricsClients: []

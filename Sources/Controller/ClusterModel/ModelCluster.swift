@@ -188,7 +188,8 @@ public struct ModelCluster: Sendable, Hashable {
         // Others' certificates are not modelled.
         if caller.isForeign || called.isForeign || caller.isTakenOver || called.isTakenOver { return true }
         guard let security = called.security, security.servesPeers else { return true }
-        return caller.security?.peerFiles.isCompatible(with: security.peerFiles) ?? false
+        guard let own = caller.security else { return false }
+        return own.trustsPeer(with: security.peerFiles) && security.trustsPeer(with: own.peerFiles)
     }
 
     /// Whether a node speaks as etcd's list says of it. Two members need one connection between them, whoever opens it.
@@ -298,6 +299,7 @@ public struct ModelCluster: Sendable, Hashable {
             process.isUnreachable = self.isCut(node)
             process.isTakenOver = node.pid == nil ? nil : node.isTakenOver
             process.ending = node.pid == nil ? node.ending : nil
+            process.combinesPeerCAs = true
             process.lastTuning = node.tuning
             process.lastEngine = node.lastEngine
             if node.pid != nil {

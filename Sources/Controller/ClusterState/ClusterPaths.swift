@@ -84,6 +84,7 @@ public struct ClusterPaths: Sendable, Hashable {
         self.cluster.ports = spec.runtime.ports
         self.cluster.usesHosts = spec.runtime.hosts != nil
         self.cluster.pods = spec.runtime.kubernetes.map { PodConfiguration($0) }
+        if self.cluster.pods != nil, cluster.status.applies(.networkPolicy) { self.cluster.admitsOwnNamespace = true }
         let secrets = [spec.tls?.client?.secret?.name, spec.tls?.peer?.secret?.name, spec.auth?.jwt?.secretName].compactMap(
             \.self)
         if !secrets.isEmpty { self.cluster.pods?.certificateSecrets = Set(secrets).sorted() }

@@ -12,6 +12,8 @@ package enum ClusterDefault: String, Sendable, Hashable, CaseIterable {
     case encryption = "Encryption"
     /// Snapshots that the spec does not ask for let the WAL after older ones expire, although the spec has `archive`.
     case walExpiry = "WALExpiry"
+    /// Without `networkPolicy.clients`, the chart's NetworkPolicies admit only the clients of the cluster's own namespace.
+    case networkPolicy = "NetworkPolicy"
 }
 
 extension EtcdClusterStatus {

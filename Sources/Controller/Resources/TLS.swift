@@ -70,6 +70,31 @@ public struct TLSSpec: Sendable, Hashable, DefaultFielded {
     }
 }
 
+/// A port of the members that would admit anyone on the network, because the spec's own certificates lack their `caFile`.
+package enum OpenPort: Sendable {
+    case client, peer
+
+    package var field: String { self == .client ? "spec.tls.client.caFile" : "spec.tls.peer.caFile" }
+    package var danger: String { self == .client ? "anyone could read and write all keys" : "anyone could connect as a member" }
+    /// To follow "until".
+    package var remedy: String {
+        self == .client
+            ? "it names the clients' CA, or spec.auth requires passwords, or spec.tls.allowClearText admits everyone"
+            : "it names the CA of the peer certificates"
+    }
+}
+
+extension EtcdClusterSpec {
+    /// The ports that are open although the spec does not ask for that.
+    package var openPorts: [OpenPort] {
+        guard let tls = self.tls, self.listensOnNetwork else { return [] }
+        var ports: [OpenPort] = []
+        if let client = tls.client, client.caFile == nil, self.auth == nil, !tls.allowClearText { ports.append(.client) }
+        if let peer = tls.peer, peer.caFile == nil { ports.append(.peer) }
+        return ports
+    }
+}
+
 /// A certificate of one's own; PEM files.
 public struct CertificateFiles: Sendable, Hashable, Fielded {
     public var certFile: String

@@ -64,6 +64,8 @@ struct MemberDirectory: Hashable, Sendable {
     var certificates: String { self.path + "/tls" }
     var serverCertificate: String { self.certificates + "/server.pem" }
     var peerCertificate: String { self.certificates + "/peer.pem" }
+    /// The CAs of all ``MemberSecurity/trustedPeerFiles``, while there are several: etcd takes only one file.
+    var peerAuthorities: String { self.certificates + "/peer-ca.pem" }
     private var writeAheadLog: String { self.data + "/member/wal" }
     private var database: String { self.data + "/member/snap/db" }
 

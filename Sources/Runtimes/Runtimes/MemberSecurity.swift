@@ -22,6 +22,19 @@ public struct MemberSecurity: Sendable, Hashable, Codable {
             default: false
             }
         }
+
+        /// False if the other side needs no certificate as a client, and one from the system's CAs as a server.
+        package var namesAuthorities: Bool {
+            if case .given(_, _, nil) = self { false } else { true }
+        }
+
+        /// The path of the file with the CAs.
+        func authorities(in directory: MemberDirectory) -> String? {
+            switch self {
+            case .issued(let trust): directory.authorities(trust)
+            case .given(_, _, let path): path
+            }
+        }
     }
 
     public var clients: Clients
@@ -31,6 +44,13 @@ public struct MemberSecurity: Sendable, Hashable, Codable {
     public var peerFiles: Files
     /// True while members may show certificates that somebody else issued by the same authority, under any name. Else nil.
     public var takesAnyPeerName: Bool?
+    /// While the cluster changes to peer certificates of another CA: the files whose CAs it trusts too. Otherwise nil.
+    package var otherPeerFiles: [Files]?
+
+    /// The files whose CAs it trusts for peers, its own first.
+    package var trustedPeerFiles: [Files] { [self.peerFiles] + (self.otherPeerFiles ?? []) }
+
+    package func trustsPeer(with files: Files) -> Bool { self.trustedPeerFiles.contains { $0.isCompatible(with: files) } }
 
     public init(clients: Clients, servesPeers: Bool, clientFiles: Files, peerFiles: Files) {
         self.clients = clients
@@ -83,19 +103,23 @@ public struct MemberCertificates: Sendable, Codable {
 extension MemberSecurity {
     /// etcd's flags. All of them are in 3.4 and 3.5 alike.
     func flags(in directory: MemberDirectory) -> [(name: String, value: String)] {
-        let server = self.clients == .clearText ? [] : Self.flags(self.clientFiles, directory.serverCertificate, directory, "")
-        let peer = Self.flags(self.peerFiles, directory.peerCertificate, directory, "peer-")
-        guard case .issued = self.peerFiles, self.takesAnyPeerName != true else { return server + peer }
+        let clientCAs = self.clientFiles.authorities(in: directory)
+        let peerCAs = self.otherPeerFiles == nil ? self.peerFiles.authorities(in: directory) : directory.peerAuthorities
+        let server = self.clients == .clearText ? [] : Self.flags(self.clientFiles, directory.serverCertificate, clientCAs, "")
+        let peer = Self.flags(self.peerFiles, directory.peerCertificate, peerCAs, "peer-")
+        guard case .issued = self.peerFiles, self.takesAnyPeerName != true, self.otherPeerFiles == nil else {
+            return server + peer
+        }
         return server + peer + [("peer-cert-allowed-cn", Self.peerName)]
     }
 
     private static func flags(
-        _ files: Files, _ issued: String, _ directory: MemberDirectory, _ prefix: String
+        _ files: Files, _ issued: String, _ authorities: String?, _ prefix: String
     ) -> [(name: String, value: String)] {
-        let (certificate, key, authorities) =
+        let (certificate, key) =
             switch files {
-            case .issued(let trust): (issued, issued, Optional(directory.authorities(trust)))
-            case .given(let certificate, let key, let authorities): (certificate, key, authorities)
+            case .issued: (issued, issued)
+            case .given(let certificate, let key, _): (certificate, key)
             }
         var flags = [(prefix + "cert-file", certificate), (prefix + "key-file", key)]
         if let authorities {

@@ -123,6 +123,28 @@ extension ProcessRuntime {
         try RuntimeError.onDisk { () throws(DiskError) in try lock.close() }
     }
 
+    /// Writes ``MemberDirectory/peerAuthorities`` if a member is to start with it. Only certificates are copied, because the
+    /// member's user may have no right to read anything else in those files.
+    func combinePeerAuthorities(
+        of security: MemberSecurity?, in directory: MemberDirectory, for user: UnixUser?
+    ) throws(RuntimeError) {
+        guard let security, security.otherPeerFiles != nil else { return }
+        let (begin, end) = ("-----BEGIN CERTIFICATE-----", "-----END CERTIFICATE-----")
+        var combined = ""
+        for path in security.trustedPeerFiles.compactMap({ $0.authorities(in: directory) }) {
+            let bytes = try RuntimeError.onDisk { () throws(DiskError) in try self.disk.contents(of: path, limit: 1 << 24) }
+            let parts = String(decoding: bytes ?? [], as: UTF8.self).split(separator: end, omittingEmptySubsequences: false)
+            let certificates = parts.dropLast().compactMap { part in part.firstRange(of: begin).map { part[$0.lowerBound...] } }
+            guard !certificates.isEmpty else {
+                throw RuntimeError(
+                    .startFailed, "\(path) is missing or has no certificate: the old and the new peer CA are both needed")
+            }
+            for certificate in certificates { combined += "\(certificate)\(end)\n" }
+        }
+        try RuntimeError.onDisk { () throws(DiskError) in try self.disk.makeDirectory(directory.certificates) }
+        try self.replace(directory.peerAuthorities, with: combined, for: user)
+    }
+
     public func retire(_ member: String, of cluster: RuntimeConfiguration, label: String) async throws(RuntimeError) -> String?
     {
         let directory = try cluster.memberDirectory(member)

@@ -195,6 +195,7 @@ public actor ProcessRuntime: Runtime {
         member.lastTuning = record.lastStart?.options.tuning
         member.lastEngine = record.lastStart?.cluster.engine
         member.completedRestores = record.completedRestores
+        if record.security != nil { member.combinesPeerCAs = true }
         if let taken = record.taken {
             member.isTakenOver = process?.isTakenOver
             (member.tuning, member.lastTuning) = (
@@ -289,6 +290,7 @@ public actor ProcessRuntime: Runtime {
         {
             throw RuntimeError(.refused, "\(member) is not started with etcd \(engine.version): \(refusal)")
         }
+        try self.combinePeerAuthorities(of: options.security, in: directory, for: record.user?.ifSwitchable)
         record.ran = data == .present
         record.stopped = false
         record.engineVersion = engine.version

@@ -199,6 +199,8 @@ public struct RuntimeConfiguration: Sendable, Hashable, Codable {
     public var usesHosts = false
     /// What the pods of members are like; nil where they are in none.
     public var pods: PodConfiguration?
+    /// True if its pods get the label by which the chart's NetworkPolicies admit only their own namespace. Otherwise nil.
+    package var admitsOwnNamespace: Bool?
     /// Nil for any free ports.
     public var ports: MemberPorts?
     public var engine: EngineChoice
@@ -301,11 +303,13 @@ public struct MemberProcess: Sendable, Hashable, Codable {
     public var space: MemberSpace?
     /// See ``RuntimeConfiguration/completedRestores``.
     package var completedRestores: [String]?
+    /// True if it has TLS, and its agent knows ``MemberSecurity/otherPeerFiles``. Nil from agents of earlier versions.
+    package var combinesPeerCAs: Bool?
 
     /// Stored on PVCs and sent between agents and controllers of different versions, so these keys must not change.
     private enum CodingKeys: String, CodingKey {
         case place, pid, startedAt, data, ending, tuning, engine, lastTuning, lastEngine, installed, origin, security
-        case certificates, isTakenOver, isPodOutdated, isOrphaned, clients, space, completedRestores
+        case certificates, isTakenOver, isPodOutdated, isOrphaned, clients, space, completedRestores, combinesPeerCAs
         case lastOutput = "lastWords"
         case isUnreachable = "isUnseen"
     }

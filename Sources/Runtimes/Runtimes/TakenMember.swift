@@ -92,6 +92,8 @@ struct TakenMember: Codable, Hashable, Sendable {
             // What was said of certificates holds for those that were there then.
             if name.hasPrefix("peer-") || name.hasPrefix("experimental-peer-") {
                 guard security?.peerFiles == self.security?.peerFiles else { return nil }
+                // The certificates of another CA have other names.
+                if name.hasPrefix("peer-cert-allowed-"), security?.otherPeerFiles != nil { return nil }
             } else if name.hasPrefix("client-") {
                 guard security?.clientFiles == self.security?.clientFiles else { return nil }
             }

@@ -35,6 +35,27 @@ import Testing
         #expect(EtcdCluster.refusals(changing: old, to: new).isEmpty, "its backups already go there")
     }
 
+    @Test func anEditOpensNoPortUnasked() throws {
+        var (old, new) = (try self.stored(), self.desired())
+        func refused() -> [String] { EtcdCluster.refusals(changing: old, to: new).map(\.path) }
+        let files = CertificateFiles(certFile: "/a.crt", keyFile: "/a.key", caFile: nil)
+        new.spec.tls = TLSSpec()
+        new.spec.tls?.client = files
+        new.spec.tls?.peer = files
+        #expect(refused().isEmpty, "on loopback")
+        old.spec.runtime.process.host = "192.0.2.10"
+        new.spec.runtime.process.host = "192.0.2.10"
+        #expect(refused() == ["spec.tls.client.caFile"])
+        new.spec.auth = AuthSpec(rootPasswordFile: "/root.txt")
+        #expect(refused() == ["spec.tls.peer.caFile"])
+        new.spec.auth = nil
+        new.spec.tls?.allowClearText = true
+        #expect(refused() == ["spec.tls.peer.caFile"])
+        old.spec = new.spec
+        new.spec.replicas = 5
+        #expect(refused().isEmpty, "it is open already")
+    }
+
     @Test func fillsInWhatTheServerKnows() throws {
         var request = self.desired()
         request.metadata.uid = "mine"

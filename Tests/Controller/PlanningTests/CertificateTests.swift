@@ -19,7 +19,7 @@ struct CertificateTests {
     }
 
     /// Steps until nothing more is done, and checks at each step that the cluster takes writes.
-    private static func runServing(_ play: inout Play, _ label: String) {
+    private static func runServing(_ play: inout Play, _ label: String, keepsTLS: Bool = false) {
         var idle = 0
         for _ in 0..<400 where idle < 20 {
             let count = play.actions.count
@@ -30,6 +30,11 @@ struct CertificateTests {
                 !issuers.isSubset(of: [signer.id])
             {
                 #expect(play.status.blocked.contains { $0.action == "ChangeAuthority" }, "\(label): \(issuers)")
+            }
+            if keepsTLS {
+                let all = play.model.nodes.compactMap(\.security)
+                #expect(Self.speaks(play, .tls, peers: true), "\(label): plaintext after \(play.actions.suffix(1))")
+                #expect(all.allSatisfy { one in all.allSatisfy { one.trustsPeer(with: $0.peerFiles) } }, "\(label): \(all)")
             }
             idle = play.actions.count == count ? idle + 1 : 0
             let isWritten = play.model.put()
@@ -99,6 +104,35 @@ struct CertificateTests {
         ]
         return all.flatMap { from in all.filter { $0.0 != from.0 }.map { ("\(from.0) to \($0.0)", from.1, $0.1) } }
     }()
+
+    @Test(
+        "Peers keep mutual TLS on the way to another CA, also if members join and the spec changes again",
+        arguments: Self.changes.filter { $0.1 != nil && $0.2 != nil })
+    func otherPeerCA(_ label: String, _ from: TLSSpec?, _ to: TLSSpec?) {
+        let third = Self.tls(CertificateFiles(certFile: "/c/c.crt", keyFile: "/c/c.key", caFile: "/c/third.crt"))
+        for (restarts, last) in [(0, to), (1, to), (3, to), (2, from), (4, from), (3, third), (5, third)] {
+            var play = Self.settled { $0.tls = from }
+            play.cluster.spec.tls = to
+            #expect(play.run { play in play.actionNames.count { $0 == "Restart" } >= restarts })
+            play.cluster.spec.tls = last
+            play.cluster.spec.replicas = restarts == 0 ? 3 : 5
+            Self.runServing(&play, "\(label), after \(restarts) restarts", keepsTLS: true)
+            let wanted =
+                last?.peer.map { ClusterPaths(play.cluster).files($0) }
+                ?? .issued(trust: play.status.tls?.authorities[0].id ?? "")
+            #expect(play.isSettled && play.model.nodes.allSatisfy { $0.security?.trustedPeerFiles == [wanted] }, "\(label)")
+        }
+    }
+
+    @Test("An agent that cannot trust two CAs keeps its member as it is, and is reported")
+    func olderAgent() {
+        var play = Self.settled { $0.tls = TLSSpec() }
+        play.cluster.spec.tls?.peer = Self.own
+        var input = play.input
+        for index in input.observed.processes.indices { input.observed.processes[index].combinesPeerCAs = nil }
+        let decision = decide(input)
+        #expect(decision.action == nil && decision.status.conditions[.allMembersUpdated]?.reason == "AgentOutdated")
+    }
 
     @Test("What changes while all members are off is done once they have a quorum again", arguments: Self.changes)
     func changedWhileOff(_ label: String, _ from: TLSSpec?, _ to: TLSSpec?) {

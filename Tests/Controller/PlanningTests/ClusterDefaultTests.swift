@@ -135,8 +135,36 @@ struct ClusterDefaultTests {
         #expect((play.status.lastRestore == nil) == (origin == .retainedData))
         #expect(Self.clients(of: play) == [isOld ? .clearText : .tls])
         #expect(play.status.applies(.tls) == !isOld)
+        var inPods = play.cluster
+        inPods.spec.runtime.kubernetes = KubernetesRuntimeSpec()
+        #expect(ClusterPaths(inPods).cluster.admitsOwnNamespace == (isOld ? nil : true))
         #expect(!isOld || !play.actionNames.contains("MakeAuthority"), "a recovery would need its key")
         #expect(play.status.maintenance.keepRemoved.inForce == (isOld ? nil : .seconds(7 * 86_400)))
+    }
+
+    private static var withoutCA: TLSSpec {
+        var tls = TLSSpec()
+        tls.client = CertificateFiles(certFile: "/c/a.crt", keyFile: "/c/a.key", caFile: nil)
+        return tls
+    }
+
+    @Test func aNewClusterWaitsForTheCAOfItsOwnCertificates() {
+        var play = Self.play { $0.tls = Self.withoutCA }
+        play.step(for: .seconds(30))
+        #expect(play.model.nodes.isEmpty && play.status.blocked.contains { $0.reason.hasPrefix("spec.tls.client.caFile") })
+        play.cluster.spec.tls?.client?.caFile = "/c/ca.crt"
+        #expect(play.runInForce { $0.isSettled })
+    }
+
+    @Test("An older cluster whose certificates have no CA comes back", arguments: Origin.allCases)
+    func successorWithoutCA(origin: Origin) {
+        var old = Self.running(isOld: true)
+        old.cluster.spec.tls = Self.withoutCA
+        #expect(old.runInForce { $0.isSettled && Self.clients(of: $0) == [.tls] })
+        var play = Self.successor(of: old, origin)
+        play.cluster.spec.tls = Self.withoutCA
+        #expect(play.runInForce { $0.isSettled && $0.requests.restores.isEmpty })
+        #expect(!play.status.applies(.tls), "or its next restore would wait")
     }
 
     @Test func aCloneUnderAnotherNameIsNew() {

@@ -2,6 +2,8 @@ import TestSupport
 import Testing
 import YAML
 
+@testable import KubernetesOperator
+
 @Suite("The Helm chart's values", .enabled(if: Repository.tool("helm") != nil, "helm is not installed"))
 struct ChartTests {
     private static let policy = ["networkPolicy.enabled=true", "networkPolicy.memberNamespaces={shop}"]
@@ -41,9 +43,9 @@ struct ChartTests {
     @Test("The client port admits the named clients, or else the cluster's own namespace", arguments: [true, false])
     func clientPort(hasClients: Bool) async throws {
         let objects = try await self.render(Self.policy + (hasClients ? [Self.client] : []))
-        let rules = objects.flatMap { $0["spec"]?["ingress"]?.sequence ?? [] }.filter { rule in
-            (rule["ports"]?.sequence ?? []).contains { $0["port"]?.int == 2379 }
-        }
+        let rules = objects.filter { $0["metadata"]?["name"] != "quorate-earlier-clusters" }
+            .flatMap { $0["spec"]?["ingress"]?.sequence ?? [] }
+            .filter { rule in (rule["ports"]?.sequence ?? []).contains { $0["port"]?.int == 2379 } }
         #expect(rules.count == 3, "clients, members and the operator")
         #expect(rules.allSatisfy { $0["from"]?.sequence?.count == 1 })
         let clients = try #require(rules.first?["from"]?[0])
@@ -51,19 +53,15 @@ struct ChartTests {
         #expect(clients["podSelector"]?.mapping?.entries.isEmpty == !hasClients)
     }
 
-    @Test(
-        "Argo CD, which cannot look at an existing policy, leaves it alone until clients are named", arguments: [true, false])
-    func policyUnderArgoCD(hasClients: Bool) async throws {
-        let settings = (Self.policy + (hasClients ? [Self.client] : [])).flatMap { ["--set", $0] }
-        let output = try await Command.run(
-            try #require(Repository.tool("helm")),
-            ["template", "q", Repository.path("manifests/chart"), "--api-versions", "networking.k8s.io/v1/NetworkPolicy"]
-                + settings + ["--show-only", "templates/networkpolicy.yaml"])
-        let policies = Node.read(yaml: Array(output.text.utf8)).compactMap { $0.root?["metadata"] }
-            .filter { $0["namespace"] == "shop" }
-        let skipped = policies.filter { $0["annotations"]?["argocd.argoproj.io/hook"] == "Skip" }
-        #expect(skipped.compactMap { $0["name"]?.string } == (hasClients ? [] : ["quorate-members"]))
-        #expect(policies.count == skipped.count + 1 && policies.last?["name"] == "quorate-members-ingress")
+    @Test("Pods without the label of a new cluster admit every client, until clients are named", arguments: [true, false])
+    func earlierClusters(hasClients: Bool) async throws {
+        let objects = try await self.render(Self.policy + (hasClients ? [Self.client] : []))
+        let policy = try #require(objects.first { $0["metadata"]?["name"] == "quorate-earlier-clusters" }?["spec"])
+        let expression = try #require(policy["podSelector"]?["matchExpressions"]?[0])
+        #expect(expression["key"]?.string == PodLabels.clients && expression["operator"] == "DoesNotExist")
+        let rules = try #require(policy["ingress"]?.sequence)
+        #expect(rules.map { $0["ports"]?.sequence?.map { $0["port"]?.int } } == [[2379]])
+        #expect((rules.first?["from"] != nil) == hasClients)
     }
 
     @Test(
@@ -108,7 +106,7 @@ struct ChartTests {
             if isKept { kept.append(object["kind"]?.string) }
         }
         #expect(kept.count { $0 == "CustomResourceDefinition" } == 4 && kept.contains("PersistentVolumeClaim"))
-        #expect(kept.count { $0 == "NetworkPolicy" } == 1, "the members', and not the operator's")
+        #expect(kept.count { $0 == "NetworkPolicy" } == 2, "the members', and not the operator's")
     }
 
     @Test func eachWatchedNamespaceHasOneBinding() async throws {

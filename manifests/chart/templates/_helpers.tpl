@@ -48,22 +48,10 @@ Under `helm template`, `lookup` finds nothing, and all are included.
 {{- toJson $bound }}
 {{- end }}
 
-{{/*
-Not empty if the members' policy in the given namespace admits every source to the client port, as those of earlier charts do.
-Closing it would lock out clients that nobody has named.
-*/}}
-{{- define "quorate.admitsEveryClient" -}}
-{{- range dig "spec" "ingress" list (lookup "networking.k8s.io/v1" "NetworkPolicy" . "quorate-members") }}
-{{- if not .from }}{{ range .ports }}{{ if eq (toString .port) "2379" }}true{{ end }}{{ end }}{{ end }}
-{{- end }}
-{{- end }}
-
-{{/*
-Not empty under Argo CD. It tells the chart the cluster's kinds, which `helm template` alone does not, but its `lookup` returns
-nothing, not even an empty list.
-*/}}
-{{- define "quorate.isArgoCD" -}}
-{{- if .Capabilities.APIVersions.Has "networking.k8s.io/v1/NetworkPolicy" }}
-{{- if not (lookup "networking.k8s.io/v1" "NetworkPolicy" .Release.Namespace "") }}true{{ end }}
-{{- end }}
+{{/* Annotations that keep a policy of the members. They outlive the operator, and a default-deny policy would cut them off. */}}
+{{- define "quorate.keptPolicy" -}}
+helm.sh/resource-policy: keep
+argocd.argoproj.io/compare-options: IgnoreExtraneous
+argocd.argoproj.io/sync-options: Prune=false,Delete=false
+kustomize.toolkit.fluxcd.io/prune: disabled
 {{- end }}

@@ -22,38 +22,39 @@ spec:
     - ipBlock: {cidr: {{ quote . }}}
     {{- end }}
   {{- end }}
-{{- $isArgoCD := include "quorate.isArgoCD" . }}
 {{- range uniq .Values.networkPolicy.memberNamespaces }}
-{{- if and $isArgoCD (not $.Values.networkPolicy.clients) }}
 ---
-# Argo CD neither applies nor prunes this one. So an existing policy that admits every client stays until `clients` is set.
+# The operator labels the pods of new clusters. Older and adopted ones, also when they are restored on another Kubernetes cluster,
+# have clients that nobody has named, and admit every source until `clients` is set.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: quorate-earlier-clusters
+  namespace: {{ quote . }}
+  annotations:
+    {{- include "quorate.keptPolicy" $ | nindent 4 }}
+    # Before quorate-members stops admitting those clients.
+    argocd.argoproj.io/sync-wave: "-1"
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/managed-by: quorate
+    matchExpressions:
+    - {key: quorate.dev/default-clients, operator: DoesNotExist}
+  policyTypes: [Ingress]
+  ingress:
+  - ports: [{port: 2379}]
+    {{- with $.Values.networkPolicy.clients }}
+    from: {{ toJson . }}
+    {{- end }}
+---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: quorate-members
   namespace: {{ quote . }}
   annotations:
-    argocd.argoproj.io/hook: Skip
-spec:
-  podSelector:
-    matchLabels:
-      app.kubernetes.io/managed-by: quorate
-  policyTypes: [Ingress]
-{{- end }}
----
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: quorate-members{{ if $isArgoCD }}-ingress{{ end }}
-  namespace: {{ quote . }}
-  # Members outlive the operator. Without this policy, a default-deny policy would cut them off from each other.
-  annotations:
-    helm.sh/resource-policy: keep
-    argocd.argoproj.io/compare-options: IgnoreExtraneous
-    argocd.argoproj.io/sync-options: Prune=false,Delete=false
-    kustomize.toolkit.fluxcd.io/prune: disabled
-    # Before the policy that it replaces is pruned.
-    argocd.argoproj.io/sync-wave: "-1"
+    {{- include "quorate.keptPolicy" $ | nindent 4 }}
 spec:
   podSelector:
     matchLabels:
@@ -63,7 +64,7 @@ spec:
   - ports: [{port: 2379}]
     {{- if $.Values.networkPolicy.clients }}
     from: {{ toJson $.Values.networkPolicy.clients }}
-    {{- else if not (include "quorate.admitsEveryClient" .) }}
+    {{- else }}
     from: [{podSelector: {}}]
     {{- end }}
   - ports: [{port: 7303}]

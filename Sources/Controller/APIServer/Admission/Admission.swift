@@ -257,6 +257,10 @@ extension EtcdCluster: AdmittedResource {
             return [.init(field, EtcdClusterSpec.plaintextRefusal)]
         }
         guard new.mode.runsMembers else { return [] }
+        // An older or adopted cluster keeps a port that is open already.
+        if let port = new.spec.openPorts.first(where: { !old.spec.openPorts.contains($0) }) {
+            return [.init(port.field, "is not set, so \(port.danger): refused until \(port.remedy)")]
+        }
         let refusals = self.refusals(ofRuntime: old, new)
         // With another directory the cluster would look as if all of its data were lost.
         guard old.status.clusterID != nil || !old.status.members.isEmpty else { return refusals }

@@ -60,6 +60,7 @@ package struct MemberLocationsRecord: StoredObject {
             member.installed = nil
             member.clients = nil
             member.space = nil
+            member.combinesPeerCAs = nil
             return member
         }
     }

@@ -60,28 +60,23 @@ extension EndToEnd {
             [ "$(grep -c '^kind: PersistentVolumeClaim' rendered)" = 1 ] || fail "the reference is in the output"
             """#
 
-        /// `open` is a chart whose policy admits every client.
         private static let chart = #"""
             values='crds.install=false,networkPolicy.enabled=true,networkPolicy.memberNamespaces={shop}'
-            release() { helm upgrade --install q "$1" -n chart --create-namespace --set "$values" "${@:2}" >notes; }
+            release() { helm upgrade --install q manifests/chart -n chart --create-namespace --set "$values" "$@" >notes; }
             admits() {
-                from=$(kubectl -n shop get networkpolicy quorate-members -o 'jsonpath={.spec.ingress[0].from}')
-                [ "$from" = "$1" ] || fail "the policy admits $from, and not $1"
+                from=$(kubectl -n shop get networkpolicy "$1" -o 'jsonpath={.spec.ingress[0].from}')
+                [ "$from" = "$2" ] || fail "$1 admits $from, and not $2"
             }
-            cp -r manifests/chart open
-            sed -i '/from: \[{podSelector: {}}\]/d' open/templates/networkpolicy.yaml
-            release ./open
-            release manifests/chart
-            admits ''
-            grep 'admits every source' notes
+            release
+            grep 'admit every source' notes
             helm uninstall q -n chart
             all_kept chart
-            release manifests/chart
-            admits ''
-            release manifests/chart --set 'networkPolicy.clients[0].podSelector.matchLabels.app=web'
-            admits '[{"podSelector":{"matchLabels":{"app":"web"}}}]'
-            release manifests/chart
-            admits '[{"podSelector":{}}]'
+            kept -n shop networkpolicy quorate-earlier-clusters
+            admits quorate-earlier-clusters ''
+            admits quorate-members '[{"podSelector":{}}]'
+            release --set 'networkPolicy.clients[0].podSelector.matchLabels.app=web'
+            admits quorate-earlier-clusters '[{"podSelector":{"matchLabels":{"app":"web"}}}]'
+            admits quorate-members '[{"podSelector":{"matchLabels":{"app":"web"}}}]'
             """#
     }
 }

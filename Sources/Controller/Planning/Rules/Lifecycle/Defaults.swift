@@ -57,8 +57,9 @@ extension SecurityRules {
         case .tls:
             if self.spec.bootstrap?.adopt != nil { return false }
             guard !retained.isEmpty, self.spec.listensOnNetwork else { return recorded ?? true }
-            return recorded == true || retained.contains { ($0.security?.clients ?? .clearText) != .clearText }
-        case .keepRemoved:
+            let hadTLS = retained.contains { ($0.security?.clients ?? .clearText) != .clearText }
+            return recorded == true || hadTLS && self.spec.openPorts.isEmpty
+        case .keepRemoved, .networkPolicy:
             // Retained data without a snapshot does not tell its age.
             return self.spec.bootstrap?.adopt == nil && recorded ?? retained.isEmpty
         case .encryption:

@@ -8,6 +8,11 @@ internal import Runtimes
 extension MembershipRules {
     /// Gives members places, each on a machine of its own; waits where too few are free.
     mutating func provision(_ members: [String], why: String) -> RuleResult? {
+        // Not before now: a cluster gives up this default when it turns out to continue an older one.
+        if self.places.isEmpty, self.status.applies(.tls), let port = self.spec.openPorts.first {
+            self.block("Provision", "\(port.field) is not set, so \(port.danger)", until: port.remedy)
+            return self.wait("\(self.name) is not created: \(port.field) is not set.", for: .seconds(1))
+        }
         var hosts: [String: String] = [:]
         if self.spec.runtime.hosts != nil {
             for member in members {

@@ -212,7 +212,8 @@ extension RuleContext {
 
     /// The running members whose agent is of an earlier version, and ignores flags that the spec has.
     var membersIgnoringFlags: [MemberView] {
-        self.spec.options.flags.isEmpty ? [] : self.view.listed.filter { $0.process?.tuning.map { $0.flags == nil } == true }
+        let ignoring = self.view.listed.filter { $0.process?.tuning.map { $0.flags == nil } == true }
+        return self.spec.options.flags.isEmpty || ignoring.isEmpty ? self.membersKeepingPeerCA : ignoring
     }
 
     private func hasOtherOptions(_ member: MemberView) -> Bool {

@@ -9,7 +9,10 @@ internal import Runtimes
 //
 // A member that has certificates can call peers over TLS, though it is itself reached in clear text. So a running cluster
 // first gets certificates, one member at a time, and a member is reached over TLS only once all others can call it so. The way
-// back is the same, and so is the way to certificates by other authorities. Everything follows from how the members run now.
+// back is the same. Everything follows from how the members run now.
+//
+// Peer certificates of another CA take no plaintext: see `securityKeepingTLS`. Only without a `caFile` on either side, there is
+// nothing to trust in between, and the way leads through plaintext.
 //
 // Issued certificates change without a restart. Authorities do not, since etcd reads them when it starts: members first learn
 // to trust the new authority beside the old one, then get certificates by it, and the old one goes when nothing that it
@@ -255,10 +258,57 @@ extension RuleContext {
             return kept
         }
         if others.allSatisfy({ $0?.peerFiles.isCompatible(with: wanted.peerFiles) == true }) { return wanted }
+        if !callsInClear, let next = self.securityKeepingTLS(of: name, towards: wanted) { return next }
         wanted.servesPeers = false
+        if isCalledSo { wanted.otherPeerFiles = own?.otherPeerFiles }
         // While members are called over TLS, certificates that the others do not believe would cut them off.
         if isCalledSo, let own, !own.peerFiles.isCompatible(with: wanted.peerFiles) { wanted.peerFiles = own.peerFiles }
         return wanted
+    }
+
+    /// A member's next step to peer certificates of another CA. It trusts whatever the others present, and presents the new
+    /// certificate once they all trust that. From CA `A` to `B`, with the other trusted CA in brackets:
+    /// `A A A`, `A(B) A(B) A`, `A(B) A(B) B(A)`, `B(A) A(B) B(A)`, `B(A) B B(A)`, `B B B`.
+    /// - Returns: Nil unless all members have mutual TLS for peers, before and after.
+    private func securityKeepingTLS(of name: String, towards wanted: MemberSecurity) -> MemberSecurity? {
+        let process = self.view[name]?.process
+        // A replaced member on a lost host would never take its steps.
+        let peers = self.places.filter { $0.name != name && ($0.entry != nil || !$0.isUnreachable) }.compactMap(\.process)
+        let all = peers + [process].compactMap(\.self)
+        guard wanted.peerFiles.namesAuthorities,
+            all.allSatisfy({ $0.security?.servesPeers == true && $0.security?.peerFiles.namesAuthorities == true })
+        else { return nil }
+        let others = peers.compactMap(\.security)
+        // A new member starts as another one runs. The members of an adopted CA accept it without their files.
+        let model = process?.security ?? (wanted.takesAnyPeerName == true ? nil : others.first) ?? wanted
+        let current = model.trusting(process?.certificates?.trust ?? self.trust)
+        var next = wanted
+        if let process, process.combinesPeerCAs != true {
+            (next.peerFiles, next.otherPeerFiles) = (current.peerFiles, current.otherPeerFiles)
+            return next
+        }
+        let isTrusted = others.allSatisfy { $0.trustsPeer(with: wanted.peerFiles) }
+        if !isTrusted, !current.peerFiles.isCompatible(with: wanted.peerFiles) { next.peerFiles = current.peerFiles }
+        // Members that were adopted in place may each have the same CA under another path.
+        let knowsAll = others.allSatisfy { current.trustsPeer(with: $0.peerFiles) }
+        let needed = current.trustedPeerFiles.filter { files in
+            !knowsAll || others.contains { $0.peerFiles.isCompatible(with: files) }
+        }
+        for files in [wanted.peerFiles] + needed where !next.trustsPeer(with: files) {
+            next.otherPeerFiles = (next.otherPeerFiles ?? []) + [files]
+        }
+        return next
+    }
+
+    /// The members whose agent is of an earlier version, and cannot take them to the spec's peer CA without plaintext.
+    var membersKeepingPeerCA: [MemberView] {
+        guard let files = self.finalSecurity(trust: self.trust)?.peerFiles else { return [] }
+        return self.view.listed.filter { member in
+            guard let process = member.process, !member.isUnreachable, process.combinesPeerCAs != true,
+                let next = self.wantedSecurity(of: member.name)
+            else { return false }
+            return next.servesPeers && !next.peerFiles.isCompatible(with: files)
+        }
     }
 
     /// How a member is started whose process ended: with a quorum, as etcd's list says that it is reached. Without one that
@@ -302,17 +352,21 @@ extension RuleContext {
 extension MemberSecurity {
     /// Whether it takes certificates that the controller issued.
     fileprivate var usesIssuedFiles: Bool {
-        [self.clients == .clearText ? nil : self.clientFiles, self.peerFiles].contains { files in
-            if case .issued? = files { true } else { false }
+        ((self.clients == .clearText ? [] : [self.clientFiles]) + self.trustedPeerFiles).contains { files in
+            if case .issued = files { true } else { false }
         }
     }
 
     /// The same, with the authorities that the member has a file of by now.
     fileprivate func trusting(_ trust: String?) -> MemberSecurity {
         guard let trust else { return self }
+        func renewed(_ files: Files) -> Files {
+            if case .issued = files { .issued(trust: trust) } else { files }
+        }
         var security = self
-        if case .issued = self.clientFiles { security.clientFiles = .issued(trust: trust) }
-        if case .issued = self.peerFiles { security.peerFiles = .issued(trust: trust) }
+        security.clientFiles = renewed(self.clientFiles)
+        security.peerFiles = renewed(self.peerFiles)
+        security.otherPeerFiles = self.otherPeerFiles?.map(renewed)
         return security
     }
 }
