@@ -216,7 +216,7 @@ extension StatusResponse {
     fileprivate func needsTurn(after old: StatusResponse) -> Bool {
         let entries = self.raftIndex &- old.raftIndex
         return entries >= 256 || entries != UInt64(truncatingIfNeeded: self.header.revision &- old.header.revision)
-            || (self.dbSize &- old.dbSize).magnitude >= 1 << 20
+            || max((self.dbSize &- old.dbSize).magnitude, (self.dbSizeInUse &- old.dbSizeInUse).magnitude) >= 1 << 20
     }
 }
 

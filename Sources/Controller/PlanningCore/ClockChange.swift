@@ -28,6 +28,7 @@ extension ClusterMemory {
         self.compaction?.time += jump
         self.troublesSince? += jump
         self.shrinkage?.since += jump
+        self.growth?.time += jump
         self.verification?.time += jump
         self.lastStatusWrite? += jump
         self.absences.observedAt? += jump

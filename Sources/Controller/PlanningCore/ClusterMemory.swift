@@ -33,6 +33,7 @@ public struct ClusterMemory: Sendable, Hashable {
     /// The last compaction that was carried out, until the status holds it.
     public var compaction: RevisionSample?
     public var shrinkage: Shrinkage?
+    package var growth: Growth?
     public var defragmented: [String: Timestamp] = [:]
     /// Whether a database was built for a restore, and has not been used or removed.
     public var hasStagedData = false
@@ -85,6 +86,21 @@ public struct ClusterMemory: Sendable, Hashable {
         package init(revision: Int64, since: Timestamp) {
             self.revision = revision
             self.since = since
+        }
+    }
+
+    /// How fast the fullest database approaches its quota.
+    package struct Growth: Sendable, Hashable {
+        package var time: Timestamp
+        /// The share of the quota in use at that time.
+        package var share: Double
+        /// The share that is added each second.
+        package var rate: Double
+
+        package init(time: Timestamp, share: Double, rate: Double) {
+            self.time = time
+            self.share = share
+            self.rate = rate
         }
     }
 

@@ -74,9 +74,9 @@ struct IdlePollerTests {
     }
 
     @Test(
-        "A trickle of writes needs no turns, but its end, a burst and an entry without a revision do",
-        arguments: [(0, 0), (300, 300), (2, 1)])
-    func writes(entries: Int, revisions: Int) {
+        "A trickle of writes needs no turns, but its end, a burst, an entry without a revision and large values do",
+        arguments: [(0, 0, 0), (300, 300, 0), (2, 1, 0), (2, 2, 1 << 20)])
+    func writes(entries: Int, revisions: Int, bytes: Int) {
         let cluster = Play().cluster
         var status = StatusResponse()
         func turn() -> Bool { self.idle.record(.init(uid: "", generation: 1, statuses: ["a": status]), of: cluster) }
@@ -92,6 +92,7 @@ struct IdlePollerTests {
         #expect(self.wakes == 1 && turn())
         for _ in 0..<7 { poll(entries: 2, revisions: 2) }
         #expect(self.wakes == 1)
+        status.dbSizeInUse += Int64(bytes)
         poll(entries: entries, revisions: revisions)
         #expect(self.wakes == 2 && self.polls == 1)
     }

@@ -49,6 +49,32 @@ struct SpaceReclaimTests {
         #expect(play.actions.count == 3)
     }
 
+    @Test(
+        "Large values after a long history of small ones never reach the quota", arguments: [(64, 4), (2048, 100)])
+    func fastWrites(quota: Int, rate: Int) {
+        var play = Self.play { $0.storage.quota = Int64(quota) << 20 }
+        play.model.agreements[0].revision = 1_000_000
+        // Ten revisions a second. The members free their space half a second after the compaction.
+        let (start, valueSize) = (play.now, Int64(rate << 20) / 10)
+        var compactions: [(due: Timestamp, revision: Int64)] = []
+        var peaks: [Int64] = []
+        while play.now - start < .seconds(300) {
+            let revision = 1_000_000 + Int64((play.now - start) / .milliseconds(100))
+            let oldest = max(compactions.last { $0.due <= play.now }?.revision ?? 0, 1_000_000)
+            let size = (1 << 20) + (revision - oldest) * valueSize
+            play.model.agreements[0].revision = revision
+            for node in play.model.nodes { play.model.change(node.place.name) { ($0.dbSize, $0.dbSizeInUse) = (size, size) } }
+            guard case .compact(let target, _)? = play.step().action else { continue }
+            compactions.append((play.now + .milliseconds(500), target))
+            peaks.append(size * 100 / (Int64(quota) << 20))
+        }
+        #expect(peaks.count > 10 && peaks.allSatisfy { (70..<100).contains($0) }, "\(peaks)")
+        #expect(peaks.suffix(5).allSatisfy { $0 < 85 }, "\(peaks)")
+        #expect(!play.events.contains { $0.reason == "AlarmRaised" })
+        play.step(for: .seconds(10))
+        #expect(play.step().requeueAfter == .seconds(2))
+    }
+
     @Test("A file that is close to the quota only because of free pages is defragmented, and keeps its history")
     func freePages() {
         var play = Self.play { $0.engine.type = .etcd }

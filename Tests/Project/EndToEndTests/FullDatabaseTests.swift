@@ -9,6 +9,8 @@ extension EndToEnd {
     @Suite("Freeing space on real etcd", .enabled(if: EtcdVersion.v35.isEnabled))
     struct FullDatabaseTests {
         private static let key = Array("history".utf8)
+        /// Without a retention of its own, the controller would compact before the quota is reached.
+        private static let fillable = "storage: {quota: 16Mi}\n  maintenance: {compaction: {mode: Periodic, retention: 24h}}"
 
         private static func start(_ stage: Stage, replicas: Int, _ field: String) async throws -> any EtcdConnection {
             var spec = stage.spec(replicas: replicas)
@@ -37,7 +39,7 @@ extension EndToEnd {
         func fills(_ engine: StageEngine, replicas: Int) async throws {
             let sizes = [250_000, 200, 1_400_000, 1000, 4000, 16_000, 64_000, 500_000, 1_000_000, 100_000]
             try await Stage.play(engine) { stage in
-                let connection = try await Self.start(stage, replicas: replicas, "storage: {quota: 16Mi}")
+                let connection = try await Self.start(stage, replicas: replicas, Self.fillable)
                 for (round, size) in sizes.prefix(isLongRun ? sizes.count : 1).enumerated() {
                     // The live data grows to over half of the quota.
                     let live = PutRequest(key: Array("live/\(round)".utf8), value: Array(repeating: 1, count: 900_000))
@@ -63,7 +65,7 @@ extension EndToEnd {
             arguments: StageEngine.among(.etcd35, .native))
         func restore(_ engine: StageEngine) async throws {
             try await Stage.play(engine) { stage in
-                let connection = try await Self.start(stage, replicas: isLongRun ? 3 : 1, "storage: {quota: 16Mi}")
+                let connection = try await Self.start(stage, replicas: isLongRun ? 3 : 1, Self.fillable)
                 // Over 90 % of the quota. One commit at a time, so that the file does not overshoot it.
                 while try await connection.status().dbSize < 15_200_000 {
                     _ = try await Self.write(250_000, connection)

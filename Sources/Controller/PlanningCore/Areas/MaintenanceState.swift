@@ -11,12 +11,14 @@ package struct MaintenanceState: AreaState {
     package var maintenance: MaintenanceStatus
     package var samples: [ClusterMemory.RevisionSample]
     package var shrinkage: ClusterMemory.Shrinkage?
+    package var growth: ClusterMemory.Growth?
     package var defragmented: [String: Timestamp]
 
     package init(_ all: PlanningState) {
         self.maintenance = all.status.maintenance
         self.samples = all.memory.samples
         self.shrinkage = all.memory.shrinkage
+        self.growth = all.memory.growth
         self.defragmented = all.memory.defragmented
         self.spaceRecovery = all.operation.flatMap { $0.change == .freeSpace ? ($0.step, $0.startedAt) : nil }
     }
@@ -25,6 +27,7 @@ package struct MaintenanceState: AreaState {
         all.status.maintenance = self.maintenance
         all.memory.samples = self.samples
         all.memory.shrinkage = self.shrinkage
+        all.memory.growth = self.growth
         all.memory.defragmented = self.defragmented
         guard all.operation?.change ?? .freeSpace == .freeSpace else { return }
         all.operation = self.spaceRecovery.map {

@@ -2,6 +2,7 @@ internal import Backups
 internal import ClusterState
 internal import Domain
 internal import EtcdWire
+internal import Platform
 internal import Resources
 internal import Runtimes
 
@@ -20,10 +21,37 @@ extension MemberView {
 
 extension MaintenanceRules {
     mutating func compactBeforeQuota() -> RuleResult? {
-        let crowded = self.view.voters.filter { self.shareInUse(of: $0) >= MemberView.reclaimShare }
-        guard !crowded.isEmpty, self.areCompactedRowsGone(), crowded.contains(where: self.hasGrownSinceCompaction) else {
-            return nil
+        // This notes the lowest sizes since the last compaction, so it runs in every turn. Its result is not awaited: a
+        // database that grows again needs the next compaction in any case.
+        _ = self.areCompactedRowsGone()
+        self.measureGrowth()
+        return self.compactOldestHistory() ?? self.watchGrowth()
+    }
+
+    private mutating func measureGrowth() {
+        guard let share = self.view.voters.filter({ $0.response != nil }).map(self.shareInUse).max() else { return }
+        var next = ClusterMemory.Growth(time: self.now, share: share, rate: 0)
+        if let last = self.memory.growth, self.now >= last.time {
+            // Members report their sizes only as they commit.
+            guard self.now - last.time >= .seconds(1) else { return }
+            // While a compaction frees space, the writes cannot be seen.
+            next.rate = share < last.share ? last.rate : (share - last.share) / ((self.now - last.time) / .seconds(1))
         }
+        self.state.growth = next
+    }
+
+    /// Asks for the next turn before a sixteenth of the remaining room is used. It may take several compactions to reach the
+    /// revisions that hold the data, as when large values follow weeks of small ones.
+    private func watchGrowth() -> RuleResult? {
+        guard let growth = self.memory.growth, growth.rate > 0, !self.input.isPlan else { return nil }
+        let seconds = (1 - growth.share) / growth.rate / 16
+        guard seconds < Self.steadyInterval / .seconds(1) else { return nil }
+        return self.wait(RuleResult.idle.why, for: .seconds(max(seconds, 0.1)))
+    }
+
+    private mutating func compactOldestHistory() -> RuleResult? {
+        let crowded = self.view.voters.filter { self.shareInUse(of: $0) >= MemberView.reclaimShare }
+        guard crowded.contains(where: self.hasGrownSinceCompaction) else { return nil }
         let (oldest, newest) = (self.oldestKnownRevision, self.view.revision)
         let isUrgent = crowded.contains { self.shareInUse(of: $0) >= MemberView.urgentShare }
         let target = newest - (newest - oldest) / (isUrgent ? 8 : 2)
