@@ -119,7 +119,8 @@ class Environment:
 
     def backup_spec(self, **backup: object) -> dict[str, object]:
         # A benchmark measures only the parts that it names.
-        backup["disable"] = [part for part in ("schedule", "archive", "compression", "verification") if part not in backup]
+        parts = ("schedule", "archive", "compression", "verification", "window")
+        backup["disable"] = [part for part in parts if part not in backup]
         backup["store"] = {"s3": {"bucket": "backups", "endpoint": self.bucket.url}}
         if self.uses_directory:
             (self.root / "store").mkdir(exist_ok=True)

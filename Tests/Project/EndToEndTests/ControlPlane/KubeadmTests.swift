@@ -47,7 +47,7 @@ extension EndToEnd {
             try await KubeadmSite.run { site in
                 let hosts = try await site.addCluster("cp-1", "cp-2", "cp-3")
                 _ = try await self.protect(hosts[0])
-                try await hosts[0].run("sed -i 's/^    archive: {}/&\\n    replica: {}/' /etc/quorate/control-plane.yaml")
+                try await hosts[0].run("sed -i 's/^  backup:$/&\\n    replica: {}/' /etc/quorate/control-plane.yaml")
                 try await hosts[2].run("quorate protect --store \(Self.store) --identity \(Self.identity) --approve")
                 let replica = "quorate get ec control-plane -o jsonpath={.status.backup.replica.revision}"
                 try await hosts[0].wait(until: "test \"$(\(replica))\" -gt 0")
