@@ -149,6 +149,9 @@ package struct BackupCheck {
                     continue
                 }
                 try self.addNewestPoint(of: store.planner, store.title, access.disk)
+                if let timeline = store.planner.plan(to: .latest).path.flatMap({ store.planner.catalog[$0.clusterID] }) {
+                    self.addUncheckedUsers(after: timeline.snapshots.last, store.title)
+                }
                 guard store.verification?.damage == nil else { continue }
                 let age = store.verification.flatMap { self.limits.verification(at: $0.time) }
                 self.addVerification(store.title, age)
@@ -157,6 +160,15 @@ package struct BackupCheck {
             let advice = access.alternatives(to: path, asksStore: false).map { ". \($0)" }.joined()
             self.add(path, "it cannot be read: \(error)\(advice)", isGood: false)
         }
+    }
+
+    /// An external cluster's WAL archive has no users or roles, so the store cannot show that they have changed.
+    mutating func addUncheckedUsers(after newest: SnapshotManifest?, _ name: String) {
+        guard let labels = newest?.labels, labels.users?.hasUsers == true else { return }
+        self.add(
+            name,
+            "users and roles were not checked: a restore has those of \(labels.takenAt). To compare them with the cluster's, "
+                + "run: quorate check \(labels.cluster)", severity: .info)
     }
 
     private mutating func addNewestPoint(of planner: RestorePlanner, _ name: String, _ disk: any Disk) throws {

@@ -34,7 +34,11 @@ extension DescribeView {
                 "\(phase), \(status.readyReplicas) of \(Human.count(self.cluster.desiredReplicas, "member")) ready"
                     + (measuring == 0 ? "" : "; \(Human.count(measuring, "condition")) still being measured")
             ),
-            ("Cluster ID", (status.clusterID ?? "-") + (status.revision > 0 ? ", at revision \(status.revision)" : "")),
+            // The status is not written for every revision.
+            (
+                "Cluster ID",
+                (status.clusterID ?? "-") + (status.revision > 0 ? ", at revision \(status.revision) or later" : "")
+            ),
         ]
         if meta.generation != status.observedGeneration { fields.append(("Generation", self.generation())) }
         return (fields + self.unusualStates()).map { Self.field($0.0, $0.1) }

@@ -15,7 +15,11 @@ package enum StoreVerificationView {
         let timelines = result.catalog.timelines
         for timeline in timelines {
             let name = timeline.snapshots.map(\.labels.cluster).last { !$0.isEmpty }.map { " (\($0))" } ?? ""
-            let end = result.ends[timeline.clusterID].map { RestoreView.recoveryPoint($0.revision, $0.writtenBy) }
+            let end = result.ends[timeline.clusterID].map { end in
+                result.unreplayed.contains(timeline.clusterID)
+                    ? "revision \(end.revision) or later: without the identity, the WAL archive was not replayed"
+                    : RestoreView.recoveryPoint(end.revision, end.writtenBy)
+            }
             let damaged = timeline.damagedSnapshots.isEmpty ? "" : ", \(timeline.damagedSnapshots.count) damaged"
             let fields = [
                 ("Snapshots", ["\(timeline.snapshots.count) intact\(damaged)"]),
@@ -39,6 +43,7 @@ package enum StoreVerificationView {
                 "clusterID": .string(timeline.clusterID), "snapshots": .sequence(timeline.snapshots.map { .string($0.uri) }),
                 "windows": .sequence(windows), "gaps": .sequence(timeline.gaps.map { .string($0.message) }),
                 "revision": end.map { .int($0.revision) } ?? .null,
+                "replayed": .bool(!result.unreplayed.contains(timeline.clusterID)),
                 "writtenBy": end?.writtenBy.map { .string($0.description) } ?? .null,
             ])
         }

@@ -52,7 +52,7 @@ struct EncodedBackupTests {
         #expect(
             #expect(throws: RecoveryError.self) { try copy.restore(.latest, allowsDamage: true).get() }?.code == .needsIdentity)
         let verified = try copy.verify()
-        #expect(verified.problems == [] && !verified.unopened.isEmpty)
+        #expect(verified.problems == [] && !verified.unopened.isEmpty && !verified.unreplayed.isEmpty)
 
         for suffix in [".snapshot", ".wal"] {
             let name = try #require(sound.keys.filter { $0.hasSuffix(suffix) }.max())

@@ -24,7 +24,7 @@ struct SummaryTests {
             """
             Name           orders
             Phase          Running, 3 of 3 members ready
-            Cluster ID     cdf818194e3a8c32, at revision 42000
+            Cluster ID     cdf818194e3a8c32, at revision 42000 or later
 
             Backup
               Snapshot     orders-20261122T225756Z, 5m ago, revision 41900

@@ -20,6 +20,8 @@ public struct StoreVerification: Sendable {
     public private(set) var unopened: [String] = []
     /// The last revision that can be restored of each timeline, by its cluster id.
     public private(set) var ends: [String: ReplayResult] = [:]
+    /// The timelines whose newest WAL could not be decrypted. Their ``ends`` are only those of their newest snapshots.
+    package private(set) var unreplayed: Set<String> = []
 
     /// Reads every snapshot and every segment, and replays each continuous range of the archive from its oldest snapshot.
     /// - Parameter scratch: A path that does not exist. Nothing is left there.
@@ -70,7 +72,10 @@ public struct StoreVerification: Sendable {
             var path = timeline.path(from: range.isFromStart ? nil : range.snapshots.first)
             let first = path.snapshot?.lastEntry ?? 0
             path.segments = range.segments.filter { $0.last >= first }
-            guard reader.missingIdentity(along: path) == nil else { continue }
+            guard reader.missingIdentity(along: path) == nil else {
+                if range.last >= newest?.lastEntry ?? 0 { self.unreplayed.insert(timeline.clusterID) }
+                continue
+            }
             do throws(RecoveryError) {
                 let result = try Self.replay(path, scratch, reader)
                 if timeline.unit == .revisions, let hash = range.snapshots.last?.labels.memberHash,
