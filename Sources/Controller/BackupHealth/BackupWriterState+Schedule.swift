@@ -32,7 +32,7 @@ extension BackupWriterState {
 
     private var suspension: BackupFinding? {
         guard let backup = self.spec.backup, backup.suspend, !self.status.isDormant else { return nil }
-        let effect = backup.archive == nil ? "new writes are not backed up" : "the WAL archive grows without new snapshots"
+        let effect = backup.archive == nil ? "new writes are not backed up" : "the WAL archive grows with one snapshot a week"
         return BackupFinding(
             backup.archive == nil ? .critical : .warning, "Suspended",
             "spec.backup.suspend is true, so \(effect). Set it to false.")

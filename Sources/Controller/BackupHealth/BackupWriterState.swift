@@ -105,7 +105,7 @@ package struct BackupWriterState {
             return BackupFinding(.unknown, problem.reason, problem.message)
         }
         if let failure = self.status.backup.lastFailure {
-            return BackupFinding(.critical, "SnapshotFailed", failure)
+            return BackupFinding(.critical, "SnapshotFailed", "The last attempt failed: \(failure)")
         }
         if let trial = self.snapshotProblem {
             return BackupFinding(.critical, trial.reason, trial.message)
@@ -143,8 +143,7 @@ package struct BackupWriterState {
             return BackupFinding(
                 .critical, "UsersChanged",
                 "Users or roles have changed since the last snapshot, and a restore would bring back the earlier ones. The "
-                    + "controller takes a snapshot unless backups are suspended. To take it now: \(self.cluster.howTo(.snapshot))"
-            )
+                    + "controller takes a snapshot. To take it now: \(self.cluster.howTo(.snapshot))")
         }
         return self.observed.external?.usersFailure.map {
             BackupFinding(.unknown, "UsersUnknown", "It is not known whether the backups have the current users: \($0)")

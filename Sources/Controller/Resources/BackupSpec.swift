@@ -41,7 +41,9 @@ public struct BackupSpec: Sendable, Hashable, DefaultFielded {
             "The snapshot schedule, as five cron fields. Runs start after a fixed delay of under 5 minutes, which differs "
                 + "between clusters. The default is every six hours.")
         list.field("timeZone", &self.timeZone, .timeZone, "The IANA time zone of the schedule. The default is UTC.")
-        list.field("suspend", &self.suspend, .bool, "While true, no scheduled snapshots are taken.")
+        list.field(
+            "suspend", &self.suspend, .bool,
+            "While true, no scheduled snapshots are taken. The WAL archive continues, with the snapshots that it needs.")
         list.field(
             "archive", &self.statedArchive, .object.disabled(by: .archive),
             "Settings of the WAL archive, for point-in-time recovery. It is on by default.")

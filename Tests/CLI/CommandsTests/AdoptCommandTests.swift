@@ -72,6 +72,7 @@ struct AdoptCommandTests {
     func approval() async throws {
         let run = try await Self.run(["--approve"])
         #expect(run.status == .done && run.out == "etcdcluster/orders created\n", "\(run.notes)")
+        #expect(run.notes.hasPrefix("6 steps; the highest risk is LeaderChange.\n"), "the summary names the Unix user")
         let stored = try EtcdCluster(json: try #require(run.requests.last).body)
         #expect(stored.spec.bootstrap?.adopt?.clusterID == "cdf818194e3a8c32" && stored.spec.replicas == 3)
     }

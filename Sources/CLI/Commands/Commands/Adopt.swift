@@ -169,7 +169,10 @@ struct Adopt: ControllerCommand {
             return try await self.propose(cluster, findings.filter(\.isObstacle), in: context)
         }
         try AdoptionApproval.check(findings)
-        try AdoptionApproval.check(AdoptionApproval.blockers(in: try await context.client.plan(cluster)))
+        let plan = try await context.client.plan(cluster)
+        try AdoptionApproval.check(AdoptionApproval.blockers(in: plan))
+        // Only the controller knows the hosts and the Unix user that the members will have.
+        context.note("\(plan.summary)\n")
         for finding in findings { context.note("warning: \(finding.text)\n  \(finding.remedy)\n") }
         if present == nil {
             let stored = try await context.client.create(cluster)

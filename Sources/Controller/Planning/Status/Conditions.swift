@@ -146,7 +146,7 @@ package final class Conditions {
     func backupReady() -> Condition? {
         if let failure = self.displayFinding(as: .backupReady) { return failure }
         guard !self.status.isPassive, let last = self.status.backup.lastSnapshot else { return nil }
-        let end = self.builder.spec.backup?.suspend == true ? " No more are taken: spec.backup.suspend is true." : ""
+        let end = self.builder.spec.backup?.suspend == true ? " None is scheduled: spec.backup.suspend is true." : ""
         let window = self.status.backup.recoveryWindow?.summary ?? ""
         let hasDamage = self.builder.input.observed.snapshots?.damaged.isEmpty == false
         let damage = hasDamage ? " Older files are damaged: \(self.builder.cluster.howTo(.readBackups, "see "))." : ""

@@ -30,7 +30,8 @@ extension BackupRules {
         }
         if let pending = self.openSnapshots.first { return self.takeSnapshot(pending, from: self.snapshotSource()) }
         guard let backup = self.spec.backup, backup.schedule != nil || self.needsSnapshot else { return nil }
-        guard !backup.suspend else {
+        // `suspend` stops the schedule. The WAL archive goes on, and is of no use without its snapshots.
+        guard !backup.suspend || self.needsSnapshot && (backup.archive != nil || self.awaitsAdoptionSnapshot) else {
             self.block("Snapshot", "spec.backup.suspend is true", until: "it is false")
             return nil
         }
@@ -38,13 +39,28 @@ extension BackupRules {
             self.state.backup.nextScheduledTime = nil
             return nil
         }
-        return self.requestDueSnapshot(backup.schedule, rules)
+        return self.requestDueSnapshot(backup.suspend ? nil : backup.schedule, rules)
     }
 
     /// Whether a snapshot is due whatever the schedule says.
     private var needsSnapshot: Bool {
         self.lacksBase || self.hasUnrecordedAcceptance || self.needsReadableSnapshot || self.isBehindCopy
-            || self.needsSnapshotOfUsers
+            || self.needsSnapshotOfUsers || self.repeatsFailedSnapshot || self.outgrowsSuspension
+            || self.awaitsAdoptionSnapshot && self.input.observed.snapshots != nil
+    }
+
+    /// Only another attempt shows whether the cause is gone, and the next scheduled one may be hours away. The retry policy
+    /// spaces the attempts.
+    private var repeatsFailedSnapshot: Bool {
+        self.status.backup.lastFailure != nil && self.spec.backup?.schedule != nil && self.spec.backup?.suspend == false
+    }
+
+    /// Whether a suspended cluster has archived writes for a week. Retention removes WAL only as snapshots are added.
+    private var outgrowsSuspension: Bool {
+        guard let backup = self.spec.backup, backup.suspend, backup.archive != nil,
+            let newest = self.input.observed.snapshots?.snapshots.last
+        else { return false }
+        return self.now - newest.labels.takenAt >= BackupSpec.defaultWindow && self.view.revision > newest.contents.reached
     }
 
     var openSnapshots: [EtcdSnapshot] {
@@ -109,8 +125,9 @@ extension BackupRules {
         }
         var labels = self.snapshotLabels(member: source.name)
         labels.isCheckpoint = pending.isCheckpoint
-        labels.isByDefaultSchedule =
-            pending.isScheduled && !pending.isCheckpoint && self.spec.backup?.hasDefaultSchedule == true
+        // Snapshots that the spec does not ask for must not push the others out of retention.
+        let isUnasked = self.spec.backup.map { $0.hasDefaultSchedule || $0.suspend } ?? false
+        labels.isByDefaultSchedule = pending.isScheduled && !pending.isCheckpoint && isUnasked
         let action = Action.takeSnapshot(name: pending.metadata.name, labels: labels, endpoint: endpoint)
         if let failure = self.memory.failures[action.retryID], failure.isFinal(at: self.now) {
             pending.status.phase = .failed

@@ -57,6 +57,7 @@ extension RuleContext {
         let hosts = wanted.inPlace ? self.oldHostCount : self.availableHostCount
         let place = hosts.map { " on \(self.hosts(min($0, self.spec.replicas)))" } ?? ""
         var text = " \(old)Afterwards it has \(count)\(place), running \(engine).\(self.userOutlook)"
+        if self.spec.backup == nil { text += " No snapshot is taken first, because the spec has no backup." }
         guard !wanted.inPlace else { return text }
         text += " A removed member cannot rejoin with its data, and clients that know only its URL are cut off."
         let used = Set(self.oldVoters.compactMap { self.process(behind: $0) }.compactMap { $0.host ?? $0.pod?.nodeName })

@@ -14,6 +14,7 @@ extension MembershipRules {
             self.block(Self.takeOver, hold.reason, until: hold.until)
             return nil
         }
+        guard !self.withholdUntilSnapshot() else { return nil }
         self.countStrays()
         self.reportBlockedDrain()
         if let refusal = self.userRefusal {
