@@ -159,10 +159,6 @@ public struct RestoreOptions: Sendable, Hashable {
     /// See ``TargetQuery``.
     public var from: String?
     package var recovery = RecoveryOptions()
-    public var allowsDamagedLog: Bool {
-        get { self.recovery.allowsDamagedLog }
-        set { self.recovery.allowsDamagedLog = newValue }
-    }
     /// The point that is restored. Any but the latest needs the archive of the snapshot's cluster.
     public var target = RestoreTarget.latest
     /// Members' places that a restore moved aside, which are all that is brought back; else empty.

@@ -58,7 +58,7 @@ extension TargetQuery {
     /// Whether it asks for the latest point of a cluster that serves. The backups are built first, and the members' WALs add
     /// the rest once the members have stopped.
     package var keepsAllWrites: Bool {
-        self.replaysArchive && self.target == .latest && !self.asker.isEmpty && !self.allowsDamagedLog
+        self.replaysArchive && self.target == .latest && !self.asker.isEmpty && !self.options.allowsDamagedLog
             && self.options.timeline ?? self.clusterID == self.clusterID
     }
 

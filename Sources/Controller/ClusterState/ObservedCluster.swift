@@ -20,10 +20,7 @@ public struct ObservedCluster: Sendable, Hashable {
     /// What was moved aside of its members; nil when that is not known.
     public var removed: RemovedListing?
     /// See ``RuntimeReader/volumes(of:)``.
-    public var volumes: VolumeObservation? {
-        get { self.storedVolumes }
-        set { self.storedVolumes = newValue }
-    }
+    @Indirect package var volumes: VolumeObservation?
     /// Every running member, sorted by name, with its answer.
     public var probes: [MemberProbe] = []
     /// The member list as the leader gave it; nil when there is no leader or it did not answer.
@@ -56,10 +53,7 @@ public struct ObservedCluster: Sendable, Hashable {
     /// Nil when the cluster has no backup store, or it could not be read.
     public var snapshots: SnapshotListing?
     /// The state of the log's archive; nil when the spec asks for none.
-    public var archive: ArchiveObservation? {
-        get { self.storedArchive }
-        set { self.storedArchive = newValue }
-    }
+    @Indirect package var archive: ArchiveObservation?
     /// The WAL that the archive can read; nil if no member has one, or the cluster is external or not archived.
     @Indirect package var memberWAL: MemberWAL?
     /// The segments of the cluster's WAL archives in the backup store.
@@ -99,9 +93,6 @@ public struct ObservedCluster: Sendable, Hashable {
     /// What members' metrics said last, by the member's name. They are asked every 15 seconds, and no turn waits for them:
     /// their time tells how old they are.
     public var metrics: [String: MemberMetrics] = [:]
-
-    @Indirect private var storedArchive: ArchiveObservation?
-    @Indirect private var storedVolumes: VolumeObservation?
 
     public init() {}
 

@@ -34,11 +34,6 @@ public struct TargetQuery: Sendable, Hashable {
     package var sourceFailure: String?
     /// Member directories that a restore moved aside. If there are any, no backup is read.
     public var aside: [String] = []
-    /// Whether the restore may end at damage in a log or at a gap in the archive.
-    public var allowsDamagedLog: Bool {
-        get { self.options.allowsDamagedLog }
-        set { self.options.allowsDamagedLog = newValue }
-    }
     /// Whether a restore is to begin with the data. Otherwise this is a preview.
     public var stagesData = false
     /// The revision that the approved plan showed; nil for a restore that had no preview.

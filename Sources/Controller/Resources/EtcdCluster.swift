@@ -24,32 +24,17 @@ public struct EtcdClusterSpec: Sendable, Hashable, DefaultFielded {
     /// Desired member count, 1 to 9.
     public var replicas: Int = 3
     public var engine = Engine()
-    public var runtime: RuntimeSpec {
-        get { self.storedRuntime }
-        set { self.storedRuntime = newValue }
-    }
+    @Indirect package var runtime = RuntimeSpec()
     public var storage = StorageSpec()
     public var options = EtcdOptions()
     /// Nil for the default: TLS for a new cluster on a network address, else plaintext.
-    public var tls: TLSSpec? {
-        get { self.storedTLS }
-        set { self.storedTLS = newValue }
-    }
+    @Indirect package var tls: TLSSpec?
     /// Nil where the controller leaves etcd's users alone.
-    public var auth: AuthSpec? {
-        get { self.storedAuth }
-        set { self.storedAuth = newValue }
-    }
-    public var backup: BackupSpec? {
-        get { self.storedBackup }
-        set { self.storedBackup = newValue }
-    }
+    @Indirect package var auth: AuthSpec?
+    @Indirect package var backup: BackupSpec?
     public var maintenance = MaintenanceSpec()
     public var recovery = RecoverySpec()
-    public var bootstrap: BootstrapSpec? {
-        get { self.storedBootstrap }
-        set { self.storedBootstrap = newValue }
-    }
+    @Indirect package var bootstrap: BootstrapSpec?
     /// Nil if the controller runs the members.
     @Indirect package var external: ExternalSpec?
     public var paused = false
@@ -57,12 +42,6 @@ public struct EtcdClusterSpec: Sendable, Hashable, DefaultFielded {
     package var hibernated = false
     @Indirect package var standby: StandbySpec?
     public var deletionPolicy: DeletionPolicy = .retain
-
-    @Indirect private var storedRuntime = RuntimeSpec()
-    @Indirect private var storedTLS: TLSSpec?
-    @Indirect private var storedAuth: AuthSpec?
-    @Indirect private var storedBackup: BackupSpec?
-    @Indirect private var storedBootstrap: BootstrapSpec?
 
     public init() {}
 

@@ -34,14 +34,8 @@ public struct EtcdClusterStatus: Sendable, Hashable {
     package var defaults: [ClusterDefault]?
     /// Whether the keys of a kube-apiserver have been seen in the cluster. False says nothing.
     package var holdsKubernetesData = false
-    public var backup: BackupStatus {
-        get { self.storedBackup }
-        set { self.storedBackup = newValue }
-    }
-    public var maintenance: MaintenanceStatus {
-        get { self.storedMaintenance }
-        set { self.storedMaintenance = newValue }
-    }
+    @Indirect package var backup = BackupStatus()
+    @Indirect package var maintenance = MaintenanceStatus()
     /// Nil for a cluster without TLS.
     public var tls: TLSStatus?
     /// The one change in flight, written before it is carried out.
@@ -59,10 +53,7 @@ public struct EtcdClusterStatus: Sendable, Hashable {
     /// The fingerprints of the restore requests that the data has been through, oldest first.
     package var completedRestores: [String] = []
     /// Nil where no running cluster was adopted.
-    public var adoption: AdoptionStatus? {
-        get { self.storedAdoption }
-        set { self.storedAdoption = newValue }
-    }
+    @Indirect package var adoption: AdoptionStatus?
     @Indirect package var hibernation: HibernationStatus?
     /// Nil unless this is a standby cluster.
     @Indirect package var standby: StandbyStatus?
@@ -71,10 +62,6 @@ public struct EtcdClusterStatus: Sendable, Hashable {
     /// Why nothing is happening.
     public var blocked: [BlockedAction] = []
     public var conditions: [Condition] = []
-
-    @Indirect private var storedBackup = BackupStatus()
-    @Indirect private var storedMaintenance = MaintenanceStatus()
-    @Indirect private var storedAdoption: AdoptionStatus?
 
     public init() {}
 }

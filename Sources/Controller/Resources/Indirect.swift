@@ -1,8 +1,7 @@
 /// Stores a value on the heap, so that copying its container retains one reference and not each of the value's fields.
 ///
 /// Specs, statuses and observations have hundreds of fields, and every decision copies them many times. The compiler also emits
-/// the code for such a copy into each file that makes one. Use this for their large parts. A public property cannot have a
-/// wrapper with package access, so it forwards to a private one.
+/// the code for such a copy into each file that makes one. Use this for their large parts.
 @propertyWrapper
 package indirect enum Indirect<Value> {
     case stored(Value)

@@ -82,11 +82,6 @@ public struct RestoreSource: Sendable, Hashable, Fielded {
     public var target: RestoreTarget
     /// Whether to bring back what the last restore moved aside. It stands in an ``EtcdRestore`` alone, without the others.
     public var isUndo = false
-    /// Whether to restore up to damage in a WAL, or up to a gap in the WAL archive. Otherwise such a restore is refused.
-    public var allowsDamagedLog: Bool {
-        get { self.options.allowsDamagedLog }
-        set { self.options.allowsDamagedLog = newValue }
-    }
     package var options = RecoveryOptions()
     /// Whether the target is given as `endOfArchive`. See ``EtcdRestoreSpec/requestedSource``.
     package var isEndOfArchive = false

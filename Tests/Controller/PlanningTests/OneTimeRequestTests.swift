@@ -115,7 +115,8 @@ struct OneTimeRequestTests {
     func editedApproval(isBuilding: Bool) {
         let edits: [(inout RestoreSource) -> Void] = [
             { $0.target = .beforeDelete("/a") }, { $0.isEndOfArchive = true }, { $0.from = "file:///other" },
-            { $0.options.timeline = "1" }, { $0.allowsDamagedLog = true }, { $0.isUndo = true }, { $0.requestID = "2" },
+            { $0.options.timeline = "1" }, { $0.options.allowsDamagedLog = true }, { $0.isUndo = true },
+            { $0.requestID = "2" },
             { $0.isFenced = true },
             { $0.isPromotion = true },
         ]
@@ -154,9 +155,9 @@ struct OneTimeRequestTests {
     func editedWithoutPlan() {
         var play = Self.play()
         play.requests.restores = [Self.restore(given: play.now)]
-        Self.edit(&play) { $0.source.allowsDamagedLog = true }
+        Self.edit(&play) { $0.source.options.allowsDamagedLog = true }
         #expect(play.run { $0.actionNames == ["ResolveTarget"] })
-        Self.edit(&play) { $0.source.allowsDamagedLog = false }
+        Self.edit(&play) { $0.source.options.allowsDamagedLog = false }
         #expect(Self.endings(&play, turns: 100)["r"]?.phase == .succeeded)
         #expect(play.actionNames.count { $0 == "ResolveTarget" } == 2)
     }

@@ -61,7 +61,7 @@ extension Maker {
         if restore.spec.source == RestoreSource() { restore.spec.source.isUndo = self.pick([true, false]) }
         if restore.spec.source == RestoreSource() { restore.spec.source.isEndOfArchive = self.pick([true, false]) }
         if restore.spec.source == RestoreSource() { restore.spec.namesLatest = self.pick([true, false]) }
-        restore.spec.source.allowsDamagedLog = self.pick([true, false])
+        restore.spec.source.options.allowsDamagedLog = self.pick([true, false])
         if !restore.spec.source.isUndo {
             restore.spec.source.options.timeline = self.maybe { $0.pick(["a1", "6b02f5a1c41d9e07"]) }
         }

@@ -315,7 +315,7 @@ struct Maker {
                 var source = RestoreSource(from: make.maybe { $0.pick(["file:///a/b", "./x"]) }, target: make.target())
                 source = make.pick([source, RestoreSource()])
                 if source == RestoreSource() { source.isEndOfArchive = make.pick([true, false]) }
-                source.allowsDamagedLog = make.pick([true, false])
+                source.options.allowsDamagedLog = make.pick([true, false])
                 source.options.timeline = make.maybe { $0.pick(["a1", "6b02f5a1c41d9e07"]) }
                 source.requestID = make.maybe { $0.text() }
                 return source

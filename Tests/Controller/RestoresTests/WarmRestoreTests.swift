@@ -268,7 +268,7 @@ struct WarmRestoreTests {
         for (isApproved, allowsDamage) in [(false, false), (true, true), (true, false)] {
             var question = TargetQuery(asker: "r", target: .revision(revision), snapshots: snapshots, clusterID: "")
             question.stagesData = isApproved
-            question.allowsDamagedLog = allowsDamage
+            question.options.allowsDamagedLog = allowsDamage
             var builder = RestoreBuilder(
                 places: paths, staged: StagedData(paths.cluster, disk: disk), disk: disk, progress: nil)
             // This is how a restore builds its data again if the staged database is lost.
