@@ -24,12 +24,7 @@ public struct ReconcilerHooks: Sendable {
 }
 
 extension ActionExecutor {
-    /// Finds a wrapped executor among the stored properties. A wrapper that forwards only `observe` and `perform` would
-    /// otherwise archive no WAL, without any sign of that.
-    public var hooks: ReconcilerHooks {
-        let wrapped = Mirror(reflecting: self).children.lazy.compactMap { ($0.value as? any ActionExecutor)?.hooks.supervisors }
-        return ReconcilerHooks(supervisors: wrapped.first)
-    }
+    public var hooks: ReconcilerHooks { ReconcilerHooks() }
 
     public func unusedMarks(of cluster: EtcdCluster) async -> Set<String> { [] }
 

@@ -49,19 +49,16 @@ public final class ClusterController: Sendable {
     /// The last hour of a cluster. It has no samples unless this controller leads.
     package func trends(of cluster: EtcdCluster) -> TrendReport { self.clusterMetrics.trends(of: cluster) }
 
-    /// Leads for one term; returns when the task is cancelled.
-    /// - Parameter beside: What else is done while leading, with a store that writes under the same fence.
-    public func lead(_ term: Leadership, beside: @escaping @Sendable (ObjectStore) async -> Void) async {
-        await self.lead(term, workers: Self.defaultWorkers, beside: beside)
-    }
-
     /// Reconciles a cluster now, because its runtime has seen a change. Does nothing unless this controller leads.
     /// - Parameter key: The cluster's key in the state store.
     package func wake(_ key: String) { self.copies.withLock { $0 }?.wakeIfKnown(key) }
 
-    /// - Parameter ending: Called when the term is over.
+    /// Leads for one term; returns when the task is cancelled.
+    /// - Parameters:
+    ///   - ending: Called when the term is over.
+    ///   - beside: What else is done while leading, with a store that writes under the same fence.
     package func lead(
-        _ term: Leadership, workers: Int, ending: @escaping @Sendable () -> WorkEnding = { .keepArchive },
+        _ term: Leadership, workers: Int = defaultWorkers, ending: @escaping @Sendable () -> WorkEnding = { .stop },
         beside: @escaping @Sendable (ObjectStore) async -> Void
     ) async {
         let objects = ObjectStore(self.client, fence: term.fence)

@@ -134,10 +134,8 @@ public final class ClusterReconciler: Sendable {
     /// Returns when the background jobs that are running now have ended. The next turn of each cluster gets their results.
     public func waitForJobs() async { await self.jobs.wait() }
 
-    /// Cancels all background work but the WAL archives, which `LogArchives.end(sendingFor:)` ends. Call it after the last turn.
-    public func shutDown() async { await self.shutDown(.keepArchive) }
-
-    func shutDown(_ ending: WorkEnding) async {
+    /// Ends all background work. Call it after the last turn.
+    package func shutDown(_ ending: WorkEnding) async {
         let essential = self.jobs.cancelAll()
         await withTaskGroup(of: Void.self) { group in
             for key in self.states.withLock({ $0.keys }) { group.addTask { await self.endWork(on: key, ending) } }

@@ -221,13 +221,7 @@ struct SentArchiveTests {
         try await clock.endingSleeps(upTo: .seconds(60)) { try await Self.end(isAway: isAway, clock) }
     }
 
-    @Test("The archive of a deleted cluster is flushed")
-    func endingOne() async throws {
-        let clock = TestClock(now: Timestamp(seconds: 1_795_000_000))
-        try await clock.endingSleeps(upTo: .seconds(60)) { try await Self.end(isAway: false, clock, key: "orders") }
-    }
-
-    private static func end(isAway: Bool, _ clock: TestClock, key: String? = nil) async throws {
+    private static func end(isAway: Bool, _ clock: TestClock) async throws {
         let bucket = OneBucket()
         let machine = try Machine(bucket)
         try machine.write(through: 3)
@@ -252,10 +246,7 @@ struct SentArchiveTests {
         #expect(spooled.position.index == 3, "nothing is due while no time passes")
         // As a rule the task was cancelled that ends them.
         let limit: Duration = isAway ? .milliseconds(50) : .seconds(600)
-        let end = Task<Void, Never> {
-            guard let key else { return await archives.end(sendingFor: limit) }
-            await archives.end(key, sendingFor: limit)
-        }
+        let end = Task { _ = await archives.end("orders", sendingFor: limit) }
         end.cancel()
         await end.value
         bucket.isAway(false)

@@ -155,13 +155,11 @@ public final class LogArchives: Sendable {
     }
 
     /// Lets go of everything, so that another controller may go on.
-    /// - Parameter limit: For how long what buckets lack may be sent first. What they lack then is told.
-    public func end(sendingFor limit: Duration = .zero) async {
+    public func end() async {
         let all = self.state.withLock { state in
             defer { state = State() }
             return Array(state.followed.values)
         }
-        if limit > .zero { await self.sendRest(of: all, within: limit) }
         for following in all { await self.stop(following) }
     }
 
@@ -184,28 +182,25 @@ public final class LogArchives: Sendable {
         guard let following = self.state.withLock({ $0.followed.removeValue(forKey: key) }) else { return (true, nil) }
         var result: (isUploaded: Bool, archive: ArchiveObservation?) = (true, nil)
         if limit > .zero {
-            await self.sendRest(of: [following], within: limit)
+            await self.sendRest(of: following, within: limit)
             result = await (!following.follower.awaitsUpload, following.follower.observation)
         }
         await self.stop(following)
         return result
     }
 
-    private func sendRest(of all: [Following], within limit: Duration) async {
-        for following in all { for task in following.tasks { task.cancel() } }
+    private func sendRest(of following: Following, within limit: Duration) async {
+        for task in following.tasks { task.cancel() }
         let clock = self.clock
+        let (follower, (sender, task)) = (following.follower, following.sending)
         // Whoever ends was cancelled, as a rule, and could wait for nothing itself.
-        let rests = all.map { following -> Task<Void, Never> in
-            let (follower, (sender, task)) = (following.follower, following.sending)
-            return Task {
-                await Platform.within(limit, clock) {
-                    await task.value
-                    await sender.finish(with: follower, clock)
-                }
-                if let warning = await follower.flushWarning { following.log(warning) }
+        await Task {
+            await Platform.within(limit, clock) {
+                await task.value
+                await sender.finish(with: follower, clock)
             }
-        }
-        for rest in rests { await rest.value }
+            if let warning = await follower.flushWarning { following.log(warning) }
+        }.value
     }
 
     private func stop(_ following: Following) async {

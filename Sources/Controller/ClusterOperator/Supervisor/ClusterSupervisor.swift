@@ -119,7 +119,7 @@ final class ClusterSupervisor: Sendable {
         // The caller may be cancelled, and could wait for nothing itself.
         await Task {
             // Another cluster of this name may have the archiver, unless this supervisor has run any work.
-            if ending != .keepArchive, self.state.withLock({ $0.basis != nil }) {
+            if self.state.withLock({ $0.basis != nil }) {
                 let archive = await self.archiver.end(self.key, sendingFor: ending == .handOver ? .seconds(10) : .zero)
                 if let archive { await self.copies.flush(archive, within: Self.gracePeriod) }
             }
@@ -136,6 +136,4 @@ package enum WorkEnding: Sendable {
     case stop
     /// The spool is uploaded to each store, since that of a pod is lost with it. Then the lease is released.
     case handOver
-    /// The archive runs on, for a user of the library who ends it with `LogArchives.end(sendingFor:)`.
-    case keepArchive
 }

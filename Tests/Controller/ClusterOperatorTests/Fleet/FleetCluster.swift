@@ -120,6 +120,8 @@ struct FleetHands: ActionExecutor {
     let live: LiveExecutor
     let clock: TestClock
 
+    var hooks: ReconcilerHooks { ReconcilerHooks(supervisors: self.live.supervisors) }
+
     func observe(_ cluster: EtcdCluster) async -> ObservedCluster {
         self.clusters[cluster.metadata.name]?.looked(at: self.clock.uptime())
         return await self.live.observe(cluster)

@@ -110,18 +110,4 @@ struct ReadOnlyObservationTests {
         #expect(await !site.executor.supervisor(of: site.cluster).run(work, for: site.cluster, observed))
         #expect(work.heartbeat != nil && site.changes.take() == [])
     }
-
-    @Test("An executor that wraps the live one without forwarding its hooks still gets background work")
-    func wrapper() async throws {
-        struct Wrapper: ActionExecutor {
-            let live: LiveExecutor
-
-            func observe(_ cluster: EtcdCluster) async -> ObservedCluster { await self.live.observe(cluster) }
-            func perform(_ action: Action, on cluster: EtcdCluster) async throws -> Outcome {
-                try await self.live.perform(action, on: cluster)
-            }
-        }
-        let live = try await SupervisedWorld(.managed, isInline: true).executor
-        #expect(Wrapper(live: live).hooks.supervisors === live.supervisors)
-    }
 }
