@@ -28,7 +28,7 @@ enum ReplayBenchmark: Benchmark {
             for path in [out, out + ".report.json"] { try? FileManager.default.removeItem(atPath: path) }
             costs.append(
                 try measured(
-                    quorate, ["restore", "--from", etcd.dataDirectory + "/member/wal", "--data-dir", out]))
+                    quorate, ["restore-files", "--from", etcd.dataDirectory + "/member/wal", "--data-dir", out]))
         }
         try? FileManager.default.removeItem(atPath: out)
         let rate = Double(revision) / costs.map(\.seconds).median

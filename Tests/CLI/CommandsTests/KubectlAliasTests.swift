@@ -153,14 +153,6 @@ struct KubectlAliasTests {
         #expect(Entry.ending(of: error, in: arguments) == (.usage, "Error: \(line)\n"))
     }
 
-    @Test("The value of an unknown option is not reported as a restore plan")
-    func unknownOption() {
-        let arguments = ["restore", "orders", "--to-time", "2m", "--until", "14:00"]
-        let error = #expect(throws: (any Error).self) { _ = try Quorate.parseAsRoot(arguments) }
-        guard let error else { return }
-        #expect(Entry.ending(of: error, in: arguments).text.contains("Unknown option '--until'"))
-    }
-
     @Test("What is missing is shown in the usage")
     func missing() {
         let error = #expect(throws: (any Error).self) { _ = try Quorate.parseAsRoot(["apply"]) }

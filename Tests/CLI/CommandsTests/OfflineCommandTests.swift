@@ -19,21 +19,19 @@ struct OfflineCommandTests {
             ["inspect", "a", "--entries", "--index", ":"], ["verify"], ["verify", "a", "b"],
             ["diff"], ["diff", "--from", "a"], ["diff", "--from", "a", "--to", "b", "--undo"],
             ["restore", "orders", "--ended-leases"], ["restore", "orders", "--prefix", "/a", "--deleted-until", "0"],
-            ["restore", "--from", "a", "--data-dir", "b", "--prefix", "/a"],
             ["restore-files"], ["restore-files", "--from", "a"], ["restore-files", "--data-dir", "b"],
             ["restore-files", "--snapshot-file", "b"], ["restore-files", "--from", "a", "--snapshot-file", "s3://b/c"],
             ["restore-files", "--from", "a", "--snapshot-file", "b", "--data-dir", "c"],
             ["restore-files", "--from", "a", "--snapshot-file", "b", "--name", "m1"],
             ["restore-files", "orders", "--from", "a", "--data-dir", "b"],
             ["restore", "--from", "a"], ["restore", "orders", "--from", "a", "--data-dir", "b"],
-            ["restore", "--data-dir", "b"], ["restore", "--from", "a", "--to-revision", "5"],
-            ["restore", "--from", "a", "--data-dir", "b", "--approve"],
+            ["restore", "--from", "a", "--data-dir", "b"], ["restore", "--from", "a", "--to-revision", "5"],
             ["restore", "orders", "--from", "a", "--from", "b"],
-            ["restore", "--from", "a", "--data-dir", "b", "--to-revision", "5", "--before-delete", "k"],
-            ["restore", "--from", "a", "--data-dir", "b", "--to-revision", "0"],
-            ["restore", "--from", "a", "--data-dir", "b", "--to-time", "noon"],
-            ["restore", "--from", "a", "--data-dir", "b", "--bump-revision", "0", "--mark-compacted"],
-            ["restore", "--from", "a", "--data-dir", "b", "--initial-cluster", "other=http://a:1"],
+            ["restore-files", "--from", "a", "--data-dir", "b", "--to-revision", "5", "--before-delete", "k"],
+            ["restore-files", "--from", "a", "--data-dir", "b", "--to-revision", "0"],
+            ["restore-files", "--from", "a", "--data-dir", "b", "--to-time", "noon"],
+            ["restore-files", "--from", "a", "--data-dir", "b", "--bump-revision", "0", "--mark-compacted"],
+            ["restore-files", "--from", "a", "--data-dir", "b", "--initial-cluster", "other=http://a:1"],
         ])
     func wrong(arguments: [String]) {
         do {
@@ -47,44 +45,34 @@ struct OfflineCommandTests {
     @Test(
         "A right one is taken",
         arguments: [
-            ["inspect", "a", "--entries", "--prefix", "/a", "--index", "5:9", "--json"], ["verify", "a", "--json"],
+            ["inspect", "a", "--entries", "--prefix", "/a", "--index", "5:9", "--json"], ["verify", "a", "-o", "json"],
             ["diff", "--from", "a@5", "--to", "b", "--prefix", "/p", "--as-writes"],
             ["diff", "--from", "a@5", "--to", "b", "--as-writes", "--undo"],
-            ["restore", "orders", "--prefix", "", "--to-revision", "5", "--deleted-until", "9", "--approve", "--list", "abc"],
-            ["restore", "--from", "a", "--from", "b", "--data-dir", "c"],
+            ["restore", "orders", "--prefix", "", "--to-revision", "5", "--deleted-until", "9", "--approve", "--plan", "abc"],
             ["restore-files", "--from", "a", "--from", "b", "--data-dir", "c"],
             ["restore-files", "--from", "a", "--snapshot-file", "b", "--to-revision", "5", "--bump-revision", "7"],
             [
                 "restore-files", "--from", "a", "--data-dir", "c", "--name", "m1", "--initial-cluster",
                 "m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380", "--initial-cluster-token", "t",
                 "--initial-advertise-peer-urls", "http://10.0.0.1:2380", "--bump-revision", "7", "--no-mark-compacted",
-                "--to-time", "2026-11-22T14:03:22Z", "--json",
+                "--to-time", "2026-11-22T14:03:22Z", "-o", "json",
             ],
         ])
     func right(arguments: [String]) throws {
         _ = try Quorate.parseAsRoot(arguments)
     }
 
-    @Test("restore-files, and the older form of restore, ask for the same")
-    func restoreForms() throws {
-        let options = ["--from", "a", "--from", "b", "--data-dir", "c", "--to-revision", "7", "--name", "m1"]
-        let new = try #require(try Quorate.parseAsRoot(["restore-files"] + options) as? RestoreFiles)
-        let old = try #require(try Quorate.parseAsRoot(["restore"] + options) as? Commands.Restore)
-        #expect(new.from == old.from && new.moment.target == old.moment.target)
-        #expect(new.files.dataDir == "c" && old.files.dataDir == "c")
-        #expect(new.files.memberName == "m1" && old.files.memberName == "m1")
-    }
-
     @Test("What a restore is asked for")
     func restore() throws {
-        let parsed = try Quorate.parseAsRoot(["restore", "--from", "a", "--data-dir", "c", "--before-delete", #"k\x00"#])
-        let restore = try #require(parsed as? Commands.Restore)
+        let parsed = try Quorate.parseAsRoot(["restore-files", "--from", "a", "--data-dir", "c", "--before-delete", #"k\x00"#])
+        let restore = try #require(parsed as? RestoreFiles)
         let request = try restore.files.request(from: restore.from, to: restore.moment.target)
         #expect(request.target == .beforeDelete("k\\x00"))
         #expect(request.bump == .fromEvidence && request.marksCompacted)
         #expect(request.cluster.members.map(\.peerURLs) == [["http://localhost:2380"]])
         let plain = try #require(
-            try Quorate.parseAsRoot(["restore", "--from", "a", "--data-dir", "c", "--bump-revision", "0"]) as? Commands.Restore)
+            try Quorate.parseAsRoot(["restore-files", "--from", "a", "--data-dir", "c", "--bump-revision", "0"])
+                as? RestoreFiles)
         #expect(try plain.files.request(from: plain.from, to: plain.moment.target).marksCompacted == false)
     }
 
@@ -125,7 +113,7 @@ struct OfflineCommandTests {
     func damaged() throws {
         let disk = SimulatedDisk(seed: 1)
         try disk.open("s.db", .create).write([UInt8](repeating: 7, count: 1024 + 32), at: 0)
-        let verify = try #require(try Quorate.parseAsRoot(["verify", "s.db", "--json"]) as? VerifyCommand)
+        let verify = try #require(try Quorate.parseAsRoot(["verify", "s.db", "-o", "json"]) as? VerifyCommand)
         var text = ""
         let error = #expect(throws: CommandError.self) { try verify.run(self.output { text += $0 }, disk: disk) }
         #expect(error?.status == .failed)

@@ -87,12 +87,12 @@ struct RestoreCommandTests {
             let plan = "orders-\(Samples.now.namePart)"
             #expect(shown.notes.hasSuffix("  quorate restore orders --approve --plan \(plan)\n"), "\(shown.notes)")
             let done = Recorder()
-            #expect(await done.run(["restore", "orders", "--approve", plan], at: address) == .done)
+            #expect(await done.run(["restore", "orders", "--approve", "--plan", plan], at: address) == .done)
             #expect(done.out.contains("Moved aside"))
             #expect(objects.all.map(\.spec.approved) == [true] && objects.all[0].spec.source.target == .revision(7))
             // Given once more, it is answered with what it came to.
             let again = Recorder()
-            #expect(await again.run(["restore", "orders", "--approve", plan], at: address) == .done)
+            #expect(await again.run(["restore", "orders", "--approve", "--plan", plan], at: address) == .done)
             #expect(again.notes.contains("not repeated") && again.out.contains("Moved aside"))
             #expect(controller.requests.count { $0.method == .PATCH } == 1)
         }
@@ -204,7 +204,7 @@ struct RestoreCommandTests {
             #expect(await Recorder().run(["restore", "orders"], at: address) == .unsafe)
             let recorder = Recorder()
             let plan = "orders-\(Samples.now.namePart)"
-            #expect(await recorder.run(["restore", "orders", "--approve", plan], at: address) == .unsafe)
+            #expect(await recorder.run(["restore", "orders", "--approve", "--plan", plan], at: address) == .unsafe)
             #expect(
                 recorder.notes.contains("the snapshot is gone")
                     && recorder.notes.contains("This is what the same restore would do now")
@@ -237,10 +237,10 @@ struct RestoreCommandTests {
         } _: { controller, address in
             for name in ["orders-1", "nothing"] {
                 let recorder = Recorder()
-                #expect(await recorder.run(["restore", "orders", "--approve", name], at: address) == .usage)
+                #expect(await recorder.run(["restore", "orders", "--approve", "--plan", name], at: address) == .usage)
                 #expect(recorder.notes.contains("orders has no plan \(name)"))
             }
-            #expect(await Recorder().run(["restore", "orders", "x", "--to-revision", "7"], at: address) == .usage)
+            #expect(await Recorder().run(["restore", "orders", "--plan", "x", "--to-revision", "7"], at: address) == .usage)
         }
     }
 }

@@ -63,7 +63,7 @@ struct UndeleteCommandTests {
             Self.answer(news)
         } _: { controller, address in
             let done = Recorder()
-            #expect(await done.run(Self.question + ["--approve", "--list", "abc"], at: address) == .done)
+            #expect(await done.run(Self.question + ["--approve", "--plan", "abc"], at: address) == .done)
             #expect(
                 done.out.contains("restored: 5 keys\nskipped, because they were written in the meantime:\n  /o/7\n"),
                 "\(done.out)")

@@ -88,7 +88,7 @@ extension EndToEnd {
             }
             #expect(last.timelineID == second.timelineID && last.rollbackID == nil)
 
-            let restore = ["quorate", "restore-files", "--from", workspace.backups, "--json", "--snapshot-file"]
+            let restore = ["quorate", "restore-files", "--from", workspace.backups, "-o", "json", "--snapshot-file"]
             let text = try await workspace.run(restore + ["latest.db"])
             let report = try Node.read(json: Array(text.drop { $0 != "{" }.utf8))
             let hash = try await client.hashKV(HashKVRequest(revision: revision)).hash

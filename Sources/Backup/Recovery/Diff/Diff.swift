@@ -190,7 +190,7 @@ public struct Diff: Sendable {
 
     private static func base64(_ bytes: [UInt8]) -> Node { .string(Base64.encode(bytes)) }
 
-    /// What `diff --json` gives.
+    /// What `diff -o json` gives.
     public var node: Node {
         .mapping([
             "from": .mapping(["path": .string(self.from.path), "revision": .int(self.fromRevision)]),

@@ -12,7 +12,7 @@ extension Finding {
 }
 
 extension Verdict {
-    /// What `verify --json` gives. HashKV is 0 where it is not known.
+    /// What `verify -o json` gives. HashKV is 0 where it is not known.
     public var node: Node {
         .mapping([
             "sound": .bool(self.isSound), "revision": .int(self.revision), "hashKV": .int(self.hashKV ?? 0),

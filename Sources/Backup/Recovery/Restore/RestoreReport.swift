@@ -159,7 +159,7 @@ public struct RestoreReport: Sendable, Hashable {
         }
     }
 
-    /// The report as it is written beside the directory, and printed with `--json`.
+    /// The report as it is written beside the directory, and printed with `-o json`.
     public var node: Node {
         var node: Mapping = [
             "target": .string(self.target.description), "dataDirectory": .string(self.dataDirectory),

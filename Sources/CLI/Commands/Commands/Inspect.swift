@@ -46,6 +46,12 @@ struct InspectCommand: ParsableCommand {
 
     @OptionGroup var document: DocumentOptions
 
+    /// The same as `-o json`.
+    @Flag(name: .long, help: .private)
+    var json = false
+
+    private var format: DocumentFormat? { self.json ? .json : self.document.format }
+
     @OptionGroup var keyring: IdentityOptions
 
     func validate() throws {
@@ -66,7 +72,7 @@ struct InspectCommand: ParsableCommand {
         let inspection = try output.run { progress throws(RecoveryError) in
             try Inspect.run(self.path, options: options, disk: disk, progress: progress)
         }
-        output.print(InspectView.lines(inspection, style: output.terminal.style), or: inspection.node, as: self.document.format)
+        output.print(InspectView.lines(inspection, style: output.terminal.style), or: inspection.node, as: self.format)
         if !inspection.isSound { throw .quietly(.failed) }
     }
 
@@ -77,9 +83,9 @@ struct InspectCommand: ParsableCommand {
         // Entries are written as they come: a log may have millions.
         try output.run { _ throws(RecoveryError) in
             try Inspect.entries(self.path, filter, disk: disk) { entry in
-                if self.document.format == .json {
+                if self.format == .json {
                     output.write(String(decoding: entry.node.json(), as: UTF8.self) + "\n")
-                } else if self.document.format == .yaml {
+                } else if self.format == .yaml {
                     output.write("---\n\(entry.node.yaml())")
                 } else {
                     output.print(InspectView.lines(entry))

@@ -55,21 +55,11 @@ struct Restore: ControllerCommand {
     @Argument(help: .cluster, completion: .names(.clusters), transform: clusterName)
     var name: String?
 
-    /// `--approve PLAN`, as earlier versions printed it.
-    @Argument(help: .private, completion: .names(.plans))
-    var planArgument: String?
-
     @Option(
         name: .customLong("plan"),
         help: ArgumentHelp("The plan that a preview showed. Nothing is done if it is out of date.", valueName: "id"),
         completion: .names(.plans))
     private var planID: String?
-
-    /// The earlier name of `--plan`.
-    @Option(name: .customLong("list"), help: .private)
-    private var list: String?
-
-    var planOption: String? { self.planID ?? self.list }
 
     @Flag(name: .long, help: "Restore everything: the newest snapshot, the WAL archive, and the members' last writes.")
     var toEnd = false
@@ -100,52 +90,37 @@ struct Restore: ControllerCommand {
     @OptionGroup(title: "Point-in-time recovery") var moment: RestoreTargetOptions
     @OptionGroup(title: "Restoring only deleted keys") var keys: UndeleteOptions
     @OptionGroup(title: "Undoing a restore") var takeBack: TakeBackOptions
-    /// `restore --from PATH --data-dir DIR` was there before ``RestoreFiles`` and still works.
-    @OptionGroup(visibility: .hidden) var files: RestoreFileOptions
     @OptionGroup var server: ServerOptions
 
     func validate() throws {
-        guard self.files.isGiven else {
-            guard self.name != nil else {
-                throw ValidationError("Give a cluster's name. To restore files without a controller: quorate restore-files")
-            }
-            guard self.from.count < 2 else {
-                throw ValidationError("A cluster is restored from one snapshot; give --from once.")
-            }
-            if self.server.meansOperator, let path = self.from.first, !path.contains(":/"),
-                path.contains("/") || (try? RealDisk().stat(path)) != nil || path.hasSuffix(".db")
-            {
-                throw ValidationError(
-                    "\(path) is a local file, which the operator in Kubernetes cannot read. \(Self.localFileRefusal)")
-            }
-            if self.keys.isGiven, let flag = self.moment.options.withoutTimeline.flags.first {
-                throw ValidationError("\(flag) and --prefix cannot be combined.")
-            }
-            if self.keys.isGiven, self.fenced || self.promote {
-                throw ValidationError("\(self.fenced ? "--fenced" : "--promote") and --prefix cannot be combined.")
-            }
-            if self.keys.isGiven, self.moment.timeline != nil {
-                throw ValidationError("--timeline and --prefix cannot be combined. Choose the timeline with --to-time.")
-            }
-            if self.toEnd, self.moment.target != .latest || !self.from.isEmpty || self.keys.isGiven {
-                throw ValidationError("--to-end cannot be combined with another target, --from or --prefix.")
-            }
-            let hasTarget = self.toEnd || self.moment.target != .latest || self.moment.timeline != nil
-            let hasSource = !self.from.isEmpty || hasTarget || self.keys.isGiven
-            try self.takeBack.validate(hasSource: hasSource, isOrder: self.plan != nil || self.approve)
-            // The parser reports an unknown option only after this, and has taken its value for the plan.
-            if self.planArgument == nil { try self.requirePlanAlone() }
-            return
+        guard self.name != nil else {
+            throw ValidationError("Give a cluster's name. To restore files without a controller: quorate restore-files")
         }
-        guard self.name == nil, self.planOption == nil, !self.toEnd, !self.approve, !self.fenced, !self.promote,
-            self.server.server == nil,
-            !self.keys.isGiven, !self.takeBack.undo,
-            !self.takeBack.cancel
-        else {
+        guard self.from.count < 2 else {
+            throw ValidationError("A cluster is restored from one snapshot; give --from once.")
+        }
+        if self.server.meansOperator, let path = self.from.first, !path.contains(":/"),
+            path.contains("/") || (try? RealDisk().stat(path)) != nil || path.hasSuffix(".db")
+        {
             throw ValidationError(
-                "--data-dir restores without a controller: omit the name, --approve, --undo, --cancel, --prefix and --server.")
+                "\(path) is a local file, which the operator in Kubernetes cannot read. \(Self.localFileRefusal)")
         }
-        try self.files.validate(sources: self.from)
+        if self.keys.isGiven, let flag = self.moment.options.withoutTimeline.flags.first {
+            throw ValidationError("\(flag) and --prefix cannot be combined.")
+        }
+        if self.keys.isGiven, self.fenced || self.promote {
+            throw ValidationError("\(self.fenced ? "--fenced" : "--promote") and --prefix cannot be combined.")
+        }
+        if self.keys.isGiven, self.moment.timeline != nil {
+            throw ValidationError("--timeline and --prefix cannot be combined. Choose the timeline with --to-time.")
+        }
+        if self.toEnd, self.moment.target != .latest || !self.from.isEmpty || self.keys.isGiven {
+            throw ValidationError("--to-end cannot be combined with another target, --from or --prefix.")
+        }
+        let hasTarget = self.toEnd || self.moment.target != .latest || self.moment.timeline != nil
+        let hasSource = !self.from.isEmpty || hasTarget || self.keys.isGiven
+        try self.takeBack.validate(hasSource: hasSource, isOrder: self.plan != nil || self.approve)
+        try self.requirePlanAlone()
     }
 
     private func requirePlanAlone() throws(ValidationError) {
@@ -157,15 +132,10 @@ struct Restore: ControllerCommand {
 
     mutating func run() async throws {
         let command = self
-        guard self.files.isGiven else {
-            return try await RequestCancellation.onSignal { try await command.runWithController() }
-        }
-        self.files.format = self.output?.document
-        try await self.files.run(from: self.from, to: self.moment)
+        try await RequestCancellation.onSignal { try await command.runWithController() }
     }
 
     func run(in context: Context) async throws {
-        try self.requirePlanAlone()
         // A word is a snapshot's name, unless a file has it.
         if let name = self.from.first, !name.contains("/"), (try? RealDisk().stat(name)) == nil {
             let report = try await context.client.backups(of: self.cluster)
@@ -189,7 +159,7 @@ struct Restore: ControllerCommand {
             let (from, server) = (self.from.first, self.server)
             return try await UndeleteCommand(
                 options: self.keys, cluster: self.cluster, from: from, moment: self.moment, isApproved: self.approve,
-                server: server, plan: self.planOption, format: self.format
+                server: server, plan: self.planID, format: self.format
             ).run(in: context)
         }
         if self.takeBack.cancel { return try await RestoreCancellation.run(for: self.cluster, in: context) }
@@ -236,8 +206,8 @@ struct Restore: ControllerCommand {
     private var cluster: String { self.name ?? "" }
 
     /// With `--prefix`, a plan is only the ID of a list of keys.
-    private var plan: String? { self.planArgument ?? (self.keys.isGiven ? nil : self.planOption) }
-    private var format: DocumentFormat? { self.files.json ? .json : self.output?.document }
+    private var plan: String? { self.keys.isGiven ? nil : self.planID }
+    private var format: DocumentFormat? { self.output?.document }
 
     private func print(_ restore: EtcdRestore, in context: Context) {
         context.print(RestoreView.report(restore, now: context.now), or: restore.document, as: self.format)

@@ -106,9 +106,6 @@ struct RestoreFileOptions: ParsableArguments {
             "The cluster whose backups to use, if several share the store. The default is that of --spec.", valueName: "name"))
     var sourceCluster: String?
 
-    @Flag(name: .long, help: .private)
-    var json = false
-
     /// The command's `-o`.
     var format: DocumentFormat?
 
@@ -116,13 +113,6 @@ struct RestoreFileOptions: ParsableArguments {
     private var describesDataDirectory: Bool {
         self.dataDir != nil || self.memberName != nil || self.initialCluster != nil || self.initialClusterToken != nil
             || self.initialAdvertisePeerUrls != nil
-    }
-
-    /// Whether any of these is.
-    var isGiven: Bool {
-        self.describesDataDirectory || self.snapshotFile != nil || self.bumpRevision != nil || self.markCompacted != nil
-            || self.etcdVersion != nil || self.skipHashCheck || self.allowForeignSources || self.sourceCluster != nil
-            || self.sourceVersion != nil || self.keyring.isGiven || self.hostFiles != nil
     }
 
     func validate() throws {
@@ -241,7 +231,7 @@ struct RestoreFileOptions: ParsableArguments {
         }
         output.print(
             RestoreReportView.lines(report, style: output.terminal.style) + self.nextSteps(after: report, identities, on: disk),
-            or: report.node, as: self.json ? .json : self.format)
+            or: report.node, as: self.format)
         if let hostFiles { try self.unpackHostFiles(of: report, into: hostFiles, identities, output) }
     }
 

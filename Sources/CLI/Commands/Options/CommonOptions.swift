@@ -31,15 +31,10 @@ enum ClusterOrStore: Sendable, Hashable {
     }
 }
 
-/// `-o`, for the commands that also accept the earlier `--json`.
+/// `-o`, for the commands that print one document.
 struct DocumentOptions: ParsableArguments {
-    @Option(name: .shortAndLong, help: .format)
-    var output: DocumentFormat?
-
-    @Flag(name: .long, help: .private)
-    var json = false
-
-    var format: DocumentFormat? { self.json ? .json : self.output }
+    @Option(name: [.customShort("o"), .customLong("output")], help: .format)
+    var format: DocumentFormat?
 }
 
 /// `--wait` and `--no-wait`. An inverted Boolean flag would give both the same text in man pages and completions.

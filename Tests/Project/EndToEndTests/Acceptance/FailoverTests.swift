@@ -125,7 +125,7 @@ private final class FailoverSite {
 
         try self.start("a")
         try await self.wait(on: "a", until: "a stands by") { $0.status.isPassive }
-        let restore = ["quorate", "restore-files", "--spec", "c.yaml", "--identity", self.workspace.identityFile, "--json"]
+        let restore = ["quorate", "restore-files", "--spec", "c.yaml", "--identity", self.workspace.identityFile, "-o", "json"]
         let text = try await self.workspace.run(restore + ["--snapshot-file", "latest.db", "--host-files", "files"])
         try await self.workspace.run(restore + ["--snapshot-file", "between.db", "--to-revision", "\(revision - 1)"])
         let hash = try await client.hashKV(HashKVRequest(revision: revision)).hash

@@ -75,7 +75,7 @@ extension Story {
 
     /// Returns the revision that a recovery without the controller reaches.
     func rehearse(_ target: String...) async throws -> Int64 {
-        let text = try await self.readStore(["rehearse", "--json"] + target)
+        let text = try await self.readStore(["rehearse", "-o", "json"] + target)
         // Progress lines may precede the report.
         let report = try Node.read(json: Array(text.drop { $0 != "{" }.utf8))
         var omitted = try #require(report["omitted"]?.sequence, "\(text)")

@@ -70,7 +70,7 @@ extension Story {
         try await self.removeSiteAndStore()
 
         let text = try await self.workspace.run([
-            "quorate", "rehearse", directory, "--json", "--identity", self.workspace.identityFile,
+            "quorate", "rehearse", directory, "-o", "json", "--identity", self.workspace.identityFile,
         ])
         let revision = Int64(try #require(try Node.read(json: Array(text.drop { $0 != "{" }.utf8))["revision"]?.int))
         let claimed = max(try #require(copy.latest), last.acknowledgedAt - .seconds(30))

@@ -149,7 +149,7 @@ extension Story {
         try await owner.stop()
         try await self.removeSiteAndStore()
         let text = try await self.workspace.run(
-            ["quorate", "restore-files", "--json", "--snapshot-file", "copied.db", "--from"] + read)
+            ["quorate", "restore-files", "-o", "json", "--snapshot-file", "copied.db", "--from"] + read)
         try await owner.restore(from: "copied.db")
         try await self.install()
         try self.discardWrites(after: try Node.read(json: Array(text.drop { $0 != "{" }.utf8)))
@@ -174,7 +174,7 @@ extension Story {
     /// Returns the report of `restore-files`.
     private func restoreFile(_ name: String, _ target: String...) async throws -> Node {
         let text = try await self.readStore(
-            ["restore-files", "--json", "--snapshot-file", name] + target, storeFlag: "--from=")
+            ["restore-files", "-o", "json", "--snapshot-file", name] + target, storeFlag: "--from=")
         return try Node.read(json: Array(text.drop { $0 != "{" }.utf8))
     }
 
