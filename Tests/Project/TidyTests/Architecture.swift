@@ -3,7 +3,6 @@ enum Architecture {
     /// A module imports only from its own layer and those with a lower rank. SwiftPM rejects cycles between modules.
     static let ranks: [String: Int] = [
         "Base": 0, "Etcd": 1, "Backup": 2, "Runtimes": 3, "Controller": 4, "Kubernetes": 5, "Testing": 6, "CLI": 7,
-        "Deprecated": 8,
     ]
 
     /// The controller sees a cluster only through etcd's API and its disk formats, whatever the engine.

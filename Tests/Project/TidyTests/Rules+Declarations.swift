@@ -15,7 +15,7 @@ extension Rules {
                 mentions[word.text, default: 0] += 1
             }
         }
-        return files.filter { $0.module != nil && !$0.isDeprecated }.flatMap { file in
+        return files.filter { $0.module != nil }.flatMap { file in
             zip(file.code.words, file.code.words.dropFirst()).compactMap { keyword, name -> Complaint? in
                 guard keywords.contains(keyword.text), mentions[name.text] == 1,
                     !Architecture.usedByLibraries.contains(name.text)

@@ -132,7 +132,7 @@ enum Rules {
     static func names(_ files: [SourceFile]) -> [Complaint] {
         var modules: [String: String] = [:]
         return files.flatMap { file -> [Complaint] in
-            guard file.isSwift, !file.isDeprecated, let module = file.module else { return [] }
+            guard file.isSwift, let module = file.module else { return [] }
             return Self.publicTypes(file).compactMap { name, line in
                 let first = modules[name] ?? module
                 modules[name] = first

@@ -35,9 +35,6 @@ struct SourceFile: Sendable {
         return parts.count >= 4 && parts[0] == "Sources" ? String(parts[1]) : nil
     }
 
-    /// Whether it keeps former names working for other packages.
-    var isDeprecated: Bool { self.components.last == "Deprecated.swift" }
-
     var lines: [ArraySlice<UInt8>] {
         self.text.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
     }

@@ -1,0 +1,3 @@
+@_exported public import ClusterModel
+@_exported public import Detectors
+@_exported public import PlanningCore
