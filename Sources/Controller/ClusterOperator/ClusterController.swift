@@ -1,5 +1,5 @@
 internal import ClusterState
-public import ControllerRuntime
+package import ControllerRuntime
 public import EtcdAPI
 public import Logging
 public import Platform

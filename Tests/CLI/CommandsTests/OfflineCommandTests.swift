@@ -71,7 +71,8 @@ struct OfflineCommandTests {
         #expect(request.bump == .fromEvidence && request.marksCompacted)
         #expect(request.cluster.members.map(\.peerURLs) == [["http://localhost:2380"]])
         let plain = try #require(
-            try Quorate.parseAsRoot(["restore-files", "--from", "a", "--data-dir", "c", "--bump-revision", "0"]) as? RestoreFiles)
+            try Quorate.parseAsRoot(["restore-files", "--from", "a", "--data-dir", "c", "--bump-revision", "0"])
+                as? RestoreFiles)
         #expect(try plain.files.request(from: plain.from, to: plain.moment.target).marksCompacted == false)
     }
 
