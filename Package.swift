@@ -192,14 +192,6 @@ let sources: KeyValuePairs<String, [Module]> = [
             "ServiceSupport Simulation SupportBundle YAML ArgumentParser"),
         Module("quorate", "Commands EtcdWire Platform"),
     ],
-    "Deprecated": [
-        Module("ClusterAPI", "Resources"),
-        Module(
-            "Operator",
-            "AdmissionRules BackupAccess BackupJobs Backups ClusterObservation ClusterOperator ClusterState ControllerRuntime",
-            "EtcdAPI MemberAccess Planning Platform Resources Runtimes StateStore WALArchive Logging"),
-        Module("Reconcile", "ControllerRuntime"),
-    ],
 ]
 
 /// Test targets, and the modules that they share.
@@ -208,10 +200,10 @@ let tests: KeyValuePairs<String, [Module]> = [
         Module("CertificatesTests", "Certificates Platform NIOCore NIOSSL"),
         Module("CodecsTests", "Codecs Platform TestSupport"),
         Module("DigestsTests", "Digests"),
-        Module("DomainTests", "Domain Platform"),
+        Module("DomainTests", "Domain Platform TestSupport"),
         Module("EtcdWireTests", "EtcdWire Platform"),
         Module("HTTPServerTests", "Certificates HTTPServer Platform TestSupport NIOCore NIOHPACK NIOHTTP1 NIOPosix"),
-        Module("PlatformTests", "Platform"),
+        Module("PlatformTests", "Platform TestSupport"),
         Module("SchedulesTests", "Platform Schedules"),
         Module("YAMLTests", "YAML"),
         Module("HelperProgramsTests", "HelperPrograms"),
@@ -337,7 +329,7 @@ let tests: KeyValuePairs<String, [Module]> = [
             "RestoresTests",
             "Backups Bolt ClusterOperator ClusterState Domain EtcdWire ExecutorFixtures Platform Recovery Resources Restores",
             "Runtimes TestSupport WALArchive WriteAheadLog"),
-        Module("StateStoreTests", "ControllerRuntime EmbeddedStore Platform Resources StateStore"),
+        Module("StateStoreTests", "ControllerRuntime EmbeddedStore Platform Resources StateStore TestSupport"),
         Module(
             "BackupAccessTests",
             "AdmissionRules BackupAccess Backups ClusterModel ClusterState ControllerRuntime Domain Planning PlanningCore",
@@ -451,9 +443,6 @@ let hotModules = names(
 
 let products: [Product] = [
     .executable(name: "quorate", targets: ["quorate"]),
-    .library(
-        name: "QuorateRooms",
-        targets: names("Platform EtcdWire Bolt Store EmbeddedStore Operator Simulation ClusterAPI Reconcile")),
     .library(name: "QuorateMutations", targets: ["Platform", "Mutations"]),
 ]
 

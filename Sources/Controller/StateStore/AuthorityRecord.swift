@@ -46,7 +46,7 @@ public struct AuthorityRecord: StoredObject {
         }
     }
 
-    private struct Contents: Codable {
+    struct Contents: Codable {
         var cluster: String
         var authorities: [Entry]
         var passwords: [[UInt8]]?

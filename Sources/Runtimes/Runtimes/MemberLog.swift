@@ -92,7 +92,7 @@ struct MemberLog: Sendable {
     static let mark = Array(#""caller":"\#(Self.caller)""#.utf8)
 
     /// One line as zap writes it.
-    private struct Line: Codable {
+    struct Line: Codable {
         var level: String
         var ts: String?
         var caller: String?

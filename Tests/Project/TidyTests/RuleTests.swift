@@ -123,6 +123,17 @@ struct RuleTests {
     }
 
     @Test(
+        "Golden JSON",
+        arguments: [
+            ("// golden(A.self)", [1, 2]), ("golden(A.self); golden(B.self)", [2]), ("golden(A.B.self)", [1]),
+            ("golden(A.self); golden([A.B].self)", []),
+        ] as [(String, [Int])])
+    func golden(test: String, unpinned: [Int]) {
+        let types = SourceFile(path: "Sources/Etcd/Store/A.swift", text: "struct A: Codable {\n    enum B: Codable {}\n}")
+        #expect(self.lines(Rules.golden([types, SourceFile(path: "Tests/StoreGoldenTests.swift", text: test)])) == unpinned)
+    }
+
+    @Test(
         "Comments",
         arguments: [
             ("public struct A {}", false), ("/// Of something else.\n\npackage func a() {}", false), ("struct A {}", true),

@@ -25,6 +25,28 @@ extension Rules {
         }
     }
 
+    /// Renaming a property of a `Codable` type changes a stored or transmitted format, so a test must pin its names.
+    static func golden(_ files: [SourceFile]) -> [Complaint] {
+        let tests = files.filter { $0.path.hasSuffix("GoldenTests.swift") }.map {
+            String(decoding: $0.code.code, as: UTF8.self)
+        }
+        let pinned = Set(tests.flatMap { $0.split { !$0.isLetter && !$0.isNumber && $0 != "." } })
+        return files.filter { $0.module != nil && $0.code.words.contains { $0.text == "Codable" } }.flatMap { file in
+            var outer = ""
+            return file.code.lines.enumerated().compactMap { index, line -> Complaint? in
+                let words = line.split { !isWordByte($0) }.map { String(decoding: $0, as: UTF8.self) }
+                guard let kind = words.dropLast().firstIndex(where: { Self.types.contains($0) || $0 == "extension" }) else {
+                    return nil
+                }
+                let isNested = line.first == UInt8(ascii: " ")
+                if !isNested { outer = words[kind + 1] }
+                let name = isNested ? "\(outer).\(words[kind + 1])" : outer
+                guard words.contains("Codable"), pinned.isDisjoint(with: ["\(name)", "\(name).self"]) else { return nil }
+                return Complaint(path: file.path, line: index + 1, message: "\(name) has no JSON in a …GoldenTests.swift")
+            }
+        }
+    }
+
     /// A type or function that a module exports at its top level says what it is.
     static func comments(_ file: SourceFile) -> [Complaint] {
         guard file.isSwift, file.module != nil else { return [] }

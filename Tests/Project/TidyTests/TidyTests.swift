@@ -86,6 +86,11 @@ struct TidyTests {
         self.expect(Rules.dead(self.files))
     }
 
+    @Test("Every Codable type has golden JSON")
+    func golden() {
+        self.expect(Rules.golden(self.files))
+    }
+
     @Test("Every planted bug is planted somewhere", arguments: ["PlantedBug", "PlantedBackupBug"])
     func planted(type: String) throws {
         let list = try #require(self.files.first { $0.path == "Sources/Base/EtcdWire/\(type).swift" })

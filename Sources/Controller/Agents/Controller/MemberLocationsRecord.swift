@@ -7,7 +7,7 @@ package import Runtimes
 package struct MemberLocationsRecord: StoredObject {
     static let keyPrefix = "/quorate.dev/places/"
 
-    private struct Contents: Codable {
+    struct Contents: Codable {
         var host: String
         var cluster: String
         var members: [MemberProcess]
