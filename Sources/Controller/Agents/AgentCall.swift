@@ -11,7 +11,7 @@ package enum AgentCall: Codable, Sendable {
     case certify(certificate: String)
     /// Tells that the machine was deleted, and is not looked after any more; of no cluster.
     case dismiss
-    /// The records beside members of any cluster; of no cluster. Agents of earlier versions refuse this call and `keep`.
+    /// The records beside members of any cluster; of no cluster.
     case records
     /// A ``ClusterSummary`` of each record; of no cluster. It is the only call that one agent may make of another.
     case summaries
@@ -20,10 +20,10 @@ package enum AgentCall: Codable, Sendable {
     case members
     case strangers
     case unusedMarks
-    /// What was moved aside. Agents of earlier versions refuse this call and the next.
+    /// What was moved aside.
     case removed
     case clearRemoved(paths: [String])
-    /// Members of etcd in nobody's care. Agents of earlier versions refuse this call and the next.
+    /// Members of etcd in nobody's care.
     case found
     case takeOver(process: FoundProcess, member: String)
     case provision(member: String, security: MemberSecurity?)
@@ -46,7 +46,7 @@ package enum AgentCall: Codable, Sendable {
     case stat(path: String)
     /// The bytes follow the answer.
     case read(path: String, offset: Int64, count: Int)
-    /// See ``RemoteRuntime``. Agents of earlier versions refuse this call.
+    /// See ``RemoteRuntime``.
     case keyHash(member: String)
 
     /// Whether it changes nothing, so that any controller may ask. `members` from the one that leads also has the agent
@@ -86,7 +86,7 @@ package struct MachineState: Codable, Sendable, Hashable {
     var freeBytes: Int64
     /// How many members have a place there.
     var members: Int
-    /// See ``machineAnnotation``; nil from agents of earlier versions.
+    /// See ``machineAnnotation``.
     package var machine: String?
     /// Of the agent's certificate: PEM, and seconds since 1970.
     var publicKey: String

@@ -22,7 +22,7 @@ public struct JoinRequest: Codable, Sendable {
     public var labels: [String: String]
     /// PEM.
     public var publicKey: String
-    /// See ``machineAnnotation``; nil from agents of earlier versions.
+    /// See ``machineAnnotation``.
     public var machine: String?
 }
 

@@ -62,14 +62,3 @@ extension BackupFinding: Fielded {
             isOmitted: !self.preventsRestore)
     }
 }
-
-extension EtcdClusterStatus {
-    /// The findings for a client. An older controller records none, and an older CRD drops them, which must not look healthy.
-    package var reportedBackupFindings: [BackupFinding] {
-        guard self.backup.findings.isEmpty else { return self.backup.findings }
-        let kinds: [ConditionKind?] = [.backupReady, .backupVerified, .backupCopiesReady, .heartbeatSent, .standbyReady]
-        return self.conditions.filter { kinds.contains($0.kind) && $0.status != .true && $0.reason != "NoProof" }.map {
-            BackupFinding($0.status == .false ? .critical : .unknown, $0.reason, $0.message, condition: $0.kind)
-        }
-    }
-}

@@ -19,7 +19,7 @@ package struct BackupWriter: Sendable, Hashable {
 
     /// The message about one of ``stoppedHosts``.
     package static func stoppedMessage(_ host: String) -> String {
-        "\(host) has stopped reporting that it stands by: its controller is down, cannot use etcd or the backup store, or has an earlier version."
+        "\(host) has stopped reporting that it stands by: its controller is down, or cannot use etcd or the backup store."
     }
 
     package init(uid: String, term: Int64, host: String, isPassive: Bool) {

@@ -41,7 +41,7 @@ func etcdArguments(
     let security = options.security?.flags(in: directory) ?? []
     // Go takes the value of a switch only behind an equals sign.
     let others = taken?.flags(for: engine, options.security) ?? []
-    let extra = (options.tuning.flags ?? []).map { flag in
+    let extra = options.tuning.flags.map { flag in
         let isExperimental = flag.hasPrefix(MemberTuning.watchProgressFlag) && !engine.isAtLeast(3, 6)
         return isExperimental ? "--experimental-" + flag.dropFirst(2) : flag
     }

@@ -112,7 +112,7 @@ struct RestartCommandTests {
                 #expect(controller.requests.allSatisfy { $0.method != .PATCH })
             }
         }
-        // An older controller knows no such order.
+        // No member is running.
         try await FakeController.run(Self.answer(Plan(steps: [], blocked: [], summary: ""))) { _, address in
             #expect(await Recorder().run(["restart", "orders", "--yes"], at: address) == .failed)
         }

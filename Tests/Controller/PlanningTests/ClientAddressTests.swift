@@ -44,21 +44,18 @@ struct ClientAddressTests {
         }
     }
 
-    @Test("An older agent that does not store the names causes no loop, and is reported", arguments: [[], ["10.0.0.100"]])
-    func olderAgent(addresses: [String]) {
+    @Test("Unknown names cause one reissue, or a report if the certificate ends with its CA", arguments: [false, true])
+    func unknownNames(endsWithAuthority: Bool) throws {
         var play = Play { $0.tls = TLSSpec() }
         #expect(play.run { $0.isSettled })
-        for _ in 0..<20 {
-            play.now = play.now + .seconds(33)
-            play.step()
-        }
+        var mark = try #require(play.model.nodes.first?.certificates)
+        let ends = endsWithAuthority ? try #require(play.status.tls?.authorities.last?.ends) : mark.ends
+        mark = MemberCertificates.Mark(authority: mark.authority, trust: mark.trust, ends: ends)
+        for name in play.model.nodes.map(\.place.name) { play.model.change(name) { $0.certificates = mark } }
         play.actions = []
-        play.cluster.spec.tls?.ipAddresses = addresses
-        for _ in 0..<10 {
-            play.model.change("orders-1") { $0.certificates?.extraNames = nil }
-            play.step()
-        }
-        #expect(play.actionNames == (addresses.isEmpty ? [] : ["IssueCertificates"]))
-        #expect(play.status.blocked.map(\.action) == (addresses.isEmpty ? [] : ["IssueCertificates for orders-1"]))
+        play.cluster.spec.tls?.ipAddresses = ["10.0.0.100"]
+        play.step(for: .seconds(30))
+        #expect(play.actionNames == (endsWithAuthority ? [] : ["IssueCertificates"]))
+        #expect(play.status.blocked.contains { $0.action == "IssueCertificates for orders-1" } == endsWithAuthority)
     }
 }

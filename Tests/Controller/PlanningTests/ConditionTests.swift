@@ -139,15 +139,12 @@ struct ConditionTests {
         #expect(play.status.phase == .deleting)
     }
 
-    @Test("A new flag needs a restart, or an upgrade of an agent that ignores flags", arguments: [false, true])
-    func newFlag(isAgentOutdated: Bool) {
+    @Test("A new flag needs a restart")
+    func newFlag() {
         var input = Self.settled(3) { $0.engine.type = .etcd }.input
         input.cluster.spec.options.extraArgs = ["--log-level=debug"]
-        if isAgentOutdated {
-            for index in input.observed.processes.indices { input.observed.processes[index].tuning?.flags = nil }
-        }
         let updated = Self.condition("AllMembersUpdated", decide(input).status)
-        #expect(updated?.status == .false && updated?.reason == (isAgentOutdated ? "AgentOutdated" : "NotAllMembersUpdated"))
+        #expect(updated?.status == .false && updated?.reason == "NotAllMembersUpdated")
     }
 
     private static func cluster(_ play: Play, _ status: EtcdClusterStatus) -> EtcdCluster {

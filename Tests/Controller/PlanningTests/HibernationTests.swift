@@ -268,7 +268,7 @@ extension Play {
     }
 
     var reportsSplitBrain: Bool {
-        self.status.reportedBackupFindings.contains { $0.reason == "SplitBrain" && $0.severity.isFailure }
+        self.status.backup.findings.contains { $0.reason == "SplitBrain" && $0.severity.isFailure }
     }
 
     mutating func runOtherSite(from ancestor: String) throws {

@@ -43,7 +43,7 @@ struct RolloutTests {
             while self.play.now < end, !isDone(self.play) {
                 self.play.step()
                 for node in self.play.model.nodes where node.pid != nil && !node.isHung {
-                    guard node.tuning?.flags?.contains(RolloutTests.flag) == true || node.lastEngine?.version == "3.6" else {
+                    guard node.tuning?.flags.contains(RolloutTests.flag) == true || node.lastEngine?.version == "3.6" else {
                         continue
                     }
                     self.attempts.append(node.place.name)

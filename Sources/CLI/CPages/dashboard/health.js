@@ -75,7 +75,6 @@ function recoverability(cluster, points) {
   const obstacle = findings.find(finding => finding.preventsRestore);
   if (obstacle?.severity === "Critical") return answer("bad", "Nothing from its store", obstacle.message);
   if (obstacle) return answer("warn", "Unknown", obstacle.message);
-  // An older controller records no findings.
   const isReady = findings.every(({ severity }) => severity === "Info")
     && conditionOf(cluster, "BackupReady")?.status === "True";
   const tone = isStale(cluster) ? "soft" : isReady ? "good" : "warn";

@@ -115,7 +115,7 @@ struct Release: ControllerCommand {
         context.print(ReleaseView.installation(units, from: directory))
     }
 
-    /// Orders it, and waits until the object is gone. A controller that does not know the order does nothing.
+    /// Orders it, and waits until the object is gone.
     private func release(_ cluster: EtcdCluster, in context: Context) async throws {
         let annotation = ReleaseRequest.annotation
         try await context.client.annotate(self.name, [(annotation, cluster.metadata.uid)])
@@ -130,10 +130,7 @@ struct Release: ControllerCommand {
                 }
                 // Left there, a later controller would carry it out to everybody's surprise.
                 try await context.client.annotate(self.name, [(annotation, nil)])
-                throw CommandError(
-                    .failed,
-                    "the controller did not release it, so the request was withdrawn: it may be older than "
-                        + "this command")
+                throw CommandError(.failed, "the controller did not release it, so the request was withdrawn: see its log")
             }
             try await context.clock.sleep(for: Progress.interval)
         }

@@ -108,9 +108,7 @@ struct Restart: ControllerCommand {
             return Array(plan.steps[...last])
         }
         guard let obstacle = RestartView.obstacle(among: plan.blocked) else {
-            throw CommandError(
-                .failed,
-                "the controller would restart no member: none is running, or the controller is too old to support restarts")
+            throw CommandError(.failed, "the controller would restart no member: none is running")
         }
         throw CommandError(.unsafe, "nothing is restarted: \(obstacle.reason). This is blocked until \(obstacle.unblockedWhen)")
     }

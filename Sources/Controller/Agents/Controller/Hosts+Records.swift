@@ -67,7 +67,7 @@ extension Hosts {
             return await group.reduce(into: [:]) { $0[$1.0] = .some($1.1) }
         }
         self.state.withLock { state in
-            // An agent of an earlier version does not know the call: it is asked again later, since it may be a newer one then.
+            // An agent that cannot write the record, as on a full disk, is asked again only after the interval.
             for (machine, failure) in failures where failure?.code != .refused && failure?.code != .unreachable {
                 state.records[record.uid]?.machines[machine] = now
             }
@@ -88,7 +88,7 @@ extension Hosts {
                     return kept
                 }
             } catch {
-                self.log.warning("\(machine) does not list its clusters; its agent may be too old: \(error)")
+                self.log.warning("\(machine) does not list its clusters: \(error)")
             }
         }
         return found

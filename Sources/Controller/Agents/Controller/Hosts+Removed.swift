@@ -7,7 +7,6 @@ extension Hosts {
         var listing = RemovedListing()
         let machines = self.state.withLock { $0.machines.mapValues { $0.failure == nil } }
         for (machine, responses) in machines.sorted(by: { $0.key < $1.key }) {
-            // An agent of an earlier version does not know the question. What is there stays.
             guard responses, let found = try? await self.link(to: machine).removed(of: cluster) else {
                 listing.silent.append(machine)
                 continue

@@ -4,7 +4,6 @@ public import Runtimes
 extension Hosts {
     public func found(for cluster: RuntimeConfiguration) async throws(RuntimeError) -> [FoundProcess] {
         var found: [FoundProcess] = []
-        // An agent of an earlier version does not know the question: what runs there is not found.
         for machine in self.answering {
             found += (try? await self.link(to: machine).found(for: cluster)) ?? []
         }

@@ -168,9 +168,6 @@ extension Conditions {
             ?? condition(
                 asFound, "RestartRequired",
                 "runs its original engine until you \(self.builder.cluster.howTo(.restart, "run: "))")
-            ?? condition(
-                self.builder.membersIgnoringFlags, "AgentOutdated",
-                "its agent ignores some options of the spec: upgrade the agent.")
             ?? condition(self.builder.onUnlistedHosts, Self.notUpdated, "not on a host of spec.runtime.hosts.names.")
             ?? condition(self.builder.inOtherStorageClass, Self.notUpdated, "not in the storage class \(storageClass) yet.")
             ?? self.builder.input.observed.volumes?.resizing.first.map {

@@ -22,7 +22,7 @@ extension MembershipRules {
     /// Members with JWTs and members with simple tokens reject each other's tokens. Worse, a login with a JWT is logged with an
     /// empty simple token, which etcd's other members then accept from anyone who guesses the entry's index.
     private func tokenIncompatibility(with wanted: AdoptSpec, _ seen: AdoptedObservation) -> (reason: String, until: String)? {
-        let wantsJWTs = self.wantedTuning.flags?.contains { $0.hasPrefix("--auth-token=jwt") } == true
+        let wantsJWTs = self.wantedTuning.flags.contains { $0.hasPrefix("--auth-token=jwt") }
         guard !wanted.inPlace, let issuesJWTs = seen.issuesJWTs, issuesJWTs != wantsJWTs else { return nil }
         guard issuesJWTs else {
             return ("its members issue simple tokens, but the new ones would issue JWTs", "the spec no longer enables JWTs")

@@ -220,7 +220,7 @@ extension MemberSettings {
         self.heartbeatMilliseconds = Int64(tuning.heartbeatInterval.nanoseconds / 1_000_000)
         self.electionMilliseconds = Int64(tuning.electionTimeout.nanoseconds / 1_000_000)
         self.snapshotCount = tuning.snapshotCount
-        self.flags = tuning.flags ?? []
+        self.flags = tuning.flags
     }
 
     /// What a member was last started with; nil if that is not known.
