@@ -19,7 +19,6 @@ package enum AgentCall: Codable, Sendable {
     case checkEngine
     case members
     case strangers
-    case unusedMarks
     /// What was moved aside.
     case removed
     case clearRemoved(paths: [String])
@@ -53,8 +52,8 @@ package enum AgentCall: Codable, Sendable {
     /// keep the places in order.
     var isReading: Bool {
         switch self {
-        case .look, .checkEngine, .members, .strangers, .unusedMarks, .removed, .found, .needsData, .list, .stat, .read,
-            .records, .summaries, .keyHash:
+        case .look, .checkEngine, .members, .strangers, .removed, .found, .needsData, .list, .stat, .read, .records,
+            .summaries, .keyHash:
             true
         default: false
         }

@@ -49,10 +49,6 @@ public struct ChosenRuntime: Runtime {
         try await self.runtime(of: cluster).strangers(of: cluster)
     }
 
-    public func unusedMarks(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String> {
-        try await self.runtime(of: cluster).unusedMarks(of: cluster)
-    }
-
     public func takenNames(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String> {
         try await self.runtime(of: cluster).takenNames(of: cluster)
     }

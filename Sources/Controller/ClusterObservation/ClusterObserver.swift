@@ -6,8 +6,6 @@ public protocol ClusterObserver: Sendable {
     /// Observes everything once, with at most one probe of each member. Never throws: the observation names what could not be
     /// read.
     func observe(_ cluster: EtcdCluster) async -> ObservedCluster
-    /// See ``RuntimeReader/unusedMarks(of:)``.
-    func unusedMarks(of cluster: EtcdCluster) async -> Set<String>
     /// Why members cannot be restarted with the engine of the spec; see ``RuntimeReader/checkEngine(of:)``.
     func engineRefusal(of cluster: EtcdCluster) async -> String?
     /// Nil, the default, for an observer without real backup stores.

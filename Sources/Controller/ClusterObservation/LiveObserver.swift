@@ -95,10 +95,6 @@ public struct LiveObserver: ClusterObserver {
         self.findCache(cluster) ?? PlanCache(workers: WorkerGroup(Scheduler(clock: self.clock)), disk: self.disk)
     }
 
-    public func unusedMarks(of cluster: EtcdCluster) async -> Set<String> {
-        (try? await self.runtime.unusedMarks(of: ClusterPaths(cluster).cluster)) ?? []
-    }
-
     public func engineRefusal(of cluster: EtcdCluster) async -> String? {
         guard cluster.mode.runsMembers else { return nil }
         do throws(RuntimeError) {

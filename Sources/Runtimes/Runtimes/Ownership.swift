@@ -60,19 +60,6 @@ enum DataIdentity: Hashable, Sendable {
     case unknown
 }
 
-extension MemberRecord {
-    /// The uid that marks the place, if no member was ever started here under it.
-    ///
-    /// A place that is being made has such a mark too, for a moment, and may be another controller's: where nothing ever ran
-    /// it counts only after a while.
-    func unusedMark(now: Timestamp) -> String? {
-        guard let uid = self.owner?.uid else { return nil }
-        if let last = self.lastStart { return last.cluster.uid == uid ? nil : uid }
-        guard !self.ran, let created = Timestamp(rfc3339: self.created) else { return nil }
-        return now - created > .seconds(600) ? uid : nil
-    }
-}
-
 extension ProcessRuntime {
     /// The record of a member's place; nil where there is no place. Refuses another's, and changes nothing.
     func look(at directory: MemberDirectory, of cluster: RuntimeConfiguration) throws(RuntimeError) -> MemberRecord? {
@@ -138,12 +125,6 @@ extension ProcessRuntime {
             strangers.append("\(directory.path) \(whose)")
         }
         return strangers
-    }
-
-    public func unusedMarks(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String> {
-        let now = self.clock.now()
-        let records = try self.allPlaces(of: cluster).map { $0.record }.filter { $0.owner?.cluster == cluster.key }
-        return Set(records.compactMap { $0.unusedMark(now: now) }).subtracting([cluster.uid])
     }
 
     public func release(_ cluster: RuntimeConfiguration) async throws(RuntimeError) {

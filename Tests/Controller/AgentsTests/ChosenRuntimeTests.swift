@@ -89,7 +89,6 @@ private struct NamedRuntime: Runtime {
     func checkEngine(of cluster: RuntimeConfiguration) async throws(RuntimeError) {}
     func members(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] { [self.process] }
     func strangers(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [String] { [self.name] }
-    func unusedMarks(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String> { [self.name] }
     func hosts(for cluster: RuntimeConfiguration) async -> [Host] { [Host(name: self.name)] }
     func removed(of cluster: RuntimeConfiguration) async -> RemovedListing? { RemovedListing() }
     func clientNames(of member: String, of cluster: RuntimeConfiguration) -> [String] { [self.name] }

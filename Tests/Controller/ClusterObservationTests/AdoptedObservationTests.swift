@@ -258,7 +258,6 @@ private struct ConnectedMembers: RuntimeReader {
         return members
     }
     func strangers(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [String] { [] }
-    func unusedMarks(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String> { [] }
     func removed(of cluster: RuntimeConfiguration) async -> RemovedListing? { nil }
     func found(for cluster: RuntimeConfiguration) async throws(RuntimeError) -> [FoundProcess] {
         (1...2).map { index in

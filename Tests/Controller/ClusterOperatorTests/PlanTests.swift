@@ -131,7 +131,6 @@ private struct RunningMember: RuntimeReader {
 
     func checkEngine(of cluster: RuntimeConfiguration) {}
     func strangers(of cluster: RuntimeConfiguration) -> [String] { [] }
-    func unusedMarks(of cluster: RuntimeConfiguration) -> Set<String> { [] }
     func members(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [MemberProcess] {
         var members = try await self.runtime.members(of: cluster)
         for index in members.indices { members[index].pid = 1 }
@@ -174,22 +173,9 @@ struct PlanTests {
         try await site.store.close()
     }
 
-    @Test("What an earlier version marked for a plan is free for the cluster that is made")
-    func freed() async throws {
-        let site = try await Site(mark: "planned")
-        #expect(try await site.plan(site.runtime).steps.first?.action == "Start orders-1")
-        let made = try #require(try await site.look(at: site.cluster("u2")))
-        #expect(try site.mark == "u2" && made.status.members.map(\.name) == ["orders-1"])
-        #expect(made.status.backup.lastSnapshot != nil && made.status.blocked.allSatisfy { $0.action != "Adopt" })
-        try await site.store.close()
-    }
-
-    @Test("A mark stays where a cluster has that uid, or a member ran under it", arguments: ["planned", "u1"])
+    @Test("Another uid's mark stays, whether or not a member ran under it", arguments: ["u3", "u1"])
     func kept(mark: String) async throws {
         let site = try await Site(mark: mark)
-        var other = site.cluster("planned")
-        other.metadata.namespace = "team"
-        _ = try await ObjectStore(site.store).create(other)
         let made = try #require(try await site.look(at: site.cluster("u2")))
         #expect(try site.mark == mark && made.status.members.isEmpty)
         #expect(made.status.blocked.contains { $0.action == "Adopt" })

@@ -139,7 +139,6 @@ final class LifecycleMembers: Runtime, EtcdConnector {
         self.writeCount.add(1, ordering: .relaxed)
     }
     func strangers(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [String] { [] }
-    func unusedMarks(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String> { [] }
     func provision(
         _ member: String, of cluster: RuntimeConfiguration, on host: String?, security: MemberSecurity?
     ) async throws(RuntimeError) -> MemberLocation { throw Self.refusal }

@@ -17,7 +17,6 @@ struct OneMember: Runtime {
         try await self.members(of: cluster)
     }
     func strangers(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [String] { [] }
-    func unusedMarks(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String> { [] }
     func provision(
         _ member: String, of cluster: RuntimeConfiguration, on host: String?, security: MemberSecurity?
     ) async throws(RuntimeError) -> MemberLocation { throw Self.refusal }

@@ -214,7 +214,6 @@ public struct Agent: Service {
             // A former controller is told so, also where it has nothing to change.
             try await self.gate.refuse(olderThan: term)
             return AgentMessage(try await self.runtime.tend(cluster))
-        case .unusedMarks: return AgentMessage(try await self.runtime.unusedMarks(of: cluster))
         case .strangers: return AgentMessage(try await self.runtime.strangers(of: cluster))
         case .removed: return AgentMessage(await self.runtime.removed(of: cluster))
         case .found: return AgentMessage(try await self.runtime.found(for: cluster))

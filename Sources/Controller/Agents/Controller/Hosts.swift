@@ -226,16 +226,6 @@ public final class Hosts: Runtime {
         return strangers
     }
 
-    public func unusedMarks(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String> {
-        var marks: Set<String> = []
-        // An agent of an earlier version does not know the question.
-        for machine in self.answering {
-            let found = try? await self.link(to: machine).ask(.unusedMarks, of: cluster, as: Set<String>.self, acts: false)
-            marks.formUnion(found ?? [])
-        }
-        return marks
-    }
-
     var answering: [String] {
         self.state.withLock { $0.machines.filter { $0.value.failure == nil }.keys.sorted() }
     }

@@ -103,10 +103,6 @@ public struct LiveExecutor: ActionExecutor {
         await self.supervisors.supervisor(of: cluster).observe(cluster)
     }
 
-    public func unusedMarks(of cluster: EtcdCluster) async -> Set<String> {
-        await self.supervisors.supervisor(of: cluster).observer.unusedMarks(of: cluster)
-    }
-
     public func perform(_ action: Action, on cluster: EtcdCluster) async throws -> Outcome {
         try await self.perform(action, on: cluster) { _ in }
     }

@@ -70,29 +70,9 @@ public struct ClusterPlans: Sendable {
         var memory = ClusterMemory()
         memory.follow(now: now, uptime: self.clock.uptime())
         return DecisionInput(
-            cluster: cluster, requests: requests, observed: try await self.observe(cluster), memory: memory, now: now,
+            cluster: cluster, requests: requests, observed: await self.observer.observe(cluster), memory: memory, now: now,
             zones: cluster.spec.zones(self.zones)
         ).spreadingSchedules()
-    }
-
-    /// What the reconciler would see once it has freed what no cluster uses.
-    private func observe(_ cluster: EtcdCluster) async throws -> ObservedCluster {
-        let observed = await self.observer.observe(cluster)
-        guard !observed.strangers.isEmpty, cluster.metadata.deletionTimestamp == nil,
-            let mark = try await self.objects.unused(await self.observer.unusedMarks(of: cluster)).first
-        else { return observed }
-        var marked = cluster
-        marked.metadata.uid = mark
-        return await self.observer.observe(marked)
-    }
-}
-
-extension ObjectReader {
-    /// Of some uids those that no cluster has, sorted; none where that is not certain.
-    func unused(_ uids: Set<String>) async throws(ObjectStoreError) -> [String] {
-        guard !uids.isEmpty else { return [] }
-        let clusters = try await self.list(EtcdCluster.self)
-        return clusters.unreadable.isEmpty ? uids.subtracting(clusters.items.map(\.metadata.uid)).sorted() : []
     }
 }
 

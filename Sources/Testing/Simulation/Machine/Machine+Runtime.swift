@@ -14,7 +14,6 @@ extension Machine: Runtime {
     }
 
     func strangers(of cluster: RuntimeConfiguration) throws(RuntimeError) -> [String] { [] }
-    func unusedMarks(of cluster: RuntimeConfiguration) throws(RuntimeError) -> Set<String> { [] }
 
     func tend(_ cluster: RuntimeConfiguration) throws(RuntimeError) -> [MemberProcess] {
         let members = try self.members(of: cluster)

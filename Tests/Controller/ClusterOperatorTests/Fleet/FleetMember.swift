@@ -18,7 +18,6 @@ struct FleetRuntime: Runtime {
     }
     func checkEngine(of cluster: RuntimeConfiguration) async throws(RuntimeError) {}
     func strangers(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [String] { [] }
-    func unusedMarks(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String> { [] }
     func provision(
         _ member: String, of cluster: RuntimeConfiguration, on host: String?, security: MemberSecurity?
     ) async throws(RuntimeError) -> MemberLocation { throw Self.unused }
