@@ -28,11 +28,8 @@ package struct StoreRecord: Sendable, Hashable {
     package internal(set) var lease: WriterLease?
     /// Oldest first.
     package internal(set) var restores: [RecordedRestore] = []
-    /// The hosts that stand by, or did so recently. Earlier versions do not report themselves, and drop the list.
+    /// The hosts that stand by, or did so recently.
     package internal(set) var passiveHosts: [PassiveHost] = []
-    /// Whether the lease is from an earlier version's file, and the cluster IDs that that version's markers accept.
-    var isLegacy = false
-    var legacyClusterIDs: [String] = []
 
     package init(current: ClusterFingerprint? = nil, lease: WriterLease? = nil, restores: [RecordedRestore] = []) {
         self.current = current
@@ -46,7 +43,7 @@ package struct StoreRecord: Sendable, Hashable {
         let id = cluster.clusterID
         if self.current?.matches(cluster) == true { return .current }
         // A restore may go back to before the current CAs or UID.
-        if self.pendingRestore?.clusterID == id || self.legacyClusterIDs.contains(id) { return .restored }
+        if self.pendingRestore?.clusterID == id { return .restored }
         guard let origin = self.current?.origin(comparedWith: cluster) else { return .unclaimed }
         if origin == .different { return .foreign }
         if self.restores.contains(where: { $0.replacedClusterID == id }) { return .replaced }
@@ -134,24 +131,31 @@ extension StoreRecord {
             restores: node?["restores"]?.sequence?.compactMap { RecordedRestore($0) } ?? [])
         self.storeID = owners.storeID
         self.passiveHosts = node?["standbys"]?.sequence?.prefix(PassiveHost.maxCount).compactMap { PassiveHost($0) } ?? []
-        // An earlier version drops this record whenever it takes over. Its lease is obsolete once the term has passed it.
-        guard self.lease == nil, let legacy = try WriterLease.readLegacy(of: cluster, in: files),
-            legacy.owner.term >= owners[legacy.owner.uid]?.term ?? 0
-        else { return }
-        let prefix = ".cluster-id.\(name)."
-        self.lease = legacy
-        self.isLegacy = true
-        self.current = legacy.clusterID.map { ClusterFingerprint(clusterID: $0) }
-        self.legacyClusterIDs = try files.list(prefix).map { String($0.name.dropFirst(prefix.count)) }
+        if self.lease == nil, let lease = try Self.earlierLease(of: name, in: owners, files) {
+            self.lease = lease
+            self.current = lease.clusterID.map { ClusterFingerprint(clusterID: $0) }
+        }
+    }
+
+    /// The lease that earlier versions kept in `.lease.NAME.json`, unless the term has passed it. It becomes part of the record
+    /// when that is next stored.
+    private static func earlierLease(
+        of name: String, in owners: StoreOwners, _ files: any BackupFiles
+    ) throws(BackupError) -> WriterLease? {
+        guard let bytes = try files.readIfPresent(".lease.\(name).json", limit: 1 << 16),
+            var lease = (try? Node.read(json: bytes)).flatMap({ WriterLease($0) }),
+            lease.owner.term >= owners[lease.owner.uid]?.term ?? 0
+        else { return nil }
+        // Its holder was to renew it without being asked.
+        lease.requestedRenewals = 1
+        return lease
     }
 
     func store(of cluster: String, in owners: inout StoreOwners) {
         var fields = Mapping()
-        if !self.isLegacy {
-            fields["current"] = self.current?.node
-            fields["lease"] = self.lease?.node
-            if !self.passiveHosts.isEmpty { fields["standbys"] = .sequence(self.passiveHosts.map(\.node)) }
-        }
+        fields["current"] = self.current?.node
+        fields["lease"] = self.lease?.node
+        if !self.passiveHosts.isEmpty { fields["standbys"] = .sequence(self.passiveHosts.map(\.node)) }
         fields["restores"] = .sequence(self.restores.map(\.node))
         owners.externalClusters[FileName(cluster).leaf] = .mapping(fields)
     }
@@ -180,15 +184,13 @@ extension StoreRecord {
         var record = StoreRecord()
         try StoreOwners.update(in: files) { (owners) throws(BackupError) in
             record = try StoreRecord(of: cluster, in: owners, files)
-            guard mayWrite, !record.isLegacy, let lease = record.lease, !lease.isReleased, lease.requestedRenewals == 0 else {
-                return false
-            }
+            guard mayWrite, let lease = record.lease, !lease.isReleased, lease.requestedRenewals == 0 else { return false }
             record.lease?.requestedRenewals = 1
             record.store(of: cluster, in: &owners)
             return true
         }
         guard let first = record.lease, !first.isReleased else { return .stopped }
-        guard record.isLegacy || first.requestedRenewals > 0 else { return .unknown }
+        guard first.requestedRenewals > 0 else { return .unknown }
         for _ in 0..<WriterElection.leaseDuration.components.seconds {
             sleep(.seconds(1))
             if let lease = try self.read(of: cluster, in: files).lease, lease.renewals != first.renewals {

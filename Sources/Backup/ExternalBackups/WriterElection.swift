@@ -115,7 +115,7 @@ package struct WriterElection: Sendable {
     private var lastReport: PassiveHost?
     /// The uptime of this controller's last renewal.
     private var wroteAt: Duration?
-    /// The last record that named a current cluster. It replaces one that is damaged, or that an earlier version has dropped.
+    /// The last record that named a current cluster. It replaces one that is damaged or lost.
     private var remembered: StoreRecord?
     /// The cluster that was last seen at the endpoints, and the ID of the last one there that was the store's current cluster.
     private var seen: ClusterFingerprint?
@@ -204,7 +204,7 @@ package struct WriterElection: Sendable {
         guard case .writer(let held, _)? = self.outcome else { return }
         try StoreOwners.update(in: files) { (owners) throws(BackupError) in
             var record = try StoreRecord(of: held.owner.cluster, in: owners, files)
-            guard !record.isLegacy, var lease = record.lease, lease.holder == held.holder else { return false }
+            guard var lease = record.lease, lease.holder == held.holder else { return false }
             if lease.renewals == held.renewals { lease.position = held.position }
             lease.isReleased = true
             lease.renewals &+= 1
@@ -231,7 +231,7 @@ package struct WriterElection: Sendable {
         let isHolder = lease.holder == own.holder && term <= lease.owner.term
         let admission = self.admission(of: candidate, to: record, lease, isHolder: isHolder)
         if lease.owner.uid == own.owner.uid { self.missedRestores = self.missedRestores(in: record, candidate) }
-        defer { if record.current != nil, !record.isLegacy { self.remembered = record } }
+        defer { if record.current != nil { self.remembered = record } }
         if admission == .refused {
             // If the current cluster returns to these endpoints, it may have been restored.
             self.inherited = nil
@@ -256,8 +256,8 @@ package struct WriterElection: Sendable {
                 self.outcome = .excluded(followed, current: current)
             }
             self.servesCurrentCluster = admission == .member && self.seen != nil
-            // An earlier version's writer renews without a request, and any writer replaces a lease that is missing.
-            let isIntact = !stored.isLegacy && stored.lease == lease
+            // The writer replaces a lease that is missing.
+            let isIntact = stored.lease == lease
             let isRequestDue = lease.requestedRenewals < Self.renewalsPerRequest / 2
             let isReportDue = files.limitation == nil && self.isReportDue(under: lease, for: candidate)
             let isDue = isIntact && (isRequestDue || isReportDue)
@@ -273,11 +273,9 @@ package struct WriterElection: Sendable {
             self.hasCheckedWriteAccess = true
             return true
         } else {
-            // Passive hosts of an earlier version compete for the next term in their own file, so that term is left to them.
-            let legacy = try WriterLease.readLegacy(of: own.owner.cluster, in: files)
             // A store that was set back has forgotten terms that the copies still enforce.
             let known = own.owner.uid == lease.owner.uid ? own.owner.term : 0
-            lease.owner.term = max(lease.owner.term, term, known, legacy?.owner.term ?? 0) + (legacy == nil ? 1 : 2)
+            lease.owner.term = max(lease.owner.term, term, known) + 1
             if lease.supportsFailover { record.report(lease.host, renewals: nil, at: candidate.now) }
         }
         lease.holder = own.holder
@@ -294,7 +292,6 @@ package struct WriterElection: Sendable {
             if record.pendingRestore?.replacesRunningCluster == false { record.endPendingRestore(as: .abandoned) }
         }
         record.prunePassiveHosts(under: lease, at: candidate.now)
-        record.isLegacy = false
         record.lease = lease
         record.lease?.position = stored.lease?.position
         let isIdle = lease.requestedRenewals == 0 && self.wroteAt.map { uptime - $0 < Self.idleInterval } == true
@@ -375,7 +372,8 @@ package struct WriterElection: Sendable {
         let remembered = self.remembered.flatMap { $0.lease?.owner.uid == lease.owner.uid ? $0 : nil }
         if record.restores.isEmpty { record.restores = remembered?.restores ?? [] }
         if let owner = stored.lease?.owner, let term = term(of: owner) {
-            if stored.isLegacy, let known = remembered?.current, known.clusterID == stored.current?.clusterID {
+            // A cluster ID alone does not tell two clusters from one template apart.
+            if let known = remembered?.current, stored.current == ClusterFingerprint(clusterID: known.clusterID) {
                 record.current = known
             }
             // Without conditional writes, a slow writer can undo a takeover. So does a store that is set back, and its lease

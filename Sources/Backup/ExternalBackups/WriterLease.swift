@@ -77,18 +77,10 @@ package struct WriterLease: Sendable, Hashable {
 // MARK: Encoding
 
 extension WriterLease {
-    private static let maxBytes = 1 << 16
-
     /// The lease of a cluster; nil if there is none, or it is damaged. Blocks.
     /// - Parameter cluster: `NAMESPACE/NAME`, or the name alone.
     package static func read(of cluster: String, in files: any BackupFiles) throws(BackupError) -> WriterLease? {
         try StoreRecord.read(of: cluster, in: files).lease
-    }
-
-    /// Reads `.lease.NAME.json`, which only earlier versions write. Blocks.
-    static func readLegacy(of cluster: String, in files: any BackupFiles) throws(BackupError) -> WriterLease? {
-        let bytes = try files.readIfPresent(".lease.\(FileName(cluster).leaf).json", limit: self.maxBytes)
-        return bytes.flatMap { try? Node.read(json: $0) }.flatMap { WriterLease($0) }
     }
 
     init?(_ node: Node) {

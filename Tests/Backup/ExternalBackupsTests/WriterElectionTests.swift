@@ -310,10 +310,10 @@ extension WriterElectionTests {
         try StoreRecord.record(restore, of: "cp", after: try seen ?? self.record, in: self.files)
     }
 
-    /// Writes as a controller of an earlier version does: its lease file, and only the owners when its term is new.
-    private func renewLegacyLease(term: Int64, count: Int, holder: String = "old") throws {
+    /// Leaves the store as an earlier version did: with a lease file, and only the owners in the record.
+    private func storeEarlierLease(term: Int64, holder: String) throws {
         let text = """
-            {"cluster": "default/cp", "uid": "a", "term": \(term), "holder": "\(holder)", "renewals": \(count), "access": 2,
+            {"cluster": "default/cp", "uid": "a", "term": \(term), "holder": "\(holder)", "renewals": 9, "access": 2,
              "failover": true, "clusterID": "c1", "timelineID": "71"}
             """
         try self.files.put(".lease.cp.json", Array(text.utf8), if: .always)
@@ -536,19 +536,26 @@ extension WriterElectionTests {
         #expect(try StoreOwners(reading: self.files)["a"]?.term == 1 && self.all[1].term == 1)
     }
 
-    @Test("In a rolling upgrade, an earlier version may take over, and never shares a term with this one")
-    mutating func rollingUpgrade() throws {
-        try self.renewLegacyLease(term: 0, count: 1, holder: "a")
-        self.run([0, 1], seconds: 30)
-        #expect(self.all.map(\.term) == [0, nil, nil])
-        for count in 2...20 {
-            try self.renewLegacyLease(term: 1, count: count)
-            self.run([0, 1], seconds: 10)
-            #expect(self.all.map(\.term) == [nil, nil, nil])
-        }
-        self.run([0, 1], seconds: 60)
-        #expect(self.all.map(\.term) == [3, nil, nil])
+    @Test("An earlier version's lease is continued by its holder, or taken over in the next term", arguments: ["a", "lost"])
+    mutating func earlierLease(holder: String) throws {
+        try self.storeEarlierLease(term: 0, holder: holder)
+        self.run([1, 0], seconds: 20)
+        #expect(self.all.map(\.term) == [holder == "a" ? 0 : nil, nil, nil])
+        self.run([0, 1], seconds: 120)
+        #expect(self.all.map(\.term) == [holder == "a" ? 0 : 1, nil, nil])
+        try self.files.remove([".lease.cp.json"])
         #expect(try self.record.lease?.timelineID == "71" && self.record.current?.kubeSystemUID == "production")
+    }
+
+    @Test("A lease file that outlasts the record does not let another cluster with the same ID write")
+    mutating func leftoverLease() throws {
+        try self.storeEarlierLease(term: 0, holder: "a")
+        self.run([0], seconds: 20)
+        try self.files.remove([".owners.json"])
+        try Controller.claim(self.all[0].candidate.lease.owner, in: self.files)
+        self.all[0].candidate.cluster?.kubeSystemUID = "staging"
+        self.run([0], seconds: 60)
+        #expect(self.all[0].term == nil)
     }
 }
 
