@@ -184,7 +184,7 @@ public struct Drill: Sendable {
             // Until a copy has members, only its restore job knows the size.
             size = ((last?.status.members.map(\.dbSize) ?? []) + (last?.status.jobs.compactMap(\.totalBytes) ?? []))
                 .reduce(size, max)
-            let blocked = last?.status.blocked.filter { $0.isTransient == false } ?? []
+            let blocked = last?.status.blocked.filter { !$0.goesOnByItself } ?? []
             if blocked.contains(where: { self.clock.now() - $0.since >= Self.blockedTimeout }) { break }
             if let last, self.clock.uptime() - told > .seconds(10) {
                 told = self.clock.uptime()

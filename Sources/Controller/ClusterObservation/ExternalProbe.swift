@@ -45,7 +45,7 @@ package struct ExternalProbe: Sendable {
         observed.userRefusal = probes.allSatisfy { $0.status == nil } ? probes.first(where: \.rejectsCredentials)?.failure : nil
 
         // A member whose data differs may count other revisions than the cluster.
-        let differing = Set(status.members.filter(\.isReportedDifferent).compactMap { UInt64($0.id, radix: 16) })
+        let differing = Set(status.members.filter(\.hasDifferentData).compactMap { UInt64($0.id, radix: 16) })
         let trusted = probes.filter { !differing.contains($0.status?.header.memberID ?? 0) }
         if let member = Self.best(of: trusted) ?? Self.best(of: probes) {
             await self.readCluster(at: member, into: &observed, &external)

@@ -122,7 +122,7 @@ extension LiveObserver {
         if leader == nil, let other = observed.adopted?.leader { said = await self.follower(member.place, of: other) }
         var wal = MemberWAL(dataDirectory: member.place.dataDirectory, clientURL: member.place.clientURL)
         // Every member has the same WAL, but the watch stream of one whose data differs would contradict it.
-        let differing = Set(cluster.status.members.filter(\.isReportedDifferent).map(\.name))
+        let differing = Set(cluster.status.members.filter(\.hasDifferentData).map(\.name))
         wal.endpoints = running.filter { !differing.contains($0.place.name) }.map(\.place.clientURL)
         wal.commit =
             said.map { MemberWAL.Commit(index: $0.raftIndex, at: observedAt, by: $0.header.memberID) } ?? stopped?.commit

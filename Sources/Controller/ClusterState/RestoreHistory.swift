@@ -20,16 +20,4 @@ package struct RestoreHistory: Sendable, Hashable {
     }
 
     package func contains(_ fingerprint: String) -> Bool { self.fingerprints.contains(fingerprint) }
-
-    /// Identifies a request by its cluster, its name and what it asks for, and not by the uid of any object.
-    /// - Parameter name: The name of the `EtcdRestore`; empty for `spec.bootstrap.restore`.
-    package static func fingerprint(of source: RestoreSource, name: String, for cluster: EtcdCluster) -> String {
-        let parts = [
-            cluster.metadata.namespace, cluster.metadata.name, name, source.from ?? "", source.target.detail,
-            source.isUndo ? "undo" : source.isEndOfArchive ? "end" : "", source.requestID ?? "",
-        ]
-        // Without a timeline, the fingerprints of earlier versions still match.
-        let timeline = source.options.timeline.map { [$0] } ?? []
-        return String(FNV1a.checksum((parts + timeline).joined(separator: "\0").utf8), radix: 16)
-    }
 }

@@ -178,6 +178,18 @@ package struct Fields {
         return mapping.isEmpty
     }
 
+    /// Whether an object is read that the controller has stored.
+    package var readsStored: Bool {
+        guard case .reading = self.work else { return false }
+        return self.reading.origin == .stored
+    }
+
+    /// Whether a mapping is read that does not have this field.
+    package func lacks(_ name: String) -> Bool {
+        guard case .reading(let mapping, _) = self.work else { return false }
+        return mapping[name] == nil
+    }
+
     /// A rule over several fields. An error is reported at the first one given. Skipped when one of them could not be read.
     package mutating func rule(_ names: String..., message: @autoclosure () -> String?) {
         self.judge(names, message()) { reading, mark, message in reading.fail(mark, message) }

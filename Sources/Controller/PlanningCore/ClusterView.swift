@@ -324,7 +324,7 @@ extension MemberView {
 
     /// Whether the status says so of this very member, and not of an earlier one of its name.
     package var wasDiffering: Bool {
-        guard let previous = self.previous, previous.isReportedDifferent, let id = self.id else { return false }
+        guard let previous = self.previous, previous.hasDifferentData, let id = self.id else { return false }
         return previous.id == String(id, radix: 16)
     }
 }

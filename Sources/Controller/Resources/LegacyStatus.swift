@@ -1,36 +1,40 @@
-// Earlier versions stored some state only inside messages. These accessors prefer the typed field, and fall back on the text
-// that those versions wrote. The text here is frozen: it does not follow the wording of today's messages.
+// Converts the status of an earlier version while it is decoded, where a field is absent. Those versions stored some state only
+// inside messages. The text here is frozen: it does not follow the wording of today's messages.
 
 extension BlockedAction {
-    /// Whether the wait is expected to end without a person.
-    public var goesOnByItself: Bool {
+    mutating func deriveTransience() {
         let phrases = [
             "healthy", "tried again", "started again", "caught up", "within", "asked twice", "has proven", "it is done",
             "replaced",
         ]
-        return self.isTransient ?? phrases.contains { self.unblockedWhen.contains($0) }
+        self.goesOnByItself = phrases.contains { self.unblockedWhen.contains($0) }
     }
 }
 
 extension MemberStatus {
-    /// Whether the status reports that the member's host or pod does not respond.
-    public var isReportedUnreachable: Bool {
-        self.isUnreachable || self.errors.contains("its pod does not answer")
-            || self.errors.contains("its machine \(self.host) does not answer")
+    mutating func deriveReachability() {
+        self.isUnreachable =
+            self.errors.contains("its pod does not answer") || self.errors.contains("its machine \(self.host) does not answer")
     }
 
-    /// Whether the status reports that the member's data differs from that of the others.
-    public var isReportedDifferent: Bool {
-        self.hasDifferentData || self.errors.contains("its data differs from that of the others")
+    mutating func deriveDifference() {
+        self.hasDifferentData = self.errors.contains("its data differs from that of the others")
     }
 }
 
 extension EtcdClusterStatus {
-    /// Whether the status reports this alarm.
-    public func hasAlarm(_ alarm: ClusterAlarm) -> Bool {
-        guard self.alarms.isEmpty else { return self.alarms.contains(alarm) }
-        return self.conditions.contains {
-            $0.kind == .alarmsActive && $0.status == .true && $0.message.contains(alarm.rawValue)
-        }
+    mutating func deriveAlarms() {
+        guard let condition = self.conditions[.alarmsActive], condition.status == .true else { return }
+        self.alarms = ClusterAlarm.allCases.filter { condition.message.contains($0.rawValue) }
+    }
+}
+
+extension EtcdCluster {
+    /// Without a history, `spec.bootstrap.restore` would run again and replace newer data.
+    mutating func deriveRestoreHistory() {
+        guard self.status.completedRestores.isEmpty, self.status.lastRestore?.name == "",
+            let source = self.spec.bootstrap?.restore
+        else { return }
+        self.status.completedRestores = [source.fingerprint(named: "", for: self)]
     }
 }

@@ -35,6 +35,18 @@ extension RestoreSource {
         return String(FNV1a.checksum(fields.joined(separator: "\0").utf8), radix: 16)
     }
 
+    /// Identifies a request in a restore history by its cluster, its name and what it asks for, and not by any object's uid.
+    /// - Parameter name: The name of the `EtcdRestore`; empty for `spec.bootstrap.restore`.
+    package func fingerprint(named name: String, for cluster: EtcdCluster) -> String {
+        let parts = [
+            cluster.metadata.namespace, cluster.metadata.name, name, self.from ?? "", self.target.detail,
+            self.isUndo ? "undo" : self.isEndOfArchive ? "end" : "", self.requestID ?? "",
+        ]
+        // Without a timeline, the fingerprints of earlier versions still match.
+        let timeline = self.options.timeline.map { [$0] } ?? []
+        return String(FNV1a.checksum((parts + timeline).joined(separator: "\0").utf8), radix: 16)
+    }
+
     /// The names of the spec fields in which two sources differ, sorted.
     package func changedFields(since old: RestoreSource) -> [String] {
         let (before, after) = (old.values, self.values)

@@ -401,3 +401,7 @@ private struct Alarm: Sendable {
             "Change refused"),
     ]
 }
+
+extension EtcdClusterStatus {
+    package func hasAlarm(_ alarm: ClusterAlarm) -> Bool { self.alarms.contains(alarm) }
+}

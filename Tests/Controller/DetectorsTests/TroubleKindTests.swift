@@ -300,11 +300,7 @@ struct TroubleKindTests {
         let full = Self.history { _, metrics in (metrics.databaseBytes, metrics.quotaBytes) = (0.96 * quota, quota) }
         var input = Self.input(["orders-1": full])
         #expect(TroubleKind.largeDatabase.detect(input)?.reason == "QuotaNear")
-        input.cluster.status.conditions = [
-            Condition(
-                type: "AlarmsActive", status: .true, reason: "AlarmRaised", message: "NOSPACE of orders-1",
-                observedGeneration: 1, lastTransitionTime: Self.now)
-        ]
+        input.cluster.status.alarms = [.noSpace]
         #expect(TroubleKind.largeDatabase.detect(input) == nil, "the alarm says so")
         let free = Self.history { _, metrics in
             (metrics.databaseBytes, metrics.databaseBytesInUse, metrics.quotaBytes) = (0.96 * quota, 0.3 * quota, quota)

@@ -19,8 +19,9 @@ struct TroubleTests {
         return cluster
     }
 
-    private static func blocked(_ action: String, _ reason: String, until: String) -> BlockedAction {
-        BlockedAction(action: action, reason: reason, since: self.now - .seconds(10), unblockedWhen: until)
+    private static func blocked(_ action: String, _ reason: String, until: String, isTransient: Bool = false) -> BlockedAction {
+        BlockedAction(
+            action: action, reason: reason, since: self.now - .seconds(10), unblockedWhen: until, isTransient: isTransient)
     }
 
     @Test("Nothing is said of a cluster that is well, of a new one, or of a condition that nobody knows")
@@ -64,7 +65,8 @@ struct TroubleTests {
             ("AllMembersUpdated", .false, "UpgradeRefused", "Change refused", ""),
         ])
     func words(type: String, status: Condition.Status, reason: String, what: String, command: String) {
-        let cluster = Self.cluster([(type, status, reason)])
+        var cluster = Self.cluster([(type, status, reason)])
+        cluster.status.alarms = ClusterAlarm.allCases.filter { reason.hasPrefix($0.rawValue) }
         #expect(cluster.trouble(at: Self.now) == what)
         #expect(cluster.troubles.first?.remedy.hasSuffix(command) == true, "\(cluster.troubles)")
     }
@@ -104,8 +106,8 @@ struct TroubleTests {
     func blocked() {
         var cluster = Self.cluster()
         cluster.status.blocked = [
-            Self.blocked("Defragment orders-2", "not every member is healthy", until: "every member is healthy"),
-            Self.blocked("Start orders-2", "it ended by itself", until: "it is started again after a pause"),
+            Self.blocked("Defragment orders-2", "not every member is healthy", until: "they are", isTransient: true),
+            Self.blocked("Start orders-2", "it ended by itself", until: "it is started again after a pause", isTransient: true),
         ]
         #expect(cluster.troubles.isEmpty)
         cluster.status.blocked = [Self.blocked("Provision orders-4", "no machine is free", until: "another host joins")]

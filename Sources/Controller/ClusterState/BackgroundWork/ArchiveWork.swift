@@ -71,7 +71,7 @@ package enum ArchiveWork: Sendable, Hashable {
         guard let clusterID = status.clusterID.flatMap({ UInt64($0, radix: 16) }),
             let timelineID = status.timelineID.flatMap({ UInt64($0, radix: 16) })
         else { return .keep }
-        let differing = Set(status.members.filter(\.isReportedDifferent).map(\.name))
+        let differing = Set(status.members.filter(\.hasDifferentData).map(\.name))
         let voters = observed.members.filter { $0.status?.isLearner != true && !differing.contains($0.name) }
         let healthy = voters.filter { $0.status?.leader ?? 0 != 0 }
         return .watch(

@@ -89,7 +89,7 @@ package struct BackgroundWork: Sendable, Hashable {
             return .remove(ReplicaStatus(.failed, "it cannot decrypt the backups: name an identity in spec.backup.encryption"))
         }
         // It may have been built from that member's data.
-        if let member = cluster.status.members.first(where: \.isReportedDifferent) {
+        if let member = cluster.status.members.first(where: \.hasDifferentData) {
             return .remove(ReplicaStatus(.building, "it is rebuilt once the data of \(member.name) no longer differs"))
         }
         return .followOwnStore(spec, maxLag: archive.maxLag)

@@ -66,6 +66,7 @@ extension EtcdClusterStatus: DefaultFielded {
         list.field("site", &self.site, .object, "The role of this site, as it is recorded in its backup store.")
         list.field("blocked", &self.blocked, .list(of: .object), "Actions that are due but blocked, and why.")
         list.field("conditions", &self.conditions, .list(of: .object), "The conditions of the cluster.")
+        if list.lacks("alarms") { self.deriveAlarms() }
     }
 }
 
@@ -106,6 +107,8 @@ extension MemberStatus: Fielded {
             "disruption", &self.disruption, .choice(unknown: .restarting),
             "Restarting or Defragmenting, while the controller has taken it out of service on purpose.")
         list.field("errors", &self.errors, .list(of: .text), "The errors that the member reports.")
+        if list.lacks("unreachable") { self.deriveReachability() }
+        if list.lacks("dataDiffers") { self.deriveDifference() }
     }
 }
 
@@ -251,6 +254,7 @@ extension BlockedAction: Fielded {
         list.field("reason", &self.reason, .text, "Why it is blocked.")
         list.field("since", &self.since, .timestamp, "When it became blocked.", .required)
         list.field("unblockedWhen", &self.unblockedWhen, .text, "What would unblock it.")
-        list.field("transient", &self.isTransient, .bool, "Whether it is expected to be unblocked without intervention.")
+        list.field("transient", &self.goesOnByItself, .bool, "Whether it is expected to be unblocked without intervention.")
+        if list.lacks("transient") { self.deriveTransience() }
     }
 }

@@ -73,6 +73,7 @@ extension EtcdCluster: Fielded {
         self.headerFields(&list)
         list.field("spec", &self.spec, .object, "The object's desired state.", .required)
         list.observed("status", &self.status, .object, "The observed state, and what the controller is doing.")
+        if list.readsStored { self.deriveRestoreHistory() }
         list.checkRequests(of: self)
     }
 

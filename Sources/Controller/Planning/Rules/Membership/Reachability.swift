@@ -30,7 +30,7 @@ extension MembershipRules {
 
     /// Whether a controller before this one told of it.
     private func wasUnreachable(_ name: String) -> Bool {
-        self.cluster.status.members.contains { $0.name == name && $0.isReportedUnreachable }
+        self.cluster.status.members.contains { $0.name == name && $0.isUnreachable }
     }
 
     private mutating func reportReachability(of member: String, at host: String, isUnreachable: Bool) {
