@@ -54,6 +54,17 @@ extension RestoreSource {
     }
 }
 
+extension RestoreTarget {
+    package var detail: String {
+        switch self {
+        case .latest: "latest"
+        case .revision(let revision): "revision:\(revision)"
+        case .time(let time): "time:\(time.rfc3339)"
+        case .beforeDelete(let key): "beforeDelete:\(key)"
+        }
+    }
+}
+
 extension EtcdRestore {
     /// Whether the plan in the status was computed from another source or target than the spec has now.
     package var hasStalePlan: Bool {

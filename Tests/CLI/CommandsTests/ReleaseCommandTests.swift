@@ -14,7 +14,7 @@ struct ReleaseCommandTests {
 
     /// Runs a command line against a controller that releases what it is told to, or does not know how.
     private static func run(
-        _ words: [String], _ change: (inout EtcdCluster) -> Void = { _ in }, isOld: Bool = false
+        _ words: [String], _ change: (inout EtcdCluster) -> Void = { _ in }, isIgnored: Bool = false
     ) async throws -> (status: CommandStatus, notes: String, out: String, patches: [String]) {
         var cluster = Samples.cluster()
         cluster.metadata.uid = "u1"
@@ -26,7 +26,7 @@ struct ReleaseCommandTests {
         try await FakeController.run { request in
             stored.withLock { stored in
                 guard let seen = stored else { return .status(404, "NotFound", "there is no etcdcluster orders") }
-                if request.method == .PATCH, !isOld { stored = nil }
+                if request.method == .PATCH, !isIgnored { stored = nil }
                 return .ok(seen.json())
             }
         } _: { controller, address in
@@ -57,10 +57,10 @@ struct ReleaseCommandTests {
         #expect(run.notes.contains("/orders.yaml"))
     }
 
-    @Test("From a controller that does not know the order it is taken back")
-    func earlierController() async throws {
-        let run = try await Self.run(["--approve", "--elsewhere-done"], isOld: true)
-        #expect(run.status == .failed && run.notes.contains("older than this command"), "\(run.notes)")
+    @Test("An order that the controller does not carry out is taken back")
+    func ignoredOrder() async throws {
+        let run = try await Self.run(["--approve", "--elsewhere-done"], isIgnored: true)
+        #expect(run.status == .failed && run.notes.contains("was withdrawn"), "\(run.notes)")
         #expect(run.patches.last == #"{"metadata":{"annotations":{"requests.quorate.dev/release":null}}}"#)
     }
 

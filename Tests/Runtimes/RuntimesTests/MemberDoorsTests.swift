@@ -76,6 +76,13 @@ struct MemberDoorsTests {
         }
     }
 
+    @Test("A tuning that was stored without flags has none")
+    func tuningWithoutFlags() throws {
+        let text = #"{"quota":1,"heartbeatInterval":[0,0],"electionTimeout":[0,0],"snapshotCount":2}"#
+        let tuning = try JSONDecoder().decode(MemberTuning.self, from: Data(text.utf8))
+        #expect(tuning == MemberTuning(quota: 1, heartbeatInterval: .zero, electionTimeout: .zero, snapshotCount: 2))
+    }
+
     @Test("Agents of earlier versions read a cluster of today, and what they stored is read")
     func earlierVersions() throws {
         var cluster = RuntimeConfiguration(
