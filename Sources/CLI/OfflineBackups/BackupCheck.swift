@@ -79,7 +79,7 @@ package struct BackupCheck {
         let cluster = cluster.effective
         let (name, status) = (cluster.metadata.name, cluster.status)
         // The ages have lines of their own, and the flags may set other limits for them.
-        let findings = status.reportedBackupFindings.filter { !AgeLimits.isAboutAge($0) }
+        let findings = status.backup.findings.filter { !AgeLimits.isAboutAge($0) }
         guard cluster.spec.backup != nil else {
             self.add(name, "it has no spec.backup", isGood: false)
             return self.add(status.backup.findings.filter { $0.severity != .info }, of: cluster)

@@ -5,8 +5,6 @@ public import Resources
 public protocol ActionExecutor: Sendable {
     /// Observes like a ``ClusterObserver``, and adds the results of the cluster's background work. It only reads.
     func observe(_ cluster: EtcdCluster) async -> ObservedCluster
-    /// See ``RuntimeReader/unusedMarks(of:)``.
-    func unusedMarks(of cluster: EtcdCluster) async -> Set<String>
     /// Carries out one action.
     func perform(_ action: Action, on cluster: EtcdCluster) async throws -> Outcome
     /// Carries out one action, and reports its progress where it can.
@@ -25,8 +23,6 @@ public struct ReconcilerHooks: Sendable {
 
 extension ActionExecutor {
     public var hooks: ReconcilerHooks { ReconcilerHooks() }
-
-    public func unusedMarks(of cluster: EtcdCluster) async -> Set<String> { [] }
 
     public func perform(
         _ action: Action, on cluster: EtcdCluster, progress: @escaping @Sendable (ActionProgress) -> Void

@@ -195,32 +195,15 @@ public final class ClusterReconciler: Sendable {
         self.remember(memory, of: cluster)
     }
 
-    /// Observes, and first frees places that bear the mark of a cluster that was never made.
     private func observe(_ cluster: EtcdCluster, _ supervisor: ClusterSupervisor?) async throws -> ObservedCluster {
-        func observe() async throws -> ObservedCluster {
-            guard let supervisor else { return await self.executor.observe(cluster) }
-            var observed = await supervisor.beginTurn(cluster, mayAct: self.mayAct, observe: self.executor.observe)
-            observed.orphanSearch = await supervisor.stores.orphans.search(for: cluster, observed) { [objects] in
-                try await objects.reader.list(EtcdCluster.self).items
-            }
-            // A cancelled turn has waited for no response.
-            try Task.checkCancellation()
-            return observed
+        guard let supervisor else { return await self.executor.observe(cluster) }
+        var observed = await supervisor.beginTurn(cluster, mayAct: self.mayAct, observe: self.executor.observe)
+        observed.orphanSearch = await supervisor.stores.orphans.search(for: cluster, observed) { [objects] in
+            try await objects.reader.list(EtcdCluster.self).items
         }
-        let observed = try await observe()
-        guard !observed.strangers.isEmpty, cluster.metadata.deletionTimestamp == nil else { return observed }
-        let marks = try await self.objects.reader.unused(await self.executor.unusedMarks(of: cluster))
-        guard !marks.isEmpty, self.mayAct() else { return observed }
-        for mark in marks {
-            // Whatever bears the mark is given up as if that cluster had been deleted.
-            var planned = EtcdCluster(metadata: cluster.metadata, spec: cluster.spec)
-            planned.metadata.uid = mark
-            _ = try await self.executor.perform(.forget, on: planned)
-            self.log.notice(
-                "released directories that an earlier version had reserved for a plan",
-                metadata: .cluster(cluster))
-        }
-        return try await observe()
+        // A cancelled turn has waited for no response.
+        try Task.checkCancellation()
+        return observed
     }
 
     /// The clock's time. Remembered times are adjusted to it first.

@@ -1,6 +1,3 @@
-internal import Domain
-internal import Platform
-package import Resources
 internal import Runtimes
 
 /// The restore requests that a cluster's data has already been through, oldest first.

@@ -139,15 +139,6 @@ public struct ResolvedTarget: Sendable, Hashable {
 }
 
 extension RestoreTarget {
-    package var detail: String {
-        switch self {
-        case .latest: "latest"
-        case .revision(let revision): "revision:\(revision)"
-        case .time(let time): "time:\(time.rfc3339)"
-        case .beforeDelete(let key): "beforeDelete:\(key)"
-        }
-    }
-
     package init?(detail: String) {
         guard detail != "latest" else {
             self = .latest

@@ -313,11 +313,11 @@ public struct BlockedAction: Sendable, Hashable {
     public var reason: String
     public var since: Timestamp
     public var unblockedWhen: String
-    /// Whether the wait is expected to end without a person. Nil in a status that an earlier version stored.
-    public var isTransient: Bool?
+    /// Whether the wait is expected to end without a person.
+    public var goesOnByItself: Bool
 
-    public init(action: String, reason: String, since: Timestamp, unblockedWhen: String, isTransient: Bool? = nil) {
-        self.isTransient = isTransient
+    public init(action: String, reason: String, since: Timestamp, unblockedWhen: String, isTransient: Bool = false) {
+        self.goesOnByItself = isTransient
         self.action = action
         self.reason = reason
         self.since = since

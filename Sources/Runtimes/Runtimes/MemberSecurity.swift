@@ -80,7 +80,7 @@ public struct MemberCertificates: Sendable, Codable {
         public var trust: String
         /// Seconds since 1970.
         private var endsAt: Int64
-        /// The names from `spec.tls` in the server certificate, sorted. Nil if unknown: older agents do not store them.
+        /// The names from `spec.tls` in the server certificate, sorted. Nil if unknown, as when the CA's key is lost.
         package var extraNames: [String]?
 
         public var ends: Timestamp { Timestamp(seconds: self.endsAt) }

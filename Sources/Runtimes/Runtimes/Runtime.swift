@@ -18,10 +18,6 @@ public protocol RuntimeReader: Sendable {
     /// Places that have the name of a member of this cluster and are not known to be its own: a sentence each.
     func strangers(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> [String]
 
-    /// The uids, other than the cluster's own, that mark places of its name and under which no member was ever started there.
-    /// If no cluster has such a uid either, it was given to one that was only planned, by an earlier version.
-    func unusedMarks(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String>
-
     /// Names that no new member may get, beside those of the members that are there: in pods each is used once.
     func takenNames(of cluster: RuntimeConfiguration) async throws(RuntimeError) -> Set<String>
 
@@ -280,7 +276,7 @@ public struct MemberProcess: Sendable, Hashable, Codable {
     /// With which options and program it was last started, whether it runs or not; nil when it never was.
     public var lastTuning: MemberTuning?
     public var lastEngine: EngineChoice?
-    /// What it would be started with now; nil when it does not run, or that is not known, as from agents of earlier versions.
+    /// What it would be started with now; nil when it does not run, or that is not known.
     public var installed: InstalledProgram?
     /// The report of the restore that made its data; see ``Runtime/fill(_:of:from:with:report:)``.
     public var origin: RestoredData?
@@ -291,7 +287,7 @@ public struct MemberProcess: Sendable, Hashable, Codable {
     /// Whether its agent did not respond, or has no running pod. Then all of this is as it was last seen.
     public var isUnreachable = false
     /// Whether it runs as somebody else started it, before it was taken over: a restart makes it run as the others do. Nil
-    /// where it does not run, and from agents of earlier versions.
+    /// where it does not run.
     public var isTakenOver: Bool?
     /// Whether another pod is asked for by now than the one that it runs in: a restart makes that. Nil where it is in none.
     public var isPodOutdated: Bool?
@@ -299,7 +295,7 @@ public struct MemberProcess: Sendable, Hashable, Codable {
     public var isOrphaned: Bool?
     /// See ``FoundProcess/clients``.
     public var clients: [String]?
-    /// Looked at every 15 seconds by the controller that leads; nil for others, and from agents of earlier versions.
+    /// Looked at every 15 seconds by the controller that leads; nil for others.
     public var space: MemberSpace?
     /// See ``RuntimeConfiguration/completedRestores``.
     package var completedRestores: [String]?
@@ -352,8 +348,12 @@ public struct MemberTuning: Sendable, Hashable, Codable {
     public var heartbeatInterval: Duration
     public var electionTimeout: Duration
     public var snapshotCount: Int
-    /// Further flags, each as `--name` or `--name=value`. Nil from earlier versions, whose agents ignore them.
-    public var flags: [String]?
+    /// Further flags, each as `--name` or `--name=value`.
+    public var flags: [String]
+
+    private enum CodingKeys: String, CodingKey {
+        case quota, heartbeatInterval, electionTimeout, snapshotCount, flags
+    }
 
     /// The flag for the interval of watch progress notifications, as ``flags`` has it for every release.
     public static let watchProgressFlag = "--watch-progress-notify-interval="
@@ -365,6 +365,19 @@ public struct MemberTuning: Sendable, Hashable, Codable {
         self.heartbeatInterval = heartbeatInterval
         self.electionTimeout = electionTimeout
         self.snapshotCount = snapshotCount
+    }
+}
+
+extension MemberTuning {
+    /// Earlier versions stored no `flags`, and started members without any.
+    public init(from decoder: any Decoder) throws {
+        let values = try decoder.container(keyedBy: CodingKeys.self)
+        self.init(
+            quota: try values.decode(Int64.self, forKey: .quota),
+            heartbeatInterval: try values.decode(Duration.self, forKey: .heartbeatInterval),
+            electionTimeout: try values.decode(Duration.self, forKey: .electionTimeout),
+            snapshotCount: try values.decode(Int.self, forKey: .snapshotCount),
+            flags: try values.decodeIfPresent([String].self, forKey: .flags) ?? [])
     }
 }
 

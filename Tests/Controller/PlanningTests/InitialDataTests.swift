@@ -125,12 +125,12 @@ struct InitialDataTests {
     }
 
     @Test("A restore that an earlier version ran for the spec counts as run")
-    func earlierVersion() {
+    func earlierVersion() throws {
         var play = Self.recovered(by: .bootstrap)
         let history = play.status.completedRestores
         play.cluster.status.completedRestores = []
-        play.step()
-        #expect(play.status.completedRestores == history && history.count == 1)
+        let decoded = try EtcdCluster(json: play.cluster.json())
+        #expect(decoded.status.completedRestores == history && history.count == 1)
     }
 
     @Test("After a loss, a leftover bootstrap.restore waits for a decision, and with mode Auto gives way to newer backups")
@@ -163,7 +163,7 @@ struct InitialDataTests {
             ran.requestID = nil
             var orphan = OrphanedBackups(
                 store: "s3://etcd/\(key)", cluster: key, uid: "u1", takenAt: input.now, timeline: timeline)
-            if hasRun { orphan.completedRestores = [RestoreHistory.fingerprint(of: ran, name: "", for: earlier)] }
+            if hasRun { orphan.completedRestores = [ran.fingerprint(named: "", for: earlier)] }
             input.observed.orphanSearch = .finished([orphan])
             return input
         }

@@ -397,7 +397,7 @@ struct Maker {
     mutating func blocked() -> BlockedAction {
         BlockedAction(
             action: self.text(), reason: self.text(), since: self.time(), unblockedWhen: self.text(),
-            isTransient: self.maybe { $0.pick([true, false]) })
+            isTransient: self.pick([true, false]))
     }
 
     private mutating func verification() -> VerificationStatus {
@@ -524,7 +524,7 @@ struct Maker {
         status.lastRestore?.movedAsideAs = self.maybe { $0.text() }
         status.lastRestore?.sourceClusterID = self.maybe { $0.text() }
         status.lastRestore?.predecessorUID = self.maybe { $0.text() }
-        status.completedRestores = self.maybe { [$0.text()] } ?? []
+        status.completedRestores = status.lastRestore == nil ? [] : [self.text()]
         status.adoption = self.maybe { make in
             var adoption = AdoptionStatus(source: make.adoption(isInPods: make.pick([true, false])))
             adoption.members = make.list { make in

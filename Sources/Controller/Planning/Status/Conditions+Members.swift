@@ -168,6 +168,8 @@ extension Conditions {
             ?? condition(
                 asFound, "RestartRequired",
                 "runs its original engine until you \(self.builder.cluster.howTo(.restart, "run: "))")
+            ?? condition(
+                self.builder.membersKeepingPeerCA, "AgentOutdated", "its agent cannot change the peer CA: upgrade the agent.")
             ?? condition(self.builder.onUnlistedHosts, Self.notUpdated, "not on a host of spec.runtime.hosts.names.")
             ?? condition(self.builder.inOtherStorageClass, Self.notUpdated, "not in the storage class \(storageClass) yet.")
             ?? self.builder.input.observed.volumes?.resizing.first.map {

@@ -167,7 +167,7 @@ extension RuleContext {
     }
 
     package func fingerprint(of source: RestoreSource, named name: String) -> String {
-        RestoreHistory.fingerprint(of: source, name: name, for: self.cluster)
+        source.fingerprint(named: name, for: self.cluster)
     }
 }
 

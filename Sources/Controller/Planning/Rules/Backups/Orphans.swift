@@ -64,7 +64,7 @@ extension RuleContext {
         earlier.metadata.name = parts[1]
         let restoresThem = source.isLatestPoint(in: orphan.store) && [nil, orphan.timeline].contains(source.options.timeline)
         return !restoresThem
-            && orphan.completedRestores.contains(RestoreHistory.fingerprint(of: source, name: "", for: earlier))
+            && orphan.completedRestores.contains(source.fingerprint(named: "", for: earlier))
     }
 
     /// That wait as a condition and a finding; nil while the search is pending, or another obstacle comes first.

@@ -210,17 +210,9 @@ extension RuleContext {
         return !self.spec.engine.isRelease(release)
     }
 
-    /// The running members whose agent is of an earlier version, and ignores flags that the spec has.
-    var membersIgnoringFlags: [MemberView] {
-        let ignoring = self.view.listed.filter { $0.process?.tuning.map { $0.flags == nil } == true }
-        return self.spec.options.flags.isEmpty || ignoring.isEmpty ? self.membersKeepingPeerCA : ignoring
-    }
-
     private func hasOtherOptions(_ member: MemberView) -> Bool {
         if member.process?.isTakenOver == true { return self.runsAsBefore(member) }
-        guard let process = member.process, var tuning = process.tuning else { return false }
-        // A restart by an agent that ignores the flags would change nothing.
-        tuning.flags = tuning.flags ?? self.wantedTuning.flags
+        guard let process = member.process, let tuning = process.tuning else { return false }
         if process.isPodOutdated == true { return true }
         return tuning != self.wantedTuning || self.hasOtherSecurity(member)
     }

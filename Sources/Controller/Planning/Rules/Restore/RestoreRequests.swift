@@ -185,12 +185,7 @@ extension RestoreRules {
 
     /// Adds to the status what the members' directories record.
     mutating func followRestoreHistory() {
-        var known = self.view.members.flatMap { $0.process?.completedRestores ?? [] }
-        // Earlier versions kept no history.
-        if self.status.completedRestores.isEmpty, self.status.lastRestore?.name == "", let source = self.spec.bootstrap?.restore
-        {
-            known.append(self.fingerprint(of: source, named: ""))
-        }
+        let known = self.view.members.flatMap { $0.process?.completedRestores ?? [] }
         self.state.completedRestores = RestoreHistory(known, self.status.completedRestores).fingerprints
     }
 

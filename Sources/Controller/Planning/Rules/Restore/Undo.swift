@@ -49,7 +49,7 @@ extension RuleContext {
     /// What the last restore's data is labelled with; nil where there was none, or it is not known.
     private func lastLabel(in data: [RemovedData]) -> String? {
         if let last = self.status.lastRestore { return last.label }
-        // Controllers of earlier versions did not write down which it was.
+        // The status does not name a restore that failed.
         let restores = data.filter { !Self.otherLabels.contains($0.label) && !Self.isMemberID($0.label) }
         return restores.max { $0.movedAt < $1.movedAt }?.label
     }
@@ -76,8 +76,6 @@ extension RuleContext {
     /// Names the machines on which more may be, for the end of a text.
     var silenceNote: String {
         guard let silent = self.input.observed.removed?.silent, !silent.isEmpty else { return "" }
-        return
-            " Data moved aside on \(silent.joined(separator: ", ")) cannot be read: the host does not respond, or "
-            + "its agent is too old."
+        return " Data moved aside on \(silent.joined(separator: ", ")) cannot be read: the host does not respond."
     }
 }

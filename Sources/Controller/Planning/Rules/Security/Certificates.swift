@@ -87,23 +87,20 @@ extension SecurityRules {
 
     /// Members whose server certificates must be reissued to match `dnsNames` and `ipAddresses`.
     ///
-    /// An older agent does not store the names, and a CA without its key issues nothing. So that neither causes a reissue in
-    /// every reconciliation, a certificate with unknown names is only reported while a new one would hardly last longer.
+    /// A CA without its key issues nothing. It leaves a mark without names that ends with the CA, which is only reported, so
+    /// that it does not cause a reissue in every reconciliation.
     private mutating func membersNeedingOtherNames(signer: AuthorityStatus) -> [String] {
         guard let tls = self.spec.tls, tls.client == nil else { return [] }
-        let freshExpiry = min(self.now + tls.certificateLifetime - .seconds(600), signer.ends)
         var names: [String] = []
         for member in self.places where !member.isUnreachable {
             guard let mark = member.process?.certificates, mark.extraNames ?? [] != tls.extraNames else { continue }
-            guard mark.extraNames == nil, mark.ends >= freshExpiry else {
+            guard mark.extraNames == nil, mark.ends >= signer.ends else {
                 names.append(member.name)
                 continue
             }
             self.block(
                 "IssueCertificates for \(member.name)", "its certificate is not known to have the names in spec.tls",
-                until: mark.ends >= signer.ends
-                    ? "the CA is rotated: \(self.cluster.howTo(.rotateCA))"
-                    : "it is reissued within ten minutes, and any agent that runs it has the controller's version")
+                until: "the CA is rotated: \(self.cluster.howTo(.rotateCA))")
         }
         return names
     }
