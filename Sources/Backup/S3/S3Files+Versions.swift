@@ -127,8 +127,16 @@ extension S3Files: VersionHistory {
             return try self.findEarlierBackups(in: folder)
         } catch {
             guard error.code == .denied || error.code == .refused || error.code == .notFound else { throw error }
-            return nil
+            return error.code == .denied ? try self.findDeleteMarker(in: folder) : nil
         }
+    }
+
+    /// Needs no permission for versions: the response for a missing object says whether a delete marker hides it.
+    private func findDeleteMarker(in folder: String) throws(BackupError) -> EarlierBackups? {
+        let request = S3Request(method: "GET", key: try self.key(folder + EarlierBackups.permanentFile), right: "s3:GetObject")
+        let headers = try self.client.call(request, accepting: ["NoSuchKey"]).headers
+        guard headers["x-amz-delete-marker"] == "true" else { return nil }
+        return EarlierBackups(id: headers["x-amz-version-id"] ?? EarlierBackups.permanentFile, uri: nil)
     }
 
     package func versionListingFailure(of name: String) -> String? {
@@ -161,7 +169,7 @@ extension S3Files: VersionHistory {
         var place = self.client.place
         place.prefix = String(place.key(folder).dropLast(place.key(folder).isEmpty ? 0 : 1))
         place.asOf = later.map(\.createdAt).filter { $0 < end }.max() ?? manifest.createdAt
-        return EarlierBackups(snapshot: FileName(String(snapshot)).leaf, uri: place.uri)
+        return EarlierBackups(id: FileName(String(snapshot)).leaf, uri: place.uri)
     }
 
     /// Of the closed segments of an archive, and of the pieces of those that were never closed.

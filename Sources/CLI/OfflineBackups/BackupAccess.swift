@@ -135,7 +135,8 @@ package struct BackupAccess: Sendable {
             let history = (try? OfflineStore(source, self.opener))?.files as? any VersionHistory,
             let earlier = try? history.earlierBackups(in: "")
         {
-            lines.append("The backups were deleted or overwritten. To read their earlier versions, use: \(earlier.uri)")
+            let remedy = earlier.uri.map { "use: \($0)" } ?? "\(EarlierBackups.missingPermissions)."
+            lines.append("The backups were deleted or overwritten. To read their earlier versions, \(remedy)")
         }
         return lines
     }

@@ -41,6 +41,14 @@ private final class VersionedBucket: S3Transport {
         if let id = query["versionId"].flatMap({ Int($0) }) {
             return S3HTTPResponse(status: 200, headers: [:], body: Array((all[id].text ?? "").utf8))
         }
+        if query["versions"] == nil {
+            let last = all.lastIndex { call.url.hasSuffix("/\($0.key)") }
+            if let text = last.flatMap({ all[$0].text }) {
+                return S3HTTPResponse(status: 200, headers: [:], body: Array(text.utf8))
+            }
+            let marker = last.map { ["x-amz-delete-marker": "true", "x-amz-version-id": "v\($0)"] }
+            return S3HTTPResponse(status: 404, headers: marker ?? [:], body: [])
+        }
         guard !self.deniesVersions.load(ordering: .relaxed) else { return S3HTTPResponse(status: 403, headers: [:], body: []) }
         return S3HTTPResponse(status: 200, headers: [:], body: Array(self.page(all, query).utf8))
     }
@@ -102,7 +110,7 @@ struct VersionTests {
         // The controller still runs.
         self.bucket.write("archive/1/2.wal.open/2", "late", at: 103)
         let earlier = try #require(try self.bucket.files().earlierBackups(in: ""))
-        #expect(earlier == EarlierBackups(snapshot: "new.snapshot", uri: "s3://bucket@1970-01-01T00:00:40Z/c"))
+        #expect(earlier == EarlierBackups(id: "new.snapshot", uri: "s3://bucket@1970-01-01T00:00:40Z/c"))
 
         let view = S3FilesAsOf(try self.bucket.files(), asOf: Timestamp(seconds: 40))
         #expect(try view.uri == earlier.uri && view.list("").map(\.name) == Self.needed)
@@ -112,11 +120,15 @@ struct VersionTests {
         #expect(throws: BackupError.self) { try view.put("a", [1], if: .always) }
     }
 
-    @Test("Without the permission, no loss is found, and a view names the permission")
+    @Test("Without the permission, a delete marker shows the loss, and a view names the permission")
     func denied() throws {
         self.bucket.write("new.manifest.json", nil, at: 100)
         self.bucket.deniesVersions.store(true, ordering: .relaxed)
         #expect(try self.bucket.files().earlierBackups(in: "") == nil)
+        self.bucket.write(".owners.json", "{}", at: 1)
+        #expect(try self.bucket.files().earlierBackups(in: "") == nil)
+        self.bucket.write(".owners.json", nil, at: 100)
+        #expect(try self.bucket.files().earlierBackups(in: "") == EarlierBackups(id: "v14", uri: nil))
         let view = S3FilesAsOf(try self.bucket.files(), asOf: Timestamp(seconds: 40))
         #expect(trouble { () throws(BackupError) in _ = try view.list("") }?.message.contains("s3:ListBucketVersions") == true)
     }

@@ -50,6 +50,17 @@ struct AbsentStoreTests {
         #expect(Self.isCreated(input))
     }
 
+    @Test("It does not start empty in an emptied bucket whose versions it may not list", arguments: [nil, BootstrapMode.auto])
+    func emptiedBucket(mode: BootstrapMode?) throws {
+        var input = Self.newCluster(mode: mode)
+        input.observed.snapshots?.earlierBackups = EarlierBackups(id: "v7", uri: nil)
+        #expect(!Self.isCreated(input))
+        let wait = try #require(decide(input).status.blocked.first { $0.action == "Bootstrap" })
+        #expect(wait.unblockedWhen.contains("s3:ListBucketVersions") && wait.unblockedWhen.hasSuffix("to \"v7\""))
+        input.cluster.metadata.annotations[EmptyStoreAcceptance.annotation] = "v7"
+        #expect(Self.isCreated(input))
+    }
+
     @Test("Mode Auto does not start empty in a directory that is on no volume of the operator", arguments: [false, true])
     func withoutOperatorVolume(isMounted: Bool) {
         var input = Self.newCluster(mode: .auto)

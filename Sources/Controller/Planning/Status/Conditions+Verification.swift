@@ -8,7 +8,7 @@ extension Conditions {
         guard let listing = self.builder.input.observed.snapshots else { return nil }
         // Only a managed cluster is ever created from its store.
         let versions = (self.builder.spec.external == nil ? listing.versionListingFailure : nil).map {
-            "If the bucket is emptied, a new cluster starts empty, because earlier versions cannot be listed: \($0)."
+            "Backups that are deleted from the bucket cannot be restored, because earlier versions cannot be listed: \($0)."
         }
         let messages = [listing.limitation, versions].compactMap(\.self)
         guard !messages.isEmpty else { return nil }

@@ -157,11 +157,12 @@ extension RuleContext {
         // One decision is enough, however many of the stores have earlier versions.
         let emptied = stores.compactMap { path, listing in listing?.earlierBackups.map { (path, $0) } }
         let accepted = self.cluster.metadata.annotations[EmptyStoreAcceptance.annotation]
-        if let (path, earlier) = emptied.first, !emptied.contains(where: { $0.1.snapshot == accepted }) {
+        if let (path, earlier) = emptied.first, !emptied.contains(where: { $0.1.id == accepted }) {
+            let restore = earlier.uri.map { "set spec.bootstrap.restore.from: \($0)" } ?? EarlierBackups.missingPermissions
             return (
                 "the backups in \(path) were deleted or overwritten, and the bucket has their earlier versions",
-                "you decide. To restore them, set spec.bootstrap.restore.from: \(earlier.uri). To start empty, set the "
-                    + "annotation \(EmptyStoreAcceptance.annotation) to \"\(earlier.snapshot)\""
+                "you decide. To restore them, \(restore). To start empty, set the annotation "
+                    + "\(EmptyStoreAcceptance.annotation) to \"\(earlier.id)\""
             )
         }
         for (copy, location) in copies {
