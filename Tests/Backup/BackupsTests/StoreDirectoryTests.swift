@@ -69,6 +69,17 @@ struct StoreDirectoryTests {
         #expect(try self.files().entries("").count == 1)
     }
 
+    @Test("An empty directory that cannot be written to is a mount point, not a new store", arguments: [false, true])
+    func emptyMountPoint(isDefault: Bool) throws {
+        try self.disk.makeDirectory("/nas")
+        let store = StoreDirectory(isDefault ? "/nas/orders" : "/nas", isCreatedOnUse: isDefault)
+        #expect(try store.absence(on: self.disk) { _ in false } == nil)
+        #expect(try store.absence(on: self.disk) { $0 == "/nas" }?.hasPrefix("/nas is empty and cannot be written to") == true)
+        // Backups on a read-only volume can still be restored.
+        try self.write("", to: "/nas/a.snapshot")
+        #expect(try store.absence(on: self.disk) { _ in true } == nil)
+    }
+
     @Test("Snapshots and the WAL leave the reserve free, and what removes backups may use it")
     func reserve() throws {
         var files = DirectoryFiles(path: "/backups", disk: self.disk)

@@ -21,16 +21,27 @@ package struct StoreDirectory: Sendable, Hashable {
 
     /// Throws if the store is known not to be there. A directory that cannot be read is reported by the next call. Blocks.
     package func requirePresence(on disk: any Disk) throws(BackupError) {
-        guard let cause = try? self.absence(on: disk) else { return }
+        guard let cause = try? self.absence(on: disk, isReadOnly: Self.isReadOnly) else { return }
         throw BackupError(.disk, at: self.path, cause, isLasting: true)
     }
 
-    private func absence(on disk: any Disk) throws(DiskError) -> String? {
+    private static func isReadOnly(_ path: String) -> Bool {
+        unsafe access(path, W_OK) != 0 && [EACCES, EPERM, EROFS].contains(errno)
+    }
+
+    func absence(on disk: any Disk, isReadOnly: (String) -> Bool) throws(DiskError) -> String? {
         if try disk.stat("\(self.path)/\(StoreOwners.fileName)") != nil { return nil }
         if let (mountPoint, source) = MountTable(disk: disk).unmountedVolume(above: self.path) {
             return "its volume is not mounted. Mount \(mountPoint); or, if it is no longer used, remove it from \(source)"
         }
-        guard try disk.stat(self.path) == nil else { return nil }
+        // A volume brings its own owner and mode. The directory that it is mounted on is usually root's, or immutable.
+        func emptyMountPoint(_ directory: String) throws(DiskError) -> String? {
+            guard isReadOnly(directory), try disk.list(directory).isEmpty else { return nil }
+            return
+                "\(directory) is empty and cannot be written to, like the mount point of a volume that is not mounted. Mount "
+                + "its volume; or, for a new store, let the controller's user write to it"
+        }
+        guard try disk.stat(self.path) == nil else { return try emptyMountPoint(self.path) }
         guard self.isCreatedOnUse else {
             return "the directory does not exist. Mount its volume, or correct the path; for a new store, create it as the "
                 + "controller's user with mkdir -p \(shellQuoted(self.path))"
@@ -39,14 +50,13 @@ package struct StoreDirectory: Sendable, Hashable {
         while missing != "/", try disk.stat(parentDirectory(of: missing)) == nil { missing = parentDirectory(of: missing) }
         // A name that is listed and leads nowhere is a dangling link, unless it was created in between.
         guard try disk.list(parentDirectory(of: missing)).contains(FileName(missing).leaf), try disk.stat(missing) == nil else {
-            return nil
+            return try emptyMountPoint(parentDirectory(of: missing))
         }
         return "the target of the link \(missing) does not exist. Mount its volume, or correct the link"
     }
 }
 
-/// Compares the volumes that a host is configured to mount with those that are mounted. This is the only evidence that an
-/// existing, empty directory is a mount point.
+/// Compares the volumes that a host is configured to mount with those that are mounted.
 struct MountTable {
     private static let maxFileSize = 4 << 20
 
