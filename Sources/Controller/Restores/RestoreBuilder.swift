@@ -252,6 +252,7 @@ struct RestoreBuilder {
                     + "without a source recovers the members' data")
         }
         request.sources = [data]
+        request.requiresDatabase = true
         // Only the archive has the time marks of a member's log.
         if isDirectory, request.target != .latest, let id = LogIdentity.clusterID(ofData: data, self.disk) {
             request.backups = self.places.backupSource([], current: id)

@@ -56,6 +56,19 @@ import WriteAheadLog
         #expect(try self.restore("/m/member/wal").revision == 3)
     }
 
+    @Test("One of unknown origin may follow a copied database, so alone it is restored only on request")
+    func unknownOrigin() throws {
+        try self.writeLog(in: "/m", [Self.put("a")])
+        var request = RestoreRequest(from: ["/m/member/wal"], to: "/new", bump: .by(0))
+        request.requiresDatabase = true
+        let error = #expect(throws: RecoveryError.self) { try Restore.run(request, disk: self.disk) }
+        #expect(error?.what.contains("may not be the whole history") == true)
+        #expect(error?.what.contains("--allow-damaged-log") == true)
+        request.allowsDamagedLog = true
+        let report = try Restore.run(request, disk: self.disk)
+        #expect(report.revision == 2 && report.losses.contains { $0.contains("before the WAL's first entry") })
+    }
+
     @Test("That of a restored member is restored with its database")
     func restoredMember() throws {
         try self.writeRestoredMember()

@@ -8,7 +8,7 @@ struct EarlierData {
     var lastEntry: UInt64 = 1
     /// A clause without a full stop.
     var reason: String
-    /// False if it rests on a request alone, whose client may have been wrong.
+    /// False if it rests on a request alone, whose client may have been wrong, or on the lack of a database.
     var isCertain = true
 
     /// Looks for revisions that the entries cannot have made. A member that was started on a database without its WAL writes
@@ -107,8 +107,14 @@ extension HistoryPart {
         if let recorded = self.recordedEarlierData { return recorded }
         let databases = self.evidence.databases.map { (path: $0.file.path, index: $0.index, revision: $0.revision) }
         // One wrong request must not make a store fail its verification. The catalog judges an archive by its snapshots.
-        return try EarlierData.find(
-            in: EntryStream(self, after: 0), databases: databases, judgesRequests: judgesRequests && !first.isArchive)
+        let includesDoubts = judgesRequests && !first.isArchive
+        let found = try EarlierData.find(in: EntryStream(self, after: 0), databases: databases, judgesRequests: includesDoubts)
+        guard found == nil, includesDoubts, self.input.requiresDatabase, !databases.contains(where: { $0.index > 0 }) else {
+            return found
+        }
+        return EarlierData(
+            reason: "without a database, nothing shows that the member began empty, and not on a copied database",
+            isCertain: false)
     }
 
     /// Whether the WAL alone can be restored.
@@ -157,8 +163,9 @@ extension HistoryPart {
             : "Add another member's data directory, or a snapshot that was taken while this WAL was written"
         let override =
             earlier.isCertain
-            ? "" : ". If that request was a client's mistake, restore with --allow-damaged-log (in a spec: allowDamagedLog)"
-        let what = "the WAL is not the whole history, although it starts at entry 1: \(earlier.reason). \(remedy)\(override)"
+            ? "" : ". To restore only what the WAL has, add --allow-damaged-log (in a spec: allowDamagedLog)"
+        let verb = earlier.isCertain ? "is not" : "may not be"
+        let what = "the WAL \(verb) the whole history, although it starts at entry 1: \(earlier.reason). \(remedy)\(override)"
         return self.evidence.unreadable.first.map { RecoveryError($0, "; \(what)") }
             ?? RecoveryError(.unreachable, self.firstLog?.directory ?? "", what)
     }

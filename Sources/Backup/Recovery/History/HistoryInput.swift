@@ -22,6 +22,9 @@ package struct HistoryInput: Sendable, Hashable {
     package var skipsHashCheck = false
     /// Uses sources of different clusters as if they were of one.
     package var allowsForeignSources = false
+    /// Refuses a member's WAL without any database, unless a damaged log is allowed. It is for files of unknown origin: a member
+    /// that was started on a copied database can write exactly the WAL of a new cluster.
+    package var requiresDatabase = false
     /// Whether damage that may hide a later deletion is only reported. That suits work which overwrites nothing.
     package var toleratesHiddenDeletions = false
     /// See ``LogArchives/recentKeyLists(of:through:)``.

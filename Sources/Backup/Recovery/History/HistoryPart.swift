@@ -87,7 +87,7 @@ struct HistoryPart {
 
     /// Follows another remedy, and only if ``isWholeHistory()``.
     static let wholeHistoryAdvice =
-        ". If there is none, give only the directory of *.wal files, which begin with the creation of the cluster"
+        ". If there is none, give only the directory of *.wal files, which begin at entry 1, with --allow-damaged-log"
 
     /// The bases that may reach a goal, best first; at least one.
     func bases(for goal: Replay.Goal) throws(RecoveryError) -> [ReplayBase] {

@@ -352,7 +352,7 @@ struct StateBuilder {
                 ? "it was built and checked earlier" : "the newest database at or before the target"
             self.report.choices.append("\(start), entry \(database.index): \(why)")
         } else {
-            self.report.choices.append("it starts from an empty store: the WAL begins with the creation of the cluster")
+            self.report.choices.append("it starts from an empty store: the WAL begins at entry 1")
         }
         guard base.replays, let log = self.part.log, let last = self.part.entries?.upperBound else {
             try self.describeTime(0, last: self.report.index)
