@@ -53,6 +53,12 @@ extension EndToEnd {
                 try stage.write(spec)
                 let small = try await stage.awaitsSettled(1)
                 #expect(small.condition("AuthenticationRequired")?.status == .false)
+
+                // Only a certificate lets a rehearsal in, so this also shows that its member is not open to other users.
+                let snapshot = try await stage.quorate("snapshot", "orders")
+                #expect(snapshot.exitCode == 0, "\(snapshot.text)")
+                let rehearsed = try await stage.quorate("rehearse", "\(stage.path)/backups/orders")
+                #expect(rehearsed.exitCode == 0 && rehearsed.text.contains("it accepts a write"), "\(rehearsed.text)")
             }
         }
     }

@@ -76,23 +76,24 @@ package struct Rehearsal: Sendable {
 
         let start = clock.uptime()
         let place = try await runtime.provision(Self.member, of: cluster)
-        let restored = try await self.restore(into: place)
+        let clientURL = place.clientURL.replacing("http://", with: "https://")
+        let peerURL = place.peerURL.replacing("http://", with: "https://")
+        let restored = try await self.restore(into: place.dataDirectory, peerURL: peerURL)
         var report = RehearsalReport(store: self.store, restored: restored, restoreTime: clock.uptime() - start)
         let plane = try await blocking { try self.checkControlPlane(of: restored, scratch: directory.path) }
-        let tls = plane.objects == nil ? nil : try ScratchTLS(in: directory.path, on: disk, now: clock.now())
-        let clientURL = tls == nil ? place.clientURL : place.clientURL.replacing("http://", with: "https://")
+        let tls = try ScratchTLS(in: directory.path, on: disk, now: clock.now())
         let checkedAt = clock.uptime()
         let tuning = MemberTuning(
             quota: 1 << 40, heartbeatInterval: .milliseconds(100), electionTimeout: .seconds(1), snapshotCount: 10_000)
-        let only = [InitialMember(name: Self.member, peerURL: place.peerURL)]
+        let only = [InitialMember(name: Self.member, peerURL: peerURL)]
         let options = StartOptions(
-            clusterState: .existing, initialCluster: only, token: Self.token, tuning: tuning, security: tls?.memberSecurity)
+            clusterState: .existing, initialCluster: only, token: Self.token, tuning: tuning, security: tls.memberSecurity)
         let member = try await runtime.start(Self.member, of: cluster, with: options)
         let tether = try member.pid.map { try ProcessTether($0) }
         defer { withExtendedLifetime(tether) {} }
 
         let connector = GRPCConnector()
-        let connection = connector.connect(to: [clientURL], timeout: .seconds(60), as: tls?.credentials)
+        let connection = connector.connect(to: [clientURL], timeout: .seconds(60), as: tls.credentials)
         do {
             let status = try await Self.awaitLeader(connection, runtime, cluster, clock)
             report.recoveryTime = report.restoreTime + (clock.uptime() - checkedAt)
@@ -104,7 +105,7 @@ package struct Rehearsal: Sendable {
         await connector.close()
         report.checks += plane.checks
         report.skipped += plane.skipped
-        guard let objects = plane.objects, let tls else { return report }
+        guard let objects = plane.objects else { return report }
         report.decryptedObjects = objects.decryption.decrypted.values.reduce(0) { $0 + $1.count }
         if let apiServer {
             let server = ScratchAPIServer(
@@ -116,11 +117,11 @@ package struct Rehearsal: Sendable {
         return report
     }
 
-    private func restore(into place: MemberLocation) async throws -> RestoreReport {
-        let only = NewCluster.Member(name: Self.member, peerURLs: [place.peerURL])
+    private func restore(into dataDirectory: String, peerURL: String) async throws -> RestoreReport {
+        let only = NewCluster.Member(name: Self.member, peerURLs: [peerURL])
         // No client has seen the scratch cluster, so its revisions stay as they are, and its keys can be compared.
         var request = RestoreRequest(
-            from: [self.store], to: place.dataDirectory, target: self.target,
+            from: [self.store], to: dataDirectory, target: self.target,
             cluster: NewCluster(name: Self.member, members: [only], token: Self.token), bump: .by(0))
         request.sourceClusterName = self.cluster
         request.options = self.options
@@ -135,16 +136,10 @@ package struct Rehearsal: Sendable {
 
     private static func awaitLeader(
         _ connection: any EtcdConnection, _ runtime: ProcessRuntime, _ cluster: RuntimeConfiguration, _ clock: SystemClock
-    ) async throws -> StatusResponse? {
+    ) async throws -> StatusResponse {
         let deadline = clock.uptime() + self.startTimeout
         while clock.uptime() < deadline {
-            do throws(EtcdError) {
-                let status = try await connection.status()
-                if status.leader != 0 { return status }
-            } catch {
-                // A member with users may tell its status to users alone.
-                if error.needsUser, await self.hasLeader(connection) { return nil }
-            }
+            if let status = try? await connection.status(), status.leader != 0 { return status }
             if let member = try await runtime.members(of: cluster).first, member.pid == nil {
                 throw CommandError(
                     .failed, "the member exited on the restored data: \(member.lastOutput ?? "it logged no reason")")
@@ -154,34 +149,16 @@ package struct Rehearsal: Sendable {
         throw CommandError(.failed, "the member did not become leader within \(Human.age(self.startTimeout))")
     }
 
-    /// etcd asks its quorum before it checks who reads, so a read that is refused for want of a user shows that there is a
-    /// leader.
-    private static func hasLeader(_ connection: any EtcdConnection) async -> Bool {
-        do throws(EtcdError) {
-            _ = try await connection.range(RangeRequest(key: [0]))
-            return true
-        } catch {
-            return error.needsUser
-        }
-    }
-
     private static func check(
-        _ connection: any EtcdConnection, _ status: StatusResponse?, _ report: inout RehearsalReport
+        _ connection: any EtcdConnection, _ status: StatusResponse, _ report: inout RehearsalReport
     ) async throws {
         let revision = report.restored.revision
         report.checks.append("every page and row of the restored database is intact")
-        if let status {
-            // A lease that had little time left may have expired already.
-            guard status.header.revision >= revision else {
-                throw CommandError(.failed, "the member is at revision \(status.header.revision), not at \(revision)")
-            }
-            report.checks.append("a member started on it, and became leader at revision \(revision)")
-        } else {
-            report.checks.append("a member started on it, and requires authentication")
+        // A lease that had little time left may have expired already.
+        guard status.header.revision >= revision else {
+            throw CommandError(.failed, "the member is at revision \(status.header.revision), not at \(revision)")
         }
-        guard !report.restored.isAuthEnabled else {
-            return report.skipped.append("reading and writing keys: authentication is enabled in the restored data")
-        }
+        report.checks.append("a member started on it, and became leader at revision \(revision)")
         let all = try await connection.range(RangeRequest(key: [0], rangeEnd: [0], revision: revision, countOnly: true))
         report.keys = all.count
         report.checks.append("it serves \(Human.count(Int(clamping: all.count), "key"))")

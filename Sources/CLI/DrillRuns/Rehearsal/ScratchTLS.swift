@@ -29,6 +29,6 @@ struct ScratchTLS: Sendable {
     var memberSecurity: MemberSecurity {
         let files = MemberSecurity.Files.given(
             certificate: self.certificateFile, key: self.certificateFile, authorities: self.authorityFile)
-        return MemberSecurity(clients: .tls, servesPeers: false, clientFiles: files, peerFiles: files)
+        return MemberSecurity(clients: .tls, servesPeers: true, clientFiles: files, peerFiles: files)
     }
 }
