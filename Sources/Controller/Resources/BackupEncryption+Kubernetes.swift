@@ -12,14 +12,19 @@ extension EtcdClusterSpec {
 
     /// Why the backups of a cluster with this spec do not begin, without a full stop; nil if they may.
     package func encryptionRefusal(_ status: EtcdClusterStatus) -> String? {
-        guard status.holdsKubernetesData, status.awaitsFirstBackup else { return nil }
-        return self.unencryptedBucket.map { "\($0) \(Self.plaintextRefusal)" }
+        guard status.awaitsFirstBackup, let field = self.unencryptedBucket else { return nil }
+        if status.holdsKubernetesData { return "\(field) \(Self.plaintextRefusal)" }
+        // An identity alone is what a clone or a standby of encrypted backups needs to start, so its data was worth encrypting.
+        guard self.backup?.encryption != nil else { return nil }
+        return "spec.backup.encryption has only an identity, so \(field) would get the data in plaintext: \(Self.remedy)"
     }
 
     /// To follow the name of the field.
     package static let plaintextRefusal =
-        "would send the data of a Kubernetes cluster, with its Secrets, to a bucket in plaintext: add a public key from age-keygen "
-        + "to spec.backup.encryption.recipients, or accept that with spec.backup.disable: [encryption]"
+        "would send the data of a Kubernetes cluster, with its Secrets, to a bucket in plaintext: \(Self.remedy)"
+    private static let remedy =
+        "add a public key from age-keygen to spec.backup.encryption.recipients, or accept that with spec.backup.disable: "
+        + "[encryption]"
 }
 
 extension EtcdClusterStatus {
