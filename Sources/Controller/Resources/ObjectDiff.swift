@@ -56,6 +56,9 @@ package struct ObjectDiff: Sendable, Hashable {
         }
         if let cluster = new as? EtcdCluster {
             risks += cluster.spec.risks(since: (old as? EtcdCluster)?.spec) + fields.compactMap(\.risk)
+            if cluster.spec.tls?.allowClearText == true, (old as? EtcdCluster)?.effective.spec.tls?.allowClearText == false {
+                risks.append("spec.tls.allowClearText admits clients without a certificate")
+            }
         }
         self.risks = risks
     }
@@ -116,6 +119,9 @@ extension EtcdClusterSpec {
         if let before = old.backup?.archive?.maxLag, let after = self.backup?.archive?.maxLag, after > before {
             risks.append("spec.backup.archive.maxLag is raised, so more writes can be lost")
         }
+        if old.engine.version.hasPrefix("3.4"), !self.engine.version.hasPrefix("3.4") {
+            risks.append("spec.engine.version leaves 3.4, to which etcd cannot be downgraded")
+        }
         if self.replicas < old.replicas { risks.append("spec.replicas is lowered, so fewer members have the data") }
         return risks
     }
@@ -140,7 +146,7 @@ extension ObjectDiff.Field {
     private static let protections = ["spec.backup", "spec.standby", "spec.tls", "spec.auth", "spec.external.hostFiles"]
     /// The consequences of a removal that its path does not tell.
     private static let removals = [
-        "spec.backup": "no backups are taken any more, and no alert says so",
+        "spec.backup": "no backups are taken any more",
         "spec.backup.encryption": "new backups are stored in plaintext, and a revert does not encrypt them",
         "spec.auth":
             "authentication stays enabled, and the controller keeps its access as root, until you run etcdctl auth disable",

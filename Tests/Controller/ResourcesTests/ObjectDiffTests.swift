@@ -27,6 +27,8 @@ struct ObjectDiffTests {
             ("", "recovery: {keepRemoved: 1d}", "keepRemoved"),
             ("backup: {}", "backup: {}, recovery: {quorumLoss: {mode: Automatic}}", "without approval"),
             ("auth: {rootPasswordFile: /password}", "", "auth disable"), ("", "deletionPolicy: Delete", "deletionPolicy"),
+            ("tls: {}", "tls: {allowClearText: true}", "without a certificate"),
+            ("engine: {type: Etcd, version: '3.4'}", "engine: {type: Etcd}", "cannot be downgraded"),
         ])
     func risks(stronger: String, weaker: String, risk: String) throws {
         let (stronger, weaker) = (try Self.cluster(stronger), try Self.cluster(weaker))
