@@ -127,11 +127,11 @@ spec:
       interval: 1m
 
   maintenance:
-    # Off by default. Periodic keeps history for a duration, Revision a number of revisions, such as 10000.
+    # By default only near the quota. Periodic keeps history for a duration, Revision a number of revisions, such as 10000.
     compaction:
       mode: Periodic
       retention: 1h
-    # Off by default. One member at a time, the leader last, and only when the cluster is healthy.
+    # By default only near the quota. One member at a time, the leader last, and only when the cluster is healthy.
     defragmentation:
       schedule: "0 4 * * *"          # default: whenever the thresholds are exceeded
       timeZone: Europe/Berlin
@@ -146,7 +146,7 @@ spec:
     # A member that is unhealthy for this long is replaced under a new ID.
     memberLoss:
       replaceAfter: 5m
-    # Data in removed/ is deleted after this time. Default: never.
+    # Data in removed/ is deleted after this time. Default: 7d; never for an adopted or older cluster.
     keepRemoved: 7d
 
   # Starts the cluster from existing data. restore is read only at creation.

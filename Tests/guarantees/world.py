@@ -255,7 +255,9 @@ class World:
         # Asked which namespace is meant, a user who wants the latest point names the cluster's newest timeline.
         if not flags and (own := re.search(rf"{cluster.prefix} has (?:\w+, then )*(\w+)", " ".join(result.errors.split()))):
             result = self.bare_host.run(*words, "--timeline", own[1])
-        return result if result.code else Restored(Database(directory / "db"), directory / "files")
+        # Host files that lack a key fail the command. The oracles judge what they lack by themselves.
+        has_failed = result.code and "the files were written" not in result.errors
+        return result if has_failed else Restored(Database(directory / "db"), directory / "files")
 
     def latest_write(self, cluster: Cluster, store: Store | None) -> Write:
         """The last write that a store has, or no data if nothing can be restored from it."""

@@ -169,7 +169,7 @@ struct RestoreFileOptions: ParsableArguments {
         request.sourceClusterName = self.sourceCluster
         request.skipsHashCheck = self.skipHashCheck
         request.allowsForeignSources = self.allowForeignSources
-
+        request.requiresDatabase = true
         return request
     }
 
@@ -243,10 +243,11 @@ struct RestoreFileOptions: ParsableArguments {
         try inStore { () throws(BackupError) in try files.unpack(into: absolutePath(directory), on: RealDisk()) }
         output.note("Unpacked \(Human.count(files.contents.count, "file")) of \(files.host) into \(directory).\n")
         guard !decryption.missing.isEmpty else { return }
-        output.note(
-            "warning: no version of the host files has all the keys for the restored data:\n"
+        throw CommandError(
+            .failed,
+            "the files were written, but no version of the host files has all the keys for the restored data:\n"
                 + decryption.problems.map { "  \($0)\n" }.joined()
-                + "Add the keys to kube-apiserver's encryption configuration before you start it, or choose another target.\n")
+                + "Add the keys to kube-apiserver's encryption configuration before you start it, or choose another target.")
     }
 
     /// Of the versions that leave the fewest restored values unreadable, the one nearest to the recovery point. Time alone
