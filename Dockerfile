@@ -7,7 +7,7 @@ COPY . .
 # The build directory is cached, so that an edit of the sources does not compile the dependencies again.
 RUN --mount=type=cache,id=quorate-build,target=/src/.build,sharing=locked scripts/release --rootfs /image
 
-# The same configuration as in scripts/package: change both. The image has the user quorate (65532), which the Kubernetes
+# The same configuration as in scripts/packaging/package: change both. The image has the user quorate (65532), which the Kubernetes
 # manifests and `docker run --user quorate` select.
 FROM scratch
 COPY --from=build /image/ /

@@ -4,8 +4,8 @@ import PackageDescription
 /// Fuzz targets, and runs of damage by the hundred thousand. Apart from the main package, since a fuzz target has no `main`
 /// of its own and is compiled with the sanitizer. Run:
 ///
-///     scripts/fuzz record 60
-///     scripts/mutate 100000
+///     scripts/checks/fuzz record 60
+///     scripts/checks/mutate 100000
 let settings: [SwiftSetting] = [
     .swiftLanguageMode(.v6),
     .enableUpcomingFeature("ExistentialAny"),

@@ -22,7 +22,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - run: scripts/publish check "$GITHUB_REF_NAME"
+      - run: scripts/packaging/publish check "$GITHUB_REF_NAME"
 
   test:
     needs: tag
@@ -76,8 +76,8 @@ jobs:
         with:
           name: arm64
           path: ${{ runner.temp }}/artifacts/arm64
-      - run: scripts/publish prepare "$GITHUB_REF_NAME" "$REGISTRY" "$RUNNER_TEMP/artifacts"
-      - run: scripts/publish push "$GITHUB_REF_NAME" "$REGISTRY"
+      - run: scripts/packaging/publish prepare "$GITHUB_REF_NAME" "$REGISTRY" "$RUNNER_TEMP/artifacts"
+      - run: scripts/packaging/publish push "$GITHUB_REF_NAME" "$REGISTRY"
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}

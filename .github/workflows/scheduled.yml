@@ -56,7 +56,7 @@ jobs:
 
       - if: matrix.check == 'long'
         run: |
-          scripts/dependency-cache restore
+          scripts/support/dependency-cache restore
           scripts/test --long --part ${{ matrix.part }}
 
       - if: matrix.check == 'arm64'
@@ -64,7 +64,7 @@ jobs:
       - if: matrix.check == 'arm64-release'
         run: .ci/run --release
       - if: matrix.check == 'sanitize'
-        run: scripts/sanitize
+        run: scripts/checks/sanitize
 
       - name: Continue with the last run's corpus
         if: matrix.check == 'fuzz'
@@ -74,7 +74,7 @@ jobs:
           key: fuzz-corpus-${{ github.run_id }}
           restore-keys: fuzz-corpus-
       - if: matrix.check == 'fuzz'
-        run: scripts/fuzz all 300
+        run: scripts/checks/fuzz all 300
       - if: failure() && matrix.check == 'fuzz'
         uses: actions/upload-artifact@v6
         with:

@@ -1,4 +1,4 @@
-"""Measures backups and restores against a bucket with 30 ms of latency. Run it with `scripts/benchmark recovery`."""
+"""Measures backups and restores against a bucket with 30 ms of latency. Run it with `scripts/checks/benchmark recovery`."""
 
 import argparse
 import contextlib
@@ -37,7 +37,7 @@ def size(text: str) -> tuple[str, float]:
 
 
 def parse_arguments() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="scripts/benchmark recovery", description=__doc__)
+    parser = argparse.ArgumentParser(prog="scripts/checks/benchmark recovery", description=__doc__)
     parser.add_argument(
         "--only",
         action="append",

@@ -129,7 +129,7 @@ def ratios(first: dict[str, float], second: dict[str, float]) -> dict[str, float
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(prog="scripts/benchmark fleet", description=__doc__)
+    parser = argparse.ArgumentParser(prog="scripts/checks/benchmark fleet", description=__doc__)
     parser.add_argument("--clusters", type=int, nargs="+", default=[10, 100], help="the fleet sizes (default: 10 100)")
     parser.add_argument("--seconds", type=int, default=60, help="the length of each measurement (default: %(default)s)")
     parser.add_argument("--baseline", metavar="BINARY", help="another build of quorate to compare with")

@@ -1,4 +1,4 @@
-"""Makes troubles on purpose, and says which condition and which alerts came of each. See `scripts/troubles --help`."""
+"""Makes troubles on purpose, and says which condition and which alerts came of each. See `scripts/checks/troubles --help`."""
 
 import argparse
 import concurrent.futures
@@ -108,7 +108,7 @@ def table(rows):
 
 
 def main():
-    parser = argparse.ArgumentParser(prog="scripts/troubles", description=__doc__)
+    parser = argparse.ArgumentParser(prog="scripts/checks/troubles", description=__doc__)
     parser.add_argument("names", nargs="*", metavar="NAME", help="troubles by name; all by default")
     parser.add_argument("--engine", choices=ENGINES, help="members of this kind alone")
     jobs = 2 * (os.cpu_count() or 1)

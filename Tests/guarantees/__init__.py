@@ -1,1 +1,1 @@
-"""A generated black-box test of the promises in docs/guarantees.md. scripts/guarantees runs it."""
+"""A generated black-box test of the promises in docs/guarantees.md. scripts/checks/guarantees runs it."""

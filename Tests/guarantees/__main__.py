@@ -1,12 +1,12 @@
 """Tries to break the promises of docs/guarantees.md with generated plans.
 
 examples:
-  scripts/guarantees                            what CI runs: a few short seeds, and the saved plans of fixed faults
-  scripts/guarantees --seeds 1-40               a campaign
-  scripts/guarantees --seeds 1-40 --layout standbys=1 --layout mirror=true --with edit-hibernation
-  scripts/guarantees --seeds 7 --print          show a plan, and run nothing
-  scripts/guarantees --replay PLAN.json ...     run saved plans
-  scripts/guarantees --shrink RUN/plan.json     make a failed run's plan short, and save it beside that
+  scripts/checks/guarantees                            what CI runs: a few short seeds, and the saved plans of fixed faults
+  scripts/checks/guarantees --seeds 1-40               a campaign
+  scripts/checks/guarantees --seeds 1-40 --layout standbys=1 --layout mirror=true --with edit-hibernation
+  scripts/checks/guarantees --seeds 7 --print          show a plan, and run nothing
+  scripts/checks/guarantees --replay PLAN.json ...     run saved plans
+  scripts/checks/guarantees --shrink RUN/plan.json     make a failed run's plan short, and save it beside that
 
 QUORATE_BINARY names the program, by default the last debug build. QUORATE_PREVIOUS names the release that plans with an upgrade
 begin on; without it, an upgrade only restarts the services. Exits with 1 after a violation that no plan in plans/open has.
@@ -52,7 +52,7 @@ def _layout_field(text: str) -> tuple[str, object]:
 
 def _parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser(
-        "scripts/guarantees", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+        "scripts/checks/guarantees", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
     add = parser.add_argument
     add("--seeds", type=_seeds, default=[], metavar="1-40,77", help="generate a plan from each")
@@ -143,7 +143,7 @@ def main() -> int:
         print(f"\n{never_seen(list(outcomes.values()))}")
     for name in failed:
         print(
-            f"\n{name} failed. Its logs are beside its plan:  scripts/guarantees --shrink {campaign.directory / name}/plan.json"
+            f"\n{name} failed. Its logs are beside its plan:  scripts/checks/guarantees --shrink {campaign.directory / name}/plan.json"
         )
     print(f"\nplans: {len(outcomes) - len(failed)} passed, {len(failed)} failed")
     return 1 if failed else 0

@@ -8,7 +8,7 @@ from .operations.fields import GROUPS
 
 _READS = "it changes nothing, and the oracles or other tests run it"
 _KUBERNETES = "it applies only on Kubernetes, which is not in the generated world"
-_ADOPTION = "adoption needs a cluster that something else runs and stops; scripts/adopt tests it under load"
+_ADOPTION = "adoption needs a cluster that something else runs and stops; scripts/trials/adopt tests it under load"
 _BUCKET_OPTION = "it only changes how requests to a bucket are made, which S3Tests checks"
 _OWN_FILES = "it names files of the user's own, which the end-to-end tests of TLS and external clusters supply"
 _OPTION = "it changes how the command waits, prints or selects, and not what it does"

@@ -1,5 +1,5 @@
 name: Cache dependencies
-description: Keeps the files of scripts/dependency-cache and scripts/setup between runs.
+description: Keeps the files of scripts/support/dependency-cache and scripts/setup between runs.
 
 runs:
   using: composite
@@ -7,7 +7,7 @@ runs:
     - id: key
       shell: bash
       run: |
-        echo "dependencies=$(scripts/dependency-cache key)" >>"$GITHUB_OUTPUT"
+        echo "dependencies=$(scripts/support/dependency-cache key)" >>"$GITHUB_OUTPUT"
         echo "month=$(date -u +%Y-%m)" >>"$GITHUB_OUTPUT"
     # The cache action picks its format by whether zstd is present. scripts/setup installs it later, so without this step an
     # entry would be looked up in one format and saved in another.

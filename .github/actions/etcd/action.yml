@@ -16,7 +16,7 @@ runs:
         # The releases that native members report, and whose responses they must match.
         declare -A releases=([3.6]=3.6.14 [3.7]=3.7.1)
         scripts/setup --without-etcd curl
-        architecture=$(scripts/architecture)
+        architecture=$(scripts/support/architecture)
         cd "$RUNNER_TEMP"
         for version in $VERSIONS; do
           release=${releases[$version]}

@@ -1,7 +1,6 @@
-internal import EtcdAPI
-internal import EtcdClient
 internal import EtcdWire
 internal import Foundation
+internal import Network
 
 /// What the archive of the log costs the controller while a cluster is written to, and how far it is behind.
 enum ArchiveBenchmark: Benchmark {

@@ -1,6 +1,5 @@
-internal import Bolt
 internal import CLMDB
-internal import EtcdAPI
+internal import EtcdFiles
 internal import EtcdWire
 internal import Foundation
 internal import Platform

@@ -1,7 +1,6 @@
-internal import EtcdAPI
-internal import EtcdClient
 internal import EtcdWire
 internal import Foundation
+internal import Network
 
 /// From a spec to a cluster of three that serves, against starting the same three processes by hand.
 enum CreateBenchmark: Benchmark {

@@ -1,8 +1,7 @@
 internal import CoreFoundation
-internal import EtcdAPI
-internal import EtcdClient
 internal import EtcdWire
 internal import Foundation
+internal import Network
 
 /// A cluster on loopback, with data directories of its own, and the load on it.
 final class EtcdServer {

@@ -1,6 +1,6 @@
-internal import EmbeddedStore
 internal import EtcdWire
 internal import Foundation
+internal import StateStore
 
 /// Durable puts per second: the embedded store, and one etcd member on the same disk, in turns.
 enum PutBenchmark: Benchmark {

@@ -1,6 +1,6 @@
 internal import ClusterState
+internal import Controller
 internal import Foundation
-internal import ClusterOperator
 internal import Planning
 internal import Platform
 internal import Resources

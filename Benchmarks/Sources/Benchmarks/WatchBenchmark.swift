@@ -1,6 +1,6 @@
-internal import EmbeddedStore
 internal import EtcdWire
 internal import Foundation
+internal import StateStore
 internal import Store
 internal import Synchronization
 

@@ -1,5 +1,4 @@
 package import Platform
-internal import YAML
 
 /// States that a cluster's members are stopped, and which entry they committed last. It is stored as
 /// `.hibernation.NAME.json` once the store has that entry, and removed before any member starts again.

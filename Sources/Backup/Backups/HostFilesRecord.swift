@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// What the writer last knew of an external cluster's host files, in `.hosts.NAME.json`. The files are encrypted, so a check of
 /// the store could not find that out without an identity. No restore reads it.

@@ -1,5 +1,4 @@
 package import Platform
-package import YAML
 
 /// A JSON object in a file, followed by the SHA-256 of all that comes before it in the same file, so that every change shows:
 /// manifests, and the record of removed ones.

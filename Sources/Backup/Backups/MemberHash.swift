@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// What a member said of its keys when a snapshot of it was taken: its answer to HashKV.
 public struct MemberHash: Sendable, Hashable {

@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// What a new controller needs to take a cluster over, kept beside the cluster's snapshots. The file is hidden, so that
 /// versions which do not know it pass over it.

@@ -1,4 +1,3 @@
-public import Domain
 internal import EtcdWire
 public import Platform
 

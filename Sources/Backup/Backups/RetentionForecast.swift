@@ -1,4 +1,3 @@
-package import Domain
 package import Platform
 
 /// Finds when the retention rules let go of snapshots, if from now on each is taken at its time and none besides.

@@ -1,6 +1,4 @@
-package import Domain
 package import Platform
-internal import YAML
 
 /// What decides how long the backups in one store last.
 package struct RetentionPolicy: Sendable, Hashable {

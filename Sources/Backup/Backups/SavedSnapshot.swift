@@ -1,4 +1,4 @@
-internal import Digests
+internal import Codecs
 public import Platform
 
 /// A snapshot file as etcd's clients save it: the database image, and then the 32 bytes of its SHA-256.

@@ -1,5 +1,4 @@
 package import Platform
-internal import YAML
 
 /// The contents of `.life.UID.json`, which shows that a cluster's controller still uses a store. While it is fresh, no other
 /// cluster takes that store or removes that cluster's backups.

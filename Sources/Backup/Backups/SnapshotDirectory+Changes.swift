@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 extension SnapshotDirectory {
     /// Removes what an interrupted write or removal left. What a writer may still be at work on stays.

@@ -1,5 +1,4 @@
 internal import Platform
-internal import YAML
 
 /// The files of a store of snapshots, and the rules by which they are whole. Every call blocks.
 ///

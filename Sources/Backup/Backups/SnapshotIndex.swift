@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// The contents of `.index.json`: copies of the manifests and owner marks of a bucket's snapshots, so that listing them does
 /// not take a request for each.

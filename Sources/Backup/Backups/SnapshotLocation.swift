@@ -1,6 +1,5 @@
-package import Platform
-internal import Domain
 internal import Glibc
+package import Platform
 
 /// Where a snapshot file is: a path of this machine, a `file:` URI of one, or the `s3:` URI of a file in a bucket.
 public struct SnapshotLocation: Sendable, Hashable {

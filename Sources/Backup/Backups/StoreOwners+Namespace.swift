@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 extension StoreOwners {
     /// Whether a cluster of a namespace has written to a store. Blocks.

@@ -1,5 +1,5 @@
-internal import Digests
-package import YAML
+internal import Codecs
+package import Platform
 
 /// Identifies who writes to a backup store: a cluster, and the term of its controller.
 public struct StoreWriter: Sendable, Hashable {

@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// Tells whether the users and roles of an external cluster have changed. A watch does not report them, so the WAL archive
 /// lacks them, and a restore has those of its snapshot.

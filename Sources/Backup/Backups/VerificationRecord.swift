@@ -1,5 +1,4 @@
 package import Platform
-package import YAML
 
 /// The last verification of a cluster's backups, in `.verification.NAME.json`, for whoever checks a store without its
 /// controller, and for the next writer. No restore reads it.

@@ -1,5 +1,5 @@
 /// A mistake that a run of a member, or of the controller, makes on purpose, so that it is known to be found. In no build
-/// that is not made for that: `scripts/planted`.
+/// that is not made for that: `scripts/checks/planted`.
 public enum PlantedBug: String, Sendable, Hashable, CaseIterable {
     // Consensus
     case votesTwice, votesForShorterLogs, commitsWithoutMajority, replacesWhatItHas
@@ -21,7 +21,7 @@ public enum PlantedBug: String, Sendable, Hashable, CaseIterable {
     case disarmsWrongMember
 }
 
-/// Whether this process makes a mistake. Constantly false but for `scripts/planted`: the compiler drops what it guards.
+/// Whether this process makes a mistake. Constantly false but for `scripts/checks/planted`: the compiler drops what it guards.
 @inlinable @inline(__always)
 public func planted(_ bug: PlantedBug) -> Bool {
     #if QUORATE_PLANTED_BUGS

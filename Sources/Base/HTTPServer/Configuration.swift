@@ -1,5 +1,5 @@
-public import Certificates
 public import NIOCore
+public import Network
 
 /// Where a server listens, and what it lets a client do. Sizes are bytes.
 public struct HTTPServerConfiguration: Sendable {

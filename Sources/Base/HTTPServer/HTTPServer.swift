@@ -1,9 +1,9 @@
-internal import Certificates
 internal import Glibc
 public import NIOCore
 public import NIOHTTP1
 public import NIOPosix
 internal import NIOSSL
+internal import Network
 internal import Synchronization
 
 /// Serves gRPC, and other requests over HTTP/1 and HTTP/2 beside it, on the same addresses: a connection's first bytes tell

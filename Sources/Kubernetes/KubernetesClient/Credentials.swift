@@ -1,6 +1,5 @@
 internal import Platform
 internal import Synchronization
-internal import YAML
 
 /// Reads the files of credentials.
 struct CredentialFiles: Sendable {

@@ -1,5 +1,4 @@
 internal import Platform
-internal import YAML
 
 /// What kubeconfig files say together: of two that set one thing, the first counts.
 struct Kubeconfig {

@@ -1,42 +1,42 @@
-public import Platform
+package import Platform
 
 /// Where the API server is, and who we are there.
-public struct KubernetesAccess: Sendable {
+package struct KubernetesAccess: Sendable {
     /// A program that gives credentials, as kubeconfig files name them.
-    public struct Program: Sendable, Hashable {
+    package struct Program: Sendable, Hashable {
         /// With arguments. A name without a slash is looked for on the `PATH`.
-        public var command: [String]
+        package var command: [String]
         /// Besides that of this process.
-        public var environment: [String: String]
+        package var environment: [String: String]
     }
 
     /// `https://10.96.0.1:443`
-    public var server: String
+    package var server: String
     /// The name that the server's certificate must have, where it is not that of the address.
-    public var serverName: String?
+    package var serverName: String?
     /// Whether anybody may say that he is the server.
-    public var isUnverified = false
-    public var namespace: String
+    package var isUnverified = false
+    package var namespace: String
 
     var proxy: HTTPProxy?
     let credentials: Credentials
 
     /// By whom the server's certificate must be signed, in PEM, read anew; nil for those whom this machine trusts.
-    public var authorities: String? { self.credentials.authorities }
+    package var authorities: String? { self.credentials.authorities }
     /// In PEM, read anew.
-    public var clientCertificate: (certificate: String, key: String)? { self.credentials.clientCertificate }
+    package var clientCertificate: (certificate: String, key: String)? { self.credentials.clientCertificate }
 
     /// What goes into the header `Authorization`, after `Bearer`. It is read anew each minute; where its file cannot be read,
     /// the last one counts.
-    public func token(now: Timestamp) throws(KubernetesError) -> String? { try self.credentials.token(now: now) }
+    package func token(now: Timestamp) throws(KubernetesError) -> String? { try self.credentials.token(now: now) }
 
     /// After a 401: the next ``token(now:)`` reads it anew.
-    public func refuseToken() { self.credentials.refuse() }
+    package func refuseToken() { self.credentials.refuse() }
 
     /// As the service account of this pod.
     ///
     /// - Returns: Nil where this process does not run in a pod.
-    public static func inPod(environment: [String: String], disk: any Disk) throws(KubernetesError) -> KubernetesAccess? {
+    package static func inPod(environment: [String: String], disk: any Disk) throws(KubernetesError) -> KubernetesAccess? {
         guard let host = environment["KUBERNETES_SERVICE_HOST"], !host.isEmpty,
             let port = environment["KUBERNETES_SERVICE_PORT"], !port.isEmpty
         else { return nil }
@@ -58,7 +58,7 @@ public struct KubernetesAccess: Sendable {
     /// - Parameters:
     ///   - context: One of the file; nil for its current one.
     ///   - run: Runs a program that gives credentials, and returns what it prints.
-    public static func kubeconfig(
+    package static func kubeconfig(
         environment: [String: String], context: String?, disk: any Disk,
         run: @escaping @Sendable (Program) throws(KubernetesError) -> [UInt8]
     ) throws(KubernetesError) -> KubernetesAccess {

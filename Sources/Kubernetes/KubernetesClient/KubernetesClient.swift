@@ -1,6 +1,5 @@
-public import Platform
+package import Platform
 internal import Synchronization
-public import YAML
 
 /// Reads and changes objects of an API server.
 ///
@@ -8,12 +7,12 @@ public import YAML
 /// of that, so that a busy start does not lose the lease. What is only read is asked again where no answer comes, and all
 /// is when the server says after which time. A change without an answer throws `unavailable`: it may have been made, so
 /// read, and decide anew.
-public final class KubernetesClient: Sendable {
+package final class KubernetesClient: Sendable {
     let connection: any KubernetesConnection
     let clock: any WallClock
     private let rate: Mutex<RequestRate>
 
-    public init(_ connection: any KubernetesConnection, clock: any WallClock) {
+    package init(_ connection: any KubernetesConnection, clock: any WallClock) {
         self.connection = connection
         self.clock = clock
         self.rate = Mutex(RequestRate())
@@ -25,7 +24,7 @@ public final class KubernetesClient: Sendable {
     }
 
     /// - Returns: Nil where there is no such object. A kind that the server does not have is an error, `notFound`.
-    public func get(_ kind: KubernetesKind, _ namespace: String?, _ name: String) async throws(KubernetesError) -> Node? {
+    package func get(_ kind: KubernetesKind, _ namespace: String?, _ name: String) async throws(KubernetesError) -> Node? {
         let response = try await self.send(kind, KubernetesRequest("GET", kind.path(namespace: namespace, name: name)))
         if response.status == 404, Self.isMissing(name, response) { return nil }
         return try Self.object(response)
@@ -35,7 +34,7 @@ public final class KubernetesClient: Sendable {
     ///
     /// - Parameter labels: A selector, such as `quorate.dev/cluster=orders`.
     /// - Returns: Their version too, from which a watch goes on.
-    public func list(
+    package func list(
         _ kind: KubernetesKind, _ namespace: String?, labels: String? = nil
     ) async throws(KubernetesError) -> (items: [Node], version: String) {
         var request = KubernetesRequest("GET", kind.path(namespace: namespace))
@@ -64,14 +63,14 @@ public final class KubernetesClient: Sendable {
     }
 
     /// - Throws: `alreadyExists` where there is an object of that name.
-    public func create(_ kind: KubernetesKind, _ object: Node) async throws(KubernetesError) -> Node {
+    package func create(_ kind: KubernetesKind, _ object: Node) async throws(KubernetesError) -> Node {
         let path = kind.path(namespace: object["metadata"]?["namespace"]?.string)
         return try await self.write(kind, "POST", path, kind.named(object))
     }
 
     /// Has the server validate and admit an object, and store nothing.
     /// - Throws: `alreadyExists` only after the object was admitted.
-    public func dryRunCreate(_ kind: KubernetesKind, _ object: Node) async throws(KubernetesError) {
+    package func dryRunCreate(_ kind: KubernetesKind, _ object: Node) async throws(KubernetesError) {
         try await self.dryRunCreate(kind, object, isStrict: false)
     }
 
@@ -86,7 +85,7 @@ public final class KubernetesClient: Sendable {
     /// Puts an object in the place of the one whose `resourceVersion` it has.
     ///
     /// - Throws: `conflict` where the object was changed since.
-    public func replace(
+    package func replace(
         _ kind: KubernetesKind, _ object: Node, subresource: String? = nil
     ) async throws(KubernetesError) -> Node {
         let path = try kind.path(of: object, subresource: subresource)
@@ -94,7 +93,7 @@ public final class KubernetesClient: Sendable {
     }
 
     /// Changes the fields that a patch has (RFC 7386). With `metadata.resourceVersion` in it, only that version.
-    public func merge(
+    package func merge(
         _ kind: KubernetesKind, _ namespace: String?, _ name: String, _ patch: Node, subresource: String? = nil
     ) async throws(KubernetesError) -> Node {
         let path = kind.path(namespace: namespace, name: name, subresource: subresource)
@@ -103,14 +102,14 @@ public final class KubernetesClient: Sendable {
 
     /// Makes the fields of an object what they are here, and leaves other's fields alone. It makes an object that is not
     /// there, unless `metadata.uid` names the one that is meant: then it throws `conflict`.
-    public func apply(_ kind: KubernetesKind, _ object: Node) async throws(KubernetesError) -> Node {
+    package func apply(_ kind: KubernetesKind, _ object: Node) async throws(KubernetesError) -> Node {
         let path = try kind.path(of: object)
         return try await self.write(
             kind, "PATCH", path, kind.named(object), contentType: "application/apply-patch+yaml", query: ["force": "true"])
     }
 
     /// Deletes that one object, not another that has its name by now. It is no error if it is gone.
-    public func delete(
+    package func delete(
         _ kind: KubernetesKind, _ namespace: String?, _ name: String, uid: String
     ) async throws(KubernetesError) {
         try await self.delete(kind, namespace, name, uid: uid, gracePeriodSeconds: nil)
@@ -141,7 +140,7 @@ public final class KubernetesClient: Sendable {
     }
 
     /// Whether the server has a kind, in that version.
-    public func serves(_ kind: KubernetesKind) async throws(KubernetesError) -> Bool {
+    package func serves(_ kind: KubernetesKind) async throws(KubernetesError) -> Bool {
         let path = kind.group.isEmpty ? "/api/\(kind.version)" : "/apis/\(kind.group)/\(kind.version)"
         let response = try await self.send(kind, KubernetesRequest("GET", path))
         if response.status == 404 { return false }

@@ -1,5 +1,5 @@
 /// Carries requests to an API server. `quorate` has the one over HTTPS; tests have a server in memory.
-public protocol KubernetesConnection: Sendable {
+package protocol KubernetesConnection: Sendable {
     /// - Throws: ``KubernetesError`` with code `unavailable` where no answer came. A change may have been made all the same.
     func send(_ request: KubernetesRequest) async throws(KubernetesError) -> KubernetesResponse
     /// Hands over each line of an answer that goes on, as those of watches do. Returns when the server ends it.
@@ -9,19 +9,19 @@ public protocol KubernetesConnection: Sendable {
 }
 
 /// One request to an API server.
-public struct KubernetesRequest: Sendable, Hashable {
+package struct KubernetesRequest: Sendable, Hashable {
     /// `GET`, `POST`, `PUT`, `PATCH`, `DELETE`
-    public var method: String
+    package var method: String
     /// `/api/v1/namespaces/shop/pods/orders-1`
-    public var path: String
+    package var path: String
     /// Not escaped yet.
-    public var query: [String: String]
-    public var contentType: String
-    public var body: [UInt8]
+    package var query: [String: String]
+    package var contentType: String
+    package var body: [UInt8]
     /// Within which an answer must begin; for streams, the longest silence.
-    public var timeout: Duration
+    package var timeout: Duration
 
-    public init(
+    package init(
         _ method: String, _ path: String, query: [String: String] = [:], contentType: String = "application/json",
         body: [UInt8] = [], timeout: Duration = .seconds(30)
     ) {
@@ -35,13 +35,13 @@ public struct KubernetesRequest: Sendable, Hashable {
 }
 
 /// A response of the API server.
-public struct KubernetesResponse: Sendable, Hashable {
-    public var status: Int
-    public var body: [UInt8]
+package struct KubernetesResponse: Sendable, Hashable {
+    package var status: Int
+    package var body: [UInt8]
     /// From the header `Retry-After`.
-    public var retryAfter: Duration?
+    package var retryAfter: Duration?
 
-    public init(status: Int, body: [UInt8], retryAfter: Duration? = nil) {
+    package init(status: Int, body: [UInt8], retryAfter: Duration? = nil) {
         self.status = status
         self.body = body
         self.retryAfter = retryAfter
@@ -49,8 +49,8 @@ public struct KubernetesResponse: Sendable, Hashable {
 }
 
 /// What an API server refused, or why it could not be asked.
-public struct KubernetesError: Error, Hashable, CustomStringConvertible {
-    public enum Code: String, Sendable, Hashable {
+package struct KubernetesError: Error, Hashable, CustomStringConvertible {
+    package enum Code: String, Sendable, Hashable {
         /// 401: the credentials are not accepted, or not any more.
         case unauthorized
         /// 403: a right is missing, or the namespace is being deleted.
@@ -72,19 +72,19 @@ public struct KubernetesError: Error, Hashable, CustomStringConvertible {
         case other
     }
 
-    public var code: Code
+    package var code: Code
     /// The server's own words.
-    public var message: String
+    package var message: String
     /// The `reason` of the server's `Status`, such as `NamespaceTerminating` in a cause.
-    public var reason: String
-    public var retryAfter: Duration?
+    package var reason: String
+    package var retryAfter: Duration?
 
-    public init(_ code: Code, _ message: String, reason: String = "", retryAfter: Duration? = nil) {
+    package init(_ code: Code, _ message: String, reason: String = "", retryAfter: Duration? = nil) {
         self.code = code
         self.message = message
         self.reason = reason
         self.retryAfter = retryAfter
     }
 
-    public var description: String { self.message }
+    package var description: String { self.message }
 }

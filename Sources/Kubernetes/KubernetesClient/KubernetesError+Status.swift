@@ -1,8 +1,8 @@
-internal import YAML
+internal import Platform
 
 extension KubernetesError {
     /// What an answer that is none of success says.
-    public init(_ response: KubernetesResponse) {
+    package init(_ response: KubernetesResponse) {
         let status = try? Node.read(json: response.body, limits: .kubernetes)
         self.init(status: status, code: response.status, retryAfter: response.retryAfter)
         if status == nil, !response.body.isEmpty {
@@ -23,7 +23,7 @@ extension KubernetesError {
     }
 
     /// Whether a ResourceQuota has no room. The server gives that no reason or cause of its own, only these words.
-    public var exceedsQuota: Bool { self.code == .forbidden && self.message.contains("exceeded quota") }
+    package var exceedsQuota: Bool { self.code == .forbidden && self.message.contains("exceeded quota") }
 
     private static func code(_ code: Int, _ reason: String) -> Code {
         switch code {

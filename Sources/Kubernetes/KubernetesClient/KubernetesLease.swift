@@ -1,12 +1,11 @@
-public import Platform
+package import Platform
 internal import Synchronization
-internal import YAML
 
 /// The lease by which one operator leads.
 ///
 /// It does not keep two from acting at one time, since one may have stopped between a look at its clock and a request. Those
 /// who are told something refuse an older term than they have heard of.
-public struct KubernetesLease: Sendable {
+package struct KubernetesLease: Sendable {
     private let client: KubernetesClient
     private let namespace: String
     private let name: String
@@ -15,7 +14,7 @@ public struct KubernetesLease: Sendable {
     private let log: @Sendable (String) -> Void
 
     /// - Parameter identity: Unlike that of any other process that runs at the same time.
-    public init(
+    package init(
         _ client: KubernetesClient, namespace: String, name: String, identity: String, clock: any WallClock,
         log: @escaping @Sendable (String) -> Void
     ) {
@@ -34,7 +33,7 @@ public struct KubernetesLease: Sendable {
     ///   - onOtherLeader: Called whenever another holder is seen to have renewed the lease.
     ///   - lead: Leads for one term, which is greater than all before. It is cancelled when the term is lost, and waited for
     ///     before the next; when it returns, the lease is given back. `isHeld` says whether it may still act.
-    public func run(
+    package func run(
         after highest: @escaping @Sendable () async -> Int64, onOtherLeader: @Sendable () async -> Void = {},
         _ lead: @escaping @Sendable (_ term: Int64, _ isHeld: @escaping @Sendable () -> Bool) async -> Void
     ) async {

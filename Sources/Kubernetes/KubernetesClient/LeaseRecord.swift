@@ -1,5 +1,4 @@
 internal import Platform
-internal import YAML
 
 /// What a contender for a lease knows, and what follows from it.
 struct LeaseRecord: Sendable {

@@ -1,13 +1,12 @@
-public import Platform
+package import Platform
 internal import Synchronization
-public import YAML
 
 /// Lists the objects of a kind, and then watches them: each change is told once, in order.
 ///
 /// It lists again only where the server does not have the changes any more. A watch that ends is followed by one that
 /// goes on where it ended.
-public struct Reflector: Sendable {
-    public enum Change: Sendable, Hashable {
+package struct Reflector: Sendable {
+    package enum Change: Sendable, Hashable {
         /// All that there is now. What was there before and is not among them is gone.
         case listed([Node])
         /// New, or not as it was.
@@ -23,7 +22,7 @@ public struct Reflector: Sendable {
     private let clock: any WallClock
     private let log: @Sendable (String) -> Void
 
-    public init(
+    package init(
         _ client: KubernetesClient, _ kind: KubernetesKind, namespace: String?, labels: String? = nil, clock: any WallClock,
         log: @escaping @Sendable (String) -> Void
     ) {
@@ -36,7 +35,7 @@ public struct Reflector: Sendable {
     }
 
     /// Runs until its task is cancelled.
-    public func run(_ onChange: @escaping @Sendable (Change) async -> Void) async {
+    package func run(_ onChange: @escaping @Sendable (Change) async -> Void) async {
         let course = Shared(ReflectorState(kind: self.kind, seed: UInt64(bitPattern: self.clock.now().nanoseconds)))
         while !Task.isCancelled {
             let started = self.clock.uptime()

@@ -1,5 +1,4 @@
 internal import Platform
-internal import YAML
 
 /// The resource version that a reflector watches from, and how it handles each event and the end of a watch.
 struct ReflectorState: Sendable {

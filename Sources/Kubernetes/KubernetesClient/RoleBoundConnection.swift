@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// A connection for a client whose permissions come from a RoleBinding in each of several namespaces.
 ///

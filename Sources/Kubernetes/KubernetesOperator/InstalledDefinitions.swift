@@ -1,6 +1,6 @@
 internal import KubernetesClient
-internal import ManifestGenerator
-internal import YAML
+internal import Platform
+internal import Resources
 
 /// The operator's CRDs in Kubernetes. `install.yaml` does not have them, so that deleting it deletes no cluster, and an
 /// upgrade that applies only that file leaves it to the operator to update them.

@@ -1,9 +1,9 @@
+internal import Agents
 package import ClusterState
 package import KubernetesClient
-internal import PKI
+internal import Platform
 package import Resources
 package import StateStore
-internal import YAML
 
 /// A cluster's CAs and former root passwords, in a Secret of its own namespace. With it, a backup of that namespace is whole,
 /// and a reinstalled operator goes on with the CA that members and clients trust.

@@ -1,12 +1,12 @@
+package import Agents
 internal import Backups
 internal import ClusterState
 internal import KubernetesClient
 internal import NIOCore
 internal import NIOPosix
-package import PKI
+internal import Platform
 internal import Resources
 package import S3
-internal import YAML
 
 extension OperatorDeployment {
     /// For clusters whose spec names a Secret.

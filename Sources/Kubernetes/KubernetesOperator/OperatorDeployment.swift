@@ -1,19 +1,17 @@
-internal import AdmissionRules
 package import Agents
 package import Backups
 package import ClusterState
-package import ControllerRuntime
-internal import Domain
-package import EtcdAPI
+internal import Controller
+package import EtcdWire
 internal import Glibc
 package import KubernetesClient
 package import Logging
-package import MemberAccess
 package import Platform
 package import Resources
 package import Runtimes
+package import StateStore
 internal import Synchronization
-internal import YAML
+package import Workers
 
 /// The operator's own resources on Kubernetes: its state store, its Lease, and the runtime for member pods.
 package final class OperatorDeployment: Sendable {

@@ -1,7 +1,7 @@
 internal import KubernetesClient
+internal import Platform
 internal import Resources
 internal import Runtimes
-internal import YAML
 
 /// What the operator's own pod says about it.
 struct OperatorPod: Sendable, Hashable {

@@ -1,8 +1,7 @@
-internal import Certificates
 internal import KubernetesClient
+internal import Network
 internal import Platform
 internal import Runtimes
-internal import YAML
 
 /// What an operator must know before it leads, in a Secret of its own: what its authorities' keys are encrypted with, and the
 /// highest term so far. Its pod's disk is gone with the pod.

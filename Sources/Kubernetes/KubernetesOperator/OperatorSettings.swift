@@ -1,5 +1,5 @@
-package import AdmissionRules
 internal import Backups
+package import Controller
 package import KubernetesClient
 
 /// The settings of `quorate run --kubernetes`.

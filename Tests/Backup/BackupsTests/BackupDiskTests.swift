@@ -1,8 +1,9 @@
-@testable import Backups
 import Dispatch
 import Platform
 import Synchronization
 import Testing
+
+@testable import Backups
 
 @Suite struct BackupDiskTests {
     private let bucket = BucketFiles()

@@ -1,5 +1,5 @@
 import Backups
-import Digests
+import Codecs
 import Platform
 
 /// Streams that look like snapshots: whole sectors that say how they are to be read, and their hash.

@@ -1,5 +1,4 @@
 import Backups
-import Domain
 import Platform
 import Testing
 

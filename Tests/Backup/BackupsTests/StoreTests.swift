@@ -1,5 +1,5 @@
 import Backups
-import Digests
+import Codecs
 import Platform
 import Testing
 

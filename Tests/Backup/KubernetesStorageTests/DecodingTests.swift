@@ -2,7 +2,6 @@ internal import KubernetesStorage
 internal import Mutations
 internal import Platform
 internal import Testing
-internal import YAML
 
 struct DecodingTests {
     @Test(arguments: KubernetesSample.allCases)

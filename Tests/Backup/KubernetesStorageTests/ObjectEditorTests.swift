@@ -1,7 +1,7 @@
 import KubernetesStorage
 import Mutations
+import Platform
 import Testing
-import YAML
 
 @Suite("Editing stored Kubernetes objects")
 struct ObjectEditorTests {

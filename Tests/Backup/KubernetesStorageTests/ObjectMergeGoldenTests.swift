@@ -1,9 +1,9 @@
-@testable import KubernetesStorage
 internal import Platform
 internal import Testing
-internal import YAML
 
-/// The versions of one object, recorded from kube-apiserver 1.34 by scripts/record-merge-vectors.
+@testable import KubernetesStorage
+
+/// The versions of one object, recorded from kube-apiserver 1.34 by scripts/generators/record-merge-vectors.
 struct MergeVector {
     private static let all = Result {
         let directory = #filePath.split(separator: "/").dropLast().joined(separator: "/")

@@ -1,7 +1,7 @@
-@testable import KubernetesStorage
 internal import Platform
 internal import Testing
-internal import YAML
+
+@testable import KubernetesStorage
 
 /// Compares the merge with a model in which an object is a row of independent cells. Zero is a field that is absent.
 struct ObjectMergeModelTests {

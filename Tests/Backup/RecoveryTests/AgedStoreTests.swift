@@ -1,12 +1,11 @@
 import Backups
-import Domain
+import EtcdFiles
 import EtcdWire
 import FakeBackupStore
 import Platform
 import Synchronization
 import TestSupport
 import Testing
-import WriteAheadLog
 
 @testable import Recovery
 @testable import WALArchive

@@ -1,5 +1,4 @@
 import Backups
-import Domain
 import Platform
 import Testing
 
@@ -28,7 +27,7 @@ struct ArchiveInventoryTests {
         #expect(try copy.restore(.time(point.time)).get().keys == point.keys)
     }
 
-    @Test("A segment with a plaintext piece is not called encrypted", .enabled(if: AgePrimitives.isAvailable))
+    @Test("A segment with a plaintext piece is not called encrypted")
     func plaintextPieces() async throws {
         let key = try AgeIdentity(key: Array(repeating: 1, count: 32))
         var (random, mixed) = (SeededRandom(seed: 1), 0)

@@ -1,14 +1,11 @@
 import Backups
-import Bolt
 import Codecs
-import Digests
-import Domain
+import EtcdFiles
 import EtcdWire
 import FakeBackupStore
 import Glibc
 import Platform
 import Store
-import WriteAheadLog
 
 @testable import Recovery
 @testable import WALArchive

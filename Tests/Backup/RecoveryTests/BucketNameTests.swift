@@ -1,4 +1,4 @@
-import Bolt
+import EtcdFiles
 import Mutations
 import Platform
 import Recovery

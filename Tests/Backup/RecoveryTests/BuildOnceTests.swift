@@ -1,6 +1,5 @@
 import Backups
 import Codecs
-import Domain
 import EtcdWire
 import Mutations
 import Platform

@@ -1,7 +1,6 @@
 import Backups
-import Bolt
 import Codecs
-import Domain
+import EtcdFiles
 import EtcdWire
 import FakeBackupStore
 import Platform

@@ -1,10 +1,9 @@
 import Backups
-import Domain
+import EtcdFiles
 import EtcdWire
 import Platform
 import Synchronization
 import Testing
-import WriteAheadLog
 
 @testable import Recovery
 

@@ -1,6 +1,5 @@
 import Backups
 import Codecs
-import Domain
 import Platform
 import Testing
 import WALArchive

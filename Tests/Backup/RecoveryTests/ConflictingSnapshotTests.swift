@@ -1,8 +1,8 @@
 import Backups
+import EtcdFiles
 import EtcdWire
 import Platform
 import Testing
-import WriteAheadLog
 
 @testable import Recovery
 @testable import WALArchive

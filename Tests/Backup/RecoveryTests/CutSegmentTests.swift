@@ -1,7 +1,7 @@
 import Backups
+import EtcdFiles
 import Platform
 import Testing
-import WriteAheadLog
 
 @testable import Recovery
 

@@ -1,4 +1,4 @@
-import Bolt
+import EtcdFiles
 import Platform
 import TestSupport
 import Testing

@@ -1,7 +1,5 @@
 import Backups
-import Bolt
-import Digests
-import Domain
+import EtcdFiles
 import EtcdWire
 import Platform
 import Store
@@ -11,7 +9,7 @@ import Testing
 @testable import Codecs
 @testable import Recovery
 
-@Suite("Compressed and encrypted backups", .enabled(if: AgePrimitives.isAvailable))
+@Suite("Compressed and encrypted backups")
 struct EncodedBackupTests {
     private static func identity(_ byte: UInt8) throws -> AgeIdentity {
         try AgeIdentity(key: Array(repeating: byte, count: 32))

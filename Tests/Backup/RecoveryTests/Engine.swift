@@ -3,7 +3,6 @@ import Platform
 import Recovery
 import TestSupport
 import Testing
-import YAML
 
 /// What tests do with a member besides plain calls of etcdctl.
 extension EtcdProcess {

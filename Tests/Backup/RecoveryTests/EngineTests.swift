@@ -1,10 +1,9 @@
 import Backups
-import Bolt
+import EtcdFiles
 import Platform
 import Recovery
 import TestSupport
 import Testing
-import YAML
 
 /// Snapshots that etcd itself made, compared with what etcd and its tools say of them.
 @Suite(.enabled(if: !EtcdVersion.enabled.isEmpty, "no etcd is installed"))

@@ -1,5 +1,3 @@
-import Bolt
-import Domain
 import EtcdWire
 import Mutations
 import Platform
@@ -8,7 +6,7 @@ import Store
 import TestSupport
 import Testing
 
-@testable import WriteAheadLog
+@testable import EtcdFiles
 
 /// A member's directory as etcd 3.7 writes it, byte for byte where that differs from earlier releases.
 ///

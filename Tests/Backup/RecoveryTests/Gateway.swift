@@ -1,7 +1,6 @@
 import Platform
 import TestSupport
 import Testing
-import YAML
 
 /// A member's JSON gateway over one connection: many calls a second, with nothing but a socket. Blocks.
 final class Gateway {

@@ -1,4 +1,3 @@
-import Domain
 import Mutations
 import Platform
 import Testing

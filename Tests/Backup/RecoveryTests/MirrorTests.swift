@@ -1,10 +1,10 @@
 import Backups
+import EtcdFiles
 import EtcdWire
 import FakeBackupStore
 import Platform
 import TestSupport
 import Testing
-import WriteAheadLog
 
 @testable import Recovery
 @testable import WALArchive

@@ -1,8 +1,8 @@
 import Backups
+import EtcdFiles
 import EtcdWire
 import FakeBackupStore
 import Platform
-import WriteAheadLog
 
 @testable import Recovery
 @testable import WALArchive

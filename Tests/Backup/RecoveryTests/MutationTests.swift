@@ -23,7 +23,7 @@ enum Environment {
     func damageIsNeverReadAsSomethingElse(place: Int) throws {
         let target = MutationTargets.all[place]
         let count = (Self.count * target.share + 999) / 1000
-        // The same every time, so that a run tells of a change; `scripts/mutate` draws new ones.
+        // The same every time, so that a run tells of a change; `scripts/checks/mutate` draws new ones.
         for seed in [1, Self.seed] {
             let tally = try target.run(count / 2, seed: seed)
             #expect(tally.isClean, "seed \(seed): \(tally.problems.joined(separator: "\n"))")

@@ -1,12 +1,10 @@
-import Bolt
+import EtcdFiles
 import EtcdWire
 import Platform
 import Recovery
 import Store
 import TestSupport
 import Testing
-import WriteAheadLog
-import YAML
 
 /// A member's log, applied from its first entry on, in memory and on a database file: the same hash wherever the member gave
 /// one, and in the end the same as it answered, and the same rows as its own database has.

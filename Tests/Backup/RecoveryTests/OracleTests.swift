@@ -1,13 +1,11 @@
 import Backups
-import Bolt
+import EtcdFiles
 import EtcdWire
 import Platform
 import Recovery
 import Store
 import TestSupport
 import Testing
-import WriteAheadLog
-import YAML
 
 /// Real etcd as the oracle: twenty thousand operations on it, and then what its files say, and what is made of them.
 @Suite(.enabled(if: !EtcdVersion.enabled.isEmpty, "no etcd is installed")) struct OracleTests {

@@ -2,7 +2,6 @@ import EtcdWire
 import Platform
 import TestSupport
 import Testing
-import YAML
 
 /// A life of a real member by the ten thousand operations, many at once: all that etcd writes into its log.
 ///

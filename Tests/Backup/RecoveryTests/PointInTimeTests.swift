@@ -1,10 +1,9 @@
 import Backups
-import Domain
+import EtcdFiles
 import EtcdWire
 import Platform
 import Testing
 import WALArchive
-import WriteAheadLog
 
 @testable import Recovery
 

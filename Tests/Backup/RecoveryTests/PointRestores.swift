@@ -1,11 +1,9 @@
 import Backups
-import Domain
 import Glibc
 import Platform
 import Recovery
 import TestSupport
 import Testing
-import YAML
 
 /// Restores to many points of a member's life, each from the snapshots that were taken in it and from its log.
 struct PointRestores {

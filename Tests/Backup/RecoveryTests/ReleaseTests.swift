@@ -1,11 +1,9 @@
-import Bolt
-import Domain
+import EtcdFiles
 import EtcdWire
 import Mutations
 import Platform
 import Recovery
 import Testing
-import WriteAheadLog
 
 /// Data of etcd 3.6 and 3.7, by the rows and entries that their sources write.
 @Suite struct ReleaseTests {

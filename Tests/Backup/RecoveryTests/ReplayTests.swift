@@ -1,11 +1,9 @@
 import Backups
-import Bolt
-import Domain
+import EtcdFiles
 import Platform
 import Recovery
 import TestSupport
 import Testing
-import YAML
 
 /// Restores that apply the logs of real members.
 @Suite(.enabled(if: !EtcdVersion.enabled.isEmpty, "no etcd is installed"))

@@ -1,5 +1,4 @@
 import Backups
-import Domain
 import EtcdWire
 import Platform
 import Testing

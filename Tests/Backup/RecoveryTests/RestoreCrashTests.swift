@@ -1,4 +1,3 @@
-import Domain
 import EtcdWire
 import Mutations
 import Platform

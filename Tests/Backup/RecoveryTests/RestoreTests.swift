@@ -2,7 +2,6 @@ import Platform
 import Recovery
 import TestSupport
 import Testing
-import YAML
 
 /// A member of a release over a directory that was restored for it.
 enum Reborn {

@@ -1,12 +1,11 @@
 import Backups
-import Bolt
-import Digests
+import Codecs
+import EtcdFiles
 import EtcdWire
 import Platform
 import Recovery
 import Store
 import WALArchive
-import WriteAheadLog
 
 /// A backup store with one snapshot at revision 2, and a WAL archive of the requests that a test commits after it.
 final class ScriptedBackups {

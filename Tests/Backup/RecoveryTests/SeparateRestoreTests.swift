@@ -1,11 +1,9 @@
 import Backups
-import Domain
 import Mutations
 import Platform
 import Recovery
 import TestSupport
 import Testing
-import YAML
 
 /// Members that are restored one by one, and the snapshot file from which all of them can be restored.
 @Suite struct SeparateRestoreTests {

@@ -1,13 +1,10 @@
-import Bolt
-import Domain
+import EtcdFiles
 import EtcdWire
 import Platform
 import Recovery
 import Store
 import TestSupport
 import Testing
-import WriteAheadLog
-import YAML
 
 /// A lease is revoked for root just after users were changed: etcd before 3.4.27 and 3.5.10 refuses that, later releases do
 /// not, and only what came afterwards tells which it was.

@@ -1,7 +1,4 @@
-import BackupHealth
 import ClusterState
-import Domain
-import ExternalBackups
 import FakeBackupStore
 import Platform
 import Recovery
@@ -160,8 +157,7 @@ private struct Knowledge {
 }
 
 @Suite(
-    "What a store or its cluster offers restores, and so does what the verdict promises",
-    .enabled(if: AgePrimitives.isAvailable))
+    "What a store or its cluster offers restores, and so does what the verdict promises")
 struct StoreVerdictTests {
     private let key: AgeIdentity
 

@@ -1,7 +1,6 @@
-import EtcdWire
-import Codecs
 import Backups
-import Domain
+import Codecs
+import EtcdWire
 import FakeBackupStore
 import Platform
 import Recovery
@@ -9,7 +8,6 @@ import Synchronization
 import TestSupport
 import Testing
 import WALArchive
-import YAML
 
 /// Buckets as earlier versions left them: see `Tests/Project/EndToEndTests/Stored`.
 @Suite struct StoredBucketTests {

@@ -1,6 +1,5 @@
 import Backups
 import Dispatch
-import Domain
 import EtcdWire
 import FakeBackupStore
 import Mutations

@@ -1,13 +1,10 @@
-import Bolt
-import Bolt
-import Domain
+import EtcdFiles
 import EtcdWire
 import Mutations
 import Platform
 import Recovery
 import Store
 import Testing
-import WriteAheadLog
 
 /// Logs of several members, of which some know more, some were cut off, and some are damaged.
 @Suite struct SurvivorTests {

@@ -1,9 +1,9 @@
 import Backups
+import EtcdFiles
 import EtcdWire
 import Platform
 import Recovery
 import Testing
-import WriteAheadLog
 
 /// Whoever restores data must know before it runs whether clients need a user.
 @Suite struct UsersTests {

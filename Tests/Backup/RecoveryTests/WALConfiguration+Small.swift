@@ -1,4 +1,4 @@
-import WriteAheadLog
+import EtcdFiles
 
 extension WALConfiguration {
     /// For a simulated disk, which fills memory with every byte that a segment preallocates.

@@ -1,11 +1,9 @@
 import Backups
-import Bolt
-import Domain
+import EtcdFiles
 import EtcdWire
 import Platform
 import Recovery
 import Testing
-import WriteAheadLog
 
 @Suite("A WAL that starts at entry 1") struct WholeHistoryTests {
     private let disk = SimulatedDisk(seed: 1)

@@ -1,7 +1,6 @@
 import Platform
 import TestSupport
 import Testing
-import YAML
 
 /// A random life of a store, from a seed: puts, deletions, transactions, leases, compactions, users and roles.
 struct Workload {

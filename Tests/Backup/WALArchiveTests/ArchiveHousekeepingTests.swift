@@ -1,6 +1,6 @@
 import Backups
 import Dispatch
-import Domain
+import EtcdFiles
 import EtcdWire
 import FakeBackupStore
 import Platform
@@ -9,12 +9,10 @@ import Runtimes
 import Synchronization
 import TestSupport
 import Testing
-import WriteAheadLog
 
 @testable import ClusterState
 @testable internal import ExecutorFixtures
 @testable import Planning
-@testable import PlanningCore
 @testable import PlanningTestSupport
 @testable import WALArchive
 

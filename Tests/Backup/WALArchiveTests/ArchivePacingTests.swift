@@ -1,9 +1,9 @@
 import Backups
+import EtcdFiles
 import EtcdWire
 import Platform
 import TestSupport
 import Testing
-import WriteAheadLog
 
 @testable import WALArchive
 

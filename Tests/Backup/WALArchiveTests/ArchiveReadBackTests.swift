@@ -1,4 +1,5 @@
 import Backups
+import EtcdFiles
 import EtcdWire
 import FakeBackupStore
 import Platform
@@ -6,7 +7,6 @@ import Runtimes
 import Synchronization
 import TestSupport
 import Testing
-import WriteAheadLog
 
 @testable internal import ExecutorFixtures
 @testable import WALArchive

@@ -1,6 +1,5 @@
-@testable import ClusterModel
 import Backups
-import EtcdAPI
+import EtcdFiles
 import EtcdWire
 import Platform
 import Recovery
@@ -8,7 +7,6 @@ import Resources
 import Synchronization
 import TestSupport
 import Testing
-import WriteAheadLog
 
 @testable import ClusterState
 @testable internal import ExecutorFixtures

@@ -1,5 +1,6 @@
 import Backups
 import Codecs
+import EtcdFiles
 import EtcdWire
 import FakeBackupStore
 import Glibc
@@ -8,7 +9,6 @@ import Runtimes
 import Synchronization
 import TestSupport
 import Testing
-import WriteAheadLog
 
 @testable internal import ExecutorFixtures
 @testable import WALArchive

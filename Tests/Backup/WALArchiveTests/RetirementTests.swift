@@ -1,9 +1,9 @@
 import Backups
+import EtcdFiles
 import EtcdWire
 import FakeBackupStore
 import Platform
 import Testing
-import WriteAheadLog
 
 @testable import Recovery
 @testable import WALArchive

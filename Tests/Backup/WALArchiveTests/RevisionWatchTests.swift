@@ -1,5 +1,4 @@
 import Backups
-import EtcdAPI
 import EtcdWire
 import Platform
 import Synchronization

@@ -1,6 +1,5 @@
-import BackupAccess
 import Backups
-import Domain
+import EtcdFiles
 import EtcdWire
 import FakeBackupStore
 import Platform
@@ -10,11 +9,11 @@ import Runtimes
 import Synchronization
 import TestSupport
 import Testing
-import WriteAheadLog
+import Workers
 
 @testable import ClusterState
+@testable import Controller
 @testable internal import ExecutorFixtures
-@testable import ClusterOperator
 @testable import Planning
 @testable import PlanningTestSupport
 @testable import WALArchive

@@ -1,11 +1,11 @@
 import Backups
+import EtcdFiles
 import EtcdWire
 import FakeBackupStore
 import Platform
 import Resources
 import TestSupport
 import Testing
-import WriteAheadLog
 
 @testable import ClusterState
 @testable internal import ExecutorFixtures

@@ -37,7 +37,7 @@ func sample(_ count: Int) -> [UInt8] {
     return (0..<count).map { _ in UInt8(truncatingIfNeeded: random.next()) & 0x3F }
 }
 
-@Suite(.enabled(if: AgePrimitives.isAvailable)) struct AgeTests {
+@Suite struct AgeTests {
     @Test("age and zstd read what we write, and we read what they write", arguments: [0, 1, 65_535, 65_536, 65_537, 131_072])
     func agreesWithTheRealPrograms(size: Int) throws {
         let (tools, content) = (try Tools(), sample(size))

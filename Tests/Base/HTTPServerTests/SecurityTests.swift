@@ -1,7 +1,7 @@
-import Certificates
 import HTTPServer
 import NIOCore
 import NIOPosix
+import Network
 import Platform
 import TestSupport
 import Testing

@@ -3,7 +3,7 @@ import NIOHTTP1
 import TestSupport
 import Testing
 
-/// `scripts/suites` sets `SWIFTNIO_STRICT`, so work that reaches an event loop after its shutdown crashes these tests.
+/// `scripts/support/suites` sets `SWIFTNIO_STRICT`, so work that reaches an event loop after its shutdown crashes these tests.
 @Suite("Handlers that outlive the server", .timeLimit(.minutes(5)))
 struct ShutdownTests {
     @Test("A response body that is written after the shutdown is told that the client is gone")

@@ -1,7 +1,8 @@
 import Glibc
-@testable import Platform
 import Synchronization
 import Testing
+
+@testable import Platform
 
 /// A directory of the machine that goes away with its owner.
 final class TemporaryDirectory {

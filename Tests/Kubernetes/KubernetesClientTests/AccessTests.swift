@@ -1,7 +1,6 @@
 import KubernetesClient
 import Platform
 import Testing
-import YAML
 
 @Suite("Where the API server is, and who we are there")
 struct AccessTests {

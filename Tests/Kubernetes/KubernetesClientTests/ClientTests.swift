@@ -1,8 +1,8 @@
 import FakeKubernetes
 import KubernetesClient
+import Platform
 import TestSupport
 import Testing
-import YAML
 
 @Suite("Reading and changing objects")
 struct ClientTests {

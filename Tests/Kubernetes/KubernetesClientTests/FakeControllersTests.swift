@@ -3,7 +3,6 @@ internal import KubernetesClient
 internal import Platform
 internal import TestSupport
 internal import Testing
-internal import YAML
 
 @Suite("The API server of tests: how objects end")
 struct FakeControllersTests {

@@ -4,7 +4,6 @@ internal import Platform
 internal import Synchronization
 internal import TestSupport
 internal import Testing
-internal import YAML
 
 /// Notes what its node does with pods.
 private final class NotedPods: PodHost {

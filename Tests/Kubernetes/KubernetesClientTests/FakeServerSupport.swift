@@ -2,7 +2,6 @@ internal import FakeKubernetes
 internal import KubernetesClient
 internal import Platform
 internal import Synchronization
-internal import YAML
 
 extension KubernetesKind {
     static let cluster = KubernetesKind("quorate.dev", "v1alpha1", "EtcdCluster", "etcdclusters")

@@ -4,7 +4,6 @@ internal import Platform
 internal import Synchronization
 internal import TestSupport
 internal import Testing
-internal import YAML
 
 /// What a watch told: `ADDED a`.
 private final class ToldLines: Sendable {

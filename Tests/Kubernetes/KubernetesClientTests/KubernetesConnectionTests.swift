@@ -1,8 +1,8 @@
-internal import Certificates
 internal import KubernetesClient
 internal import NIOCore
 internal import NIOHTTP1
 internal import NIOPosix
+internal import Network
 internal import Platform
 internal import Synchronization
 internal import Testing

@@ -1,6 +1,5 @@
 import Platform
 import Testing
-import YAML
 
 @testable import KubernetesClient
 

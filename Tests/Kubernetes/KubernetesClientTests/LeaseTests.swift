@@ -4,7 +4,6 @@ import Platform
 import Synchronization
 import TestSupport
 import Testing
-import YAML
 
 @Suite("The lease by which one operator leads", .timeLimit(.minutes(5)))
 struct LeaseTests {

@@ -1,8 +1,8 @@
 import FakeKubernetes
 import KubernetesClient
+import Platform
 import TestSupport
 import Testing
-import YAML
 
 @Suite("Lists, and then watches", .timeLimit(.minutes(5)))
 struct ReflectorTests {

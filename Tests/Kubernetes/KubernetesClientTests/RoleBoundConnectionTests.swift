@@ -1,7 +1,7 @@
 import KubernetesClient
+import Platform
 import TestSupport
 import Testing
-import YAML
 
 @Suite("A namespace whose RoleBinding is gone")
 struct RoleBoundConnectionTests {

@@ -1,7 +1,6 @@
 import KubernetesClient
 import Platform
 import Synchronization
-import YAML
 
 /// An API server that says what a test wrote down, in order, and is silent afterwards.
 final class ScriptedServer: KubernetesConnection {

@@ -1,4 +1,4 @@
-internal import EmbeddedStore
+internal import StateStore
 
 extension EmbeddedStoreConfiguration {
     /// Has small WAL segments, because a simulated disk keeps preallocated space in memory.

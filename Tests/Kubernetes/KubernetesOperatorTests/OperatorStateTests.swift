@@ -1,19 +1,16 @@
 import Backups
 import ClusterState
-import EmbeddedStore
 import FakeKubernetes
 import KubernetesClient
-import ManifestGenerator
-import Platform
 import Resources
 import Runtimes
+import StateStore
 import TestSupport
 import Testing
-import YAML
 
-@testable import Domain
+@testable import Agents
 @testable import KubernetesOperator
-@testable import PKI
+@testable import Platform
 
 /// What an operator keeps outside its own pod and namespace.
 @Suite struct OperatorStateTests {

@@ -1,8 +1,4 @@
 internal import APIServer
-internal import ControllerRuntime
-internal import Domain
-internal import EmbeddedStore
-internal import EtcdAPI
 internal import EtcdWire
 internal import FakeKubernetes
 internal import KubernetesClient
@@ -10,13 +6,12 @@ internal import Logging
 internal import Platform
 internal import Resources
 internal import Runtimes
+internal import StateStore
 internal import TestSupport
 internal import Testing
-internal import YAML
 
 @testable internal import Agents
 @testable import KubernetesOperator
-@testable import PKI
 
 /// What earlier versions have stored in Kubernetes opens whole, and stays as it is. `Stored/README.md` says how to add one.
 @Suite("Stored in Kubernetes by earlier versions")

@@ -6,7 +6,7 @@ internal import Testing
 
 /// Which adoptions are tried.
 enum AdoptRuns {
-    /// Whether all are: `scripts/adopt` sets `QUORATE_ADOPT` to `all`.
+    /// Whether all are: `scripts/trials/adopt` sets `QUORATE_ADOPT` to `all`.
     static let areAll = unsafe getenv("QUORATE_ADOPT").map { unsafe String(cString: $0) } == "all"
     /// Writes a second.
     static let writeRate = Self.areAll ? 500 : Writer.rate

@@ -1,6 +1,5 @@
-internal import EtcdAPI
-internal import EtcdClient
 internal import EtcdWire
+internal import Network
 internal import Synchronization
 internal import TestSupport
 

@@ -4,7 +4,6 @@ internal import Platform
 internal import Resources
 internal import TestSupport
 internal import Testing
-internal import YAML
 
 extension EndToEnd {
     @Suite("An etcd in a StatefulSet is adopted", .enabled(if: Machines.arePossible && EtcdVersion.v35.isEnabled))

@@ -118,7 +118,7 @@ struct AdoptLoad: Sendable {
     }
 }
 
-/// What clients noticed while a cluster was adopted. `scripts/adopt` makes a table of the lines.
+/// What clients noticed while a cluster was adopted. `scripts/trials/adopt` makes a table of the lines.
 struct AdoptFigures: Sendable, CustomStringConvertible {
     var writes = 0
     var lost = 0

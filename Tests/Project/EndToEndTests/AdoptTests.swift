@@ -8,7 +8,7 @@ internal import Testing
 extension EndToEnd {
     @Suite("A running etcd is adopted", .enabled(if: !EtcdVersion.enabled.isEmpty))
     struct AdoptTests {
-        /// Those of every run; all that users were thought to have where `QUORATE_ADOPT` is `all`, as `scripts/adopt` sets it.
+        /// Those of every run; all that users were thought to have where `QUORATE_ADOPT` is `all`, as `scripts/trials/adopt` sets it.
         private static let shapes: [HandmadeShape] = {
             let usual = [HandmadeShape(hasTLS: true, hasUsers: true)]
             let isAll = unsafe getenv("QUORATE_ADOPT").map { unsafe String(cString: $0) } == "all"

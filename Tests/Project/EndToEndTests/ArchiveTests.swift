@@ -1,12 +1,10 @@
-internal import EtcdAPI
-internal import EtcdClient
 internal import EtcdWire
 internal import Glibc
+internal import Network
 internal import Platform
 internal import Resources
 internal import TestSupport
 internal import Testing
-internal import YAML
 
 extension EndToEnd {
     @Suite("The archive of the log", .enabled(if: !EtcdVersion.enabled.isEmpty))

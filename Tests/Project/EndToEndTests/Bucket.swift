@@ -2,7 +2,7 @@ internal import Backups
 internal import Platform
 internal import TestSupport
 
-@testable internal import BackupClients
+@testable internal import S3
 
 /// A bucket for the backups of clusters on a stage, and the network before it.
 struct Bucket: Sendable {

@@ -4,7 +4,6 @@ internal import Platform
 internal import Resources
 internal import TestSupport
 internal import Testing
-internal import YAML
 
 extension EndToEnd {
     @Suite("Backups in a bucket", .enabled(if: isLongRun && SeaweedFS.isEnabled && EtcdVersion.v35.isEnabled))

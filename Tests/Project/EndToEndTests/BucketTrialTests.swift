@@ -11,7 +11,7 @@ extension EndToEnd {
                 "AWS_ACCESS_KEY_ID=test", "AWS_SECRET_ACCESS_KEY=\(secret)", "QUORATE_BINARY=\(QuorateBinary.path)",
             ]
             let output = try await Command.run(
-                "/usr/bin/env", environment + [Repository.path("scripts/try-bucket"), "etcd-backups", bucket.proxy.url],
+                "/usr/bin/env", environment + [Repository.path("scripts/trials/try-bucket"), "etcd-backups", bucket.proxy.url],
                 timeout: .seconds(900))
             withExtendedLifetime(bucket) {}
             #expect((output.status == 0) == (secret == "testsecret"), "\(output.text)")

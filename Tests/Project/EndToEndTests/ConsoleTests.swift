@@ -1,7 +1,7 @@
+internal import Platform
 internal import Resources
 internal import TestSupport
 internal import Testing
-internal import YAML
 
 extension EndToEnd {
     @Suite("The console", .enabled(if: EtcdVersion.v35.isEnabled))

@@ -1,11 +1,9 @@
-internal import EtcdAPI
-internal import EtcdClient
 internal import EtcdWire
+internal import Network
 internal import Platform
 internal import Resources
 internal import TestSupport
 internal import Testing
-internal import YAML
 
 extension EndToEnd {
     /// Takes three comparisons of the members' data, ten seconds apart, and several restores.

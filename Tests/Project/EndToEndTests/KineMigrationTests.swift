@@ -11,7 +11,7 @@ extension EndToEnd {
             arguments: ["postgresql", "mariadb", "dqlite"])
         func recipe(database: String) async throws {
             let arguments = [database, QuorateBinary.path, try EtcdBinary.find(.v35).etcd]
-            let output = try await Command.run(Repository.path("scripts/try-kine"), arguments, timeout: .seconds(3600))
+            let output = try await Command.run(Repository.path("scripts/trials/try-kine"), arguments, timeout: .seconds(3600))
             #expect(output.status == 0, "\(output.text)")
         }
     }

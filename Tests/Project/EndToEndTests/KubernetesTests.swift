@@ -1,12 +1,11 @@
-internal import EtcdClient
 internal import FakeKubernetes
 internal import KubernetesClient
+internal import Network
 internal import Platform
 internal import Resources
 internal import Synchronization
 internal import TestSupport
 internal import Testing
-internal import YAML
 
 extension EndToEnd {
     /// `quorate run --kubernetes` beside a Kubernetes in memory, whose pods are processes in network namespaces.

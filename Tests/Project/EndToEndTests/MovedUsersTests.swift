@@ -1,7 +1,6 @@
-internal import Domain
-internal import EtcdAPI
-internal import EtcdClient
 internal import EtcdWire
+internal import Network
+internal import Platform
 internal import Resources
 internal import Synchronization
 internal import TestSupport

@@ -1,7 +1,6 @@
-internal import EtcdAPI
-internal import EtcdClient
 internal import EtcdWire
 internal import Glibc
+internal import Network
 internal import Resources
 internal import TestSupport
 internal import Testing

@@ -1,12 +1,10 @@
-internal import ControllerRuntime
-internal import EtcdAPI
-internal import EtcdClient
 internal import EtcdWire
 internal import Glibc
 internal import Logging
+internal import Network
 internal import Platform
 internal import Resources
-import StateStore
+internal import StateStore
 internal import TestSupport
 internal import Testing
 

@@ -1,12 +1,12 @@
 internal import AsyncHTTPClient
-internal import EtcdAPI
-internal import EtcdClient
+internal import EtcdWire
 internal import Glibc
 internal import NIOCore
 internal import NIOHTTP1
+internal import Network
+internal import Platform
 internal import Resources
 internal import TestSupport
-internal import YAML
 
 /// What one test plays on: a directory with a spec, a controller and the members that it starts.
 struct Stage: Sendable {

@@ -1,6 +1,5 @@
-internal import EtcdAPI
-internal import EtcdClient
 internal import EtcdWire
+internal import Network
 internal import Resources
 internal import TestSupport
 internal import Testing

@@ -1,8 +1,7 @@
-import Resources
-import Platform
-internal import EtcdAPI
-internal import EtcdClient
 internal import EtcdWire
+internal import Network
+import Platform
+import Resources
 internal import TestSupport
 internal import Testing
 

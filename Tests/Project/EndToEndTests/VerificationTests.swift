@@ -4,7 +4,6 @@ internal import Platform
 internal import Resources
 internal import TestSupport
 internal import Testing
-internal import YAML
 
 extension EndToEnd {
     @Suite("Proofs of snapshots", .enabled(if: !EtcdVersion.enabled.isEmpty))

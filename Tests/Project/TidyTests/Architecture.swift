@@ -2,37 +2,34 @@
 enum Architecture {
     /// A module imports only from its own layer and those with a lower rank. SwiftPM rejects cycles between modules.
     static let ranks: [String: Int] = [
-        "Base": 0, "Etcd": 1, "Backup": 2, "Runtimes": 3, "Controller": 4, "Kubernetes": 5, "Testing": 6, "CLI": 7,
+        "Base": 0, "Member": 1, "Backup": 2, "Decide": 3, "Act": 4, "Kubernetes": 5, "Program": 6,
     ]
 
     /// The controller sees a cluster only through etcd's API and its disk formats, whatever the engine.
-    private static let memberInternals: Set<String> = ["MemberCore", "Store", "Raft", "Bolt", "HTTPServer", "EtcdClient"]
+    private static let memberInternals: Set<String> = ["MemberCore", "Store", "Raft", "EtcdFiles", "HTTPServer", "Network"]
 
-    private static let effects = memberInternals.union(["EtcdAPI", "Recovery", "WALArchive", "ControllerRuntime", "Logging"])
-
-    /// Imports that the ranks would allow, and the design does not.
+    /// Imports that the ranks would allow, and the design does not, by module or folder.
     static let never: [String: Set<String>] = [
-        "Planning": effects, "PlanningCore": effects,
-        "ClusterOperator": memberInternals, "ClusterState": memberInternals, "ClusterObservation": memberInternals,
-        "MemberAccess": memberInternals, "BackupAccess": memberInternals, "BackupJobs": memberInternals,
-        "Restores": memberInternals, "ExternalClusters": memberInternals,
-        // They use the protocols of EtcdAPI, and ControllerService supplies the connection.
-        "ControllerRuntime": ["EtcdClient"], "EmbeddedStore": ["EtcdClient"], "APIServer": ["EtcdClient"],
-        "Simulation": ["EtcdClient", "KubernetesClient"], "Drills": ["EtcdClient", "KubernetesClient"],
+        "Planning": memberInternals.union(["Recovery", "WALArchive", "Logging"]),
+        "ClusterState": memberInternals.union(["Recovery", "WALArchive", "Logging"]),
+        "Controller": memberInternals, "Workers": memberInternals,
+        // They use the protocols of EtcdWire/EtcdAPI, and Services supplies the connection.
+        "StateStore": ["Network"], "Simulation": ["Network", "KubernetesClient"], "Drills": ["Network", "KubernetesClient"],
+        // They work without a controller.
+        "Commands/MemberService": ["StateStore", "Controller"], "Services/DisasterRecovery": ["Controller"],
     ]
 
     /// What a module must not depend on, even through other modules.
     static let independent: [String: Set<String>] = [
-        "APIClient": ["ControllerService", "KubernetesOperator", "APIServer", "ClusterOperator"],
-        "Planning": ["MemberCore", "Raft", "Store", "Bolt"], "ClusterOperator": ["MemberCore", "NIOCore"],
-        "MemberService": ["ControllerRuntime"], "OfflineBackups": ["ControllerRuntime"],
-        "PKI": ["ClusterOperator"], "Agents": ["ClusterOperator"], "DisasterRecovery": ["ClusterOperator"],
+        "Client": ["StateStore", "Controller", "APIServer", "KubernetesOperator"],
+        "Planning": ["MemberCore", "Raft", "Store", "EtcdFiles"], "Controller": ["MemberCore", "NIOCore"],
+        "Agents": ["Controller"],
     ]
 
-    /// The modules that may import FoundationEssentials.
-    static let usesFoundation: Set<String> = [
-        "ExternalBackups",
-        "Agents", "Certificates", "Codecs", "KubernetesOperator", "ObjectRecovery", "Restores", "Runtimes", "StateStore",
+    /// The modules and folders that may import FoundationEssentials.
+    static let usesFoundation = [
+        "Agents", "Backups/ExternalBackups", "Codecs", "KubernetesOperator", "Network/Certificates", "ObjectRecovery",
+        "Runtimes", "StateStore", "Workers/Restores",
     ]
 
     /// Modules that come with the toolchain.
@@ -46,9 +43,9 @@ enum Architecture {
         "channelActive", "CodingKeys", "OutboundIn", "didReceiveHead", "didReceiveBodyPart", "didFinishRequest",
     ]
 
-    /// The modules that have only pure functions and state machines.
-    static let pure: Set<String> = [
-        "Store", "EtcdWire", "Raft", "Gateway", "Planning", "ClusterState", "ClusterModel", "Detectors", "BackupHealth",
-        "KubernetesStorage", "PlanningCore",
-    ]
+    /// The modules and folders that have only pure functions and state machines.
+    static let pure = ["EtcdWire", "Raft", "Store", "Member/Gateway", "KubernetesStorage", "ClusterState", "Planning"]
+
+    /// Folders of pure modules that declare asynchronous protocols.
+    static let impure = ["EtcdWire/EtcdAPI"]
 }

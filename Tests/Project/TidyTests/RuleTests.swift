@@ -5,8 +5,8 @@ internal import Testing
 struct RuleTests {
     private let manifest = Manifest(
         """
-        Module("Store", "Platform EtcdWire", "ControllerRuntime"),
-        Module("ClusterOperator", "Platform Bolt Logging"),
+        Module("Store", "Platform EtcdWire", "StateStore"),
+        Module("Controller", "Platform EtcdFiles Logging"),
         """)
 
     private func lines(_ complaints: [Complaint]) -> [Int] {
@@ -37,29 +37,29 @@ struct RuleTests {
     @Test(
         "Layering",
         arguments: [
-            ("Sources/Etcd/Store/A.swift", "internal import Platform", true),
-            ("Sources/Etcd/Store/A.swift", "internal import ControllerRuntime", false),
-            ("Sources/Etcd/Store/A.swift", "public import ClusterOperator", false),
-            ("Sources/Etcd/Store/A.swift", "internal import struct ClusterOperator.Shell", false),
-            ("Sources/Etcd/Store/A.swift", "internal import Logging", false),
-            ("Sources/Controller/ClusterOperator/A.swift", "internal import Logging", true),
-            ("Sources/Controller/ClusterOperator/A.swift", "internal import Bolt", false),
-            ("Sources/Controller/ClusterOperator/A.swift", "@_spi(Tests) internal import Store", false),
-            ("Sources/Controller/ClusterOperator/A.swift", "// internal import Store", true),
+            ("Sources/Member/Store/A.swift", "internal import Platform", true),
+            ("Sources/Member/Store/A.swift", "internal import StateStore", false),
+            ("Sources/Member/Store/A.swift", "public import Controller", false),
+            ("Sources/Member/Store/A.swift", "internal import struct Controller.Shell", false),
+            ("Sources/Member/Store/A.swift", "internal import Logging", false),
+            ("Sources/Act/Controller/A.swift", "internal import Logging", true),
+            ("Sources/Act/Controller/A.swift", "internal import EtcdFiles", false),
+            ("Sources/Act/Controller/A.swift", "@_spi(Tests) internal import Store", false),
+            ("Sources/Act/Controller/A.swift", "// internal import Store", true),
             ("Sources/Other/Store/A.swift", "", false),
-            ("Tests/StoreTests/A.swift", "internal import ClusterOperator", true),
+            ("Tests/StoreTests/A.swift", "internal import Controller", true),
         ])
     func layering(path: String, text: String, isFine: Bool) {
-        let layers = ["Platform": "Base", "Bolt": "Etcd", "ControllerRuntime": "Controller", "ClusterOperator": "Controller"]
+        let layers = ["Platform": "Base", "EtcdFiles": "Member", "StateStore": "Act", "Controller": "Act"]
         #expect(Rules.layering(SourceFile(path: path, text: text), manifest: self.manifest, layers: layers).isEmpty == isFine)
     }
 
     @Test(
         "Foundation",
         arguments: [
-            ("Sources/Controller/ClusterOperator/A.swift", "internal import Foundation", false),
-            ("Sources/Controller/StateStore/A.swift", "internal import FoundationEssentials", true),
-            ("Sources/Etcd/Store/A.swift", "internal import FoundationEssentials", false),
+            ("Sources/Act/Controller/A.swift", "internal import Foundation", false),
+            ("Sources/Act/StateStore/A.swift", "internal import FoundationEssentials", true),
+            ("Sources/Member/Store/A.swift", "internal import FoundationEssentials", false),
             ("Tests/StoreTests/A.swift", "import Foundation", false),
         ])
     func foundation(path: String, text: String, isFine: Bool) {
@@ -69,13 +69,16 @@ struct RuleTests {
     @Test(
         "Purity",
         arguments: [
-            ("Sources/Etcd/Store/A.swift", "func f() async {}", false),
-            ("Sources/Etcd/Store/A.swift", "Int.random(in: 0...1)", false),
+            ("Sources/Member/Store/A.swift", "func f() async {}", false),
+            ("Sources/Member/Store/A.swift", "Int.random(in: 0...1)", false),
             ("Sources/Base/EtcdWire/A.swift", "let now = ContinuousClock.now", false),
-            ("Sources/Controller/Planning/A.swift", "Task { }", false),
-            ("Sources/Controller/ClusterState/A.swift", "internal import Glibc", false),
-            ("Sources/Controller/ClusterOperator/Shell.swift", "await self.work()", true),
-            ("Sources/Etcd/Store/A.swift", "/// No Task, no async.\nlet asynchronous = \"await\"", true),
+            ("Sources/Decide/Planning/A.swift", "Task { }", false),
+            ("Sources/Decide/ClusterState/A.swift", "internal import Glibc", false),
+            ("Sources/Member/Member/Gateway/A.swift", "await self.work()", false),
+            ("Sources/Member/Member/Serve/A.swift", "await self.work()", true),
+            ("Sources/Base/EtcdWire/EtcdAPI/A.swift", "func f() async", true),
+            ("Sources/Act/Controller/Shell.swift", "await self.work()", true),
+            ("Sources/Member/Store/A.swift", "/// No Task, no async.\nlet asynchronous = \"await\"", true),
         ])
     func purity(path: String, text: String, isFine: Bool) {
         #expect(Rules.purity(SourceFile(path: path, text: text)).isEmpty == isFine)
@@ -84,16 +87,16 @@ struct RuleTests {
     @Test(
         "Banned calls",
         arguments: [
-            ("Sources/Etcd/Store/A.swift", "assert(x)", false),
-            ("Sources/Etcd/Store/A.swift", "assertionFailure()", false),
-            ("Sources/Etcd/Store/A.swift", "precondition(x)", true),
+            ("Sources/Member/Store/A.swift", "assert(x)", false),
+            ("Sources/Member/Store/A.swift", "assertionFailure()", false),
+            ("Sources/Member/Store/A.swift", "precondition(x)", true),
             ("Tests/StoreTests/A.swift", "let x = try! f()", false),
-            ("Sources/Etcd/Store/A.swift", "let x = try? f()", true),
-            ("Sources/Etcd/Store/A.swift", "fatalError()", false),
-            ("Sources/Etcd/Store/A.swift", #"fatalError("the page is gone")"#, true),
-            ("Sources/Etcd/Store/A.swift", "print(x)", false),
-            ("Sources/CLI/Commands/A.swift", "print(x)", true),
-            ("Sources/Etcd/Store/A.swift", #"let s = "assert(x)" // try! print(x)"#, true),
+            ("Sources/Member/Store/A.swift", "let x = try? f()", true),
+            ("Sources/Member/Store/A.swift", "fatalError()", false),
+            ("Sources/Member/Store/A.swift", #"fatalError("the page is gone")"#, true),
+            ("Sources/Member/Store/A.swift", "print(x)", false),
+            ("Sources/Program/Commands/A.swift", "print(x)", true),
+            ("Sources/Member/Store/A.swift", #"let s = "assert(x)" // try! print(x)"#, true),
         ])
     func bannedCalls(path: String, text: String, isFine: Bool) {
         #expect(Rules.bannedCalls(SourceFile(path: path, text: text)).isEmpty == isFine)
@@ -108,7 +111,7 @@ struct RuleTests {
             ("nonisolated(unsafe) let a = 1 // never written after start", true),
         ])
     func unproven(text: String, isFine: Bool) {
-        #expect(Rules.unproven(SourceFile(path: "Sources/Etcd/Store/A.swift", text: text)).isEmpty == isFine)
+        #expect(Rules.unproven(SourceFile(path: "Sources/Member/Store/A.swift", text: text)).isEmpty == isFine)
     }
 
     @Test(
@@ -118,8 +121,8 @@ struct RuleTests {
             (#"f("\(self.lonely)")"#, true),
         ])
     func dead(use: String, isFine: Bool) {
-        let declaration = SourceFile(path: "Sources/Etcd/Store/A.swift", text: "var lonely = 1")
-        #expect(Rules.dead([declaration, SourceFile(path: "Sources/Etcd/Raft/B.swift", text: use)]).isEmpty == isFine)
+        let declaration = SourceFile(path: "Sources/Member/Store/A.swift", text: "var lonely = 1")
+        #expect(Rules.dead([declaration, SourceFile(path: "Sources/Member/Raft/B.swift", text: use)]).isEmpty == isFine)
     }
 
     @Test(
@@ -129,7 +132,7 @@ struct RuleTests {
             ("golden(A.self); golden([A.B].self)", []),
         ] as [(String, [Int])])
     func golden(test: String, unpinned: [Int]) {
-        let types = SourceFile(path: "Sources/Etcd/Store/A.swift", text: "struct A: Codable {\n    enum B: Codable {}\n}")
+        let types = SourceFile(path: "Sources/Member/Store/A.swift", text: "struct A: Codable {\n    enum B: Codable {}\n}")
         #expect(self.lines(Rules.golden([types, SourceFile(path: "Tests/StoreGoldenTests.swift", text: test)])) == unpinned)
     }
 
@@ -140,7 +143,7 @@ struct RuleTests {
             ("/// It is.\n@inlinable\npublic func a() {}", true), ("public import struct B.A", true),
         ])
     func comments(text: String, isFine: Bool) {
-        #expect(Rules.comments(SourceFile(path: "Sources/Etcd/Store/A.swift", text: text)).isEmpty == isFine)
+        #expect(Rules.comments(SourceFile(path: "Sources/Member/Store/A.swift", text: text)).isEmpty == isFine)
     }
 
     @Test("Sizes of files")
@@ -166,19 +169,19 @@ struct RuleTests {
     @Test(
         "Names",
         arguments: [
-            ("Sources/Etcd/Raft/A.swift", "public struct Entry {}", false),
-            ("Sources/Etcd/Raft/A.swift", "@frozen public indirect enum Entry {}", false),
-            ("Sources/Etcd/Raft/A.swift", "public typealias Entry = Int", false),
-            ("Sources/Etcd/Raft/A.swift", "struct Entry {}", true),
-            ("Sources/Etcd/Raft/A.swift", "public enum Log {\n    public struct Entry {}\n}", true),
-            ("Sources/Etcd/Raft/A.swift", "public func entry(class: Entry) {}", true),
-            ("Sources/Etcd/Raft/A.swift", "public struct DowngradeInfo {}", true),
-            ("Sources/Etcd/Store/B.swift", "public struct Entry {}", true),
+            ("Sources/Member/Raft/A.swift", "public struct Entry {}", false),
+            ("Sources/Member/Raft/A.swift", "@frozen public indirect enum Entry {}", false),
+            ("Sources/Member/Raft/A.swift", "public typealias Entry = Int", false),
+            ("Sources/Member/Raft/A.swift", "struct Entry {}", true),
+            ("Sources/Member/Raft/A.swift", "public enum Log {\n    public struct Entry {}\n}", true),
+            ("Sources/Member/Raft/A.swift", "public func entry(class: Entry) {}", true),
+            ("Sources/Member/Raft/A.swift", "public struct DowngradeInfo {}", true),
+            ("Sources/Member/Store/B.swift", "public struct Entry {}", true),
             ("Tests/RaftTests/A.swift", "public struct Entry {}", true),
         ])
     func names(path: String, text: String, isFine: Bool) {
         let store = SourceFile(
-            path: "Sources/Etcd/Store/A.swift", text: "public final class Entry {}\npublic struct DowngradeInfo {}")
+            path: "Sources/Member/Store/A.swift", text: "public final class Entry {}\npublic struct DowngradeInfo {}")
         #expect(Rules.names([store, SourceFile(path: path, text: text)]).isEmpty == isFine)
     }
 

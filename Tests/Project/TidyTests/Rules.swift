@@ -21,7 +21,7 @@ enum Rules {
         }
         return Self.imports(file).compactMap { imported, line in
             let message: String
-            if Architecture.never[module]?.contains(imported) == true {
+            if Architecture.never.contains(where: { file.isIn($0.key) && $0.value.contains(imported) }) {
                 message = "\(module) must not import \(imported)"
             } else if let other = layers[imported], Architecture.ranks[other, default: .max] > rank {
                 message = "\(module) (\(layer)) imports \(imported) from the higher layer \(other)"
@@ -42,7 +42,9 @@ enum Rules {
             {
                 return Complaint(path: file.path, line: found.line, message: "imports \(found.module)")
             }
-            if found.module == "FoundationEssentials", let module = file.module, !Architecture.usesFoundation.contains(module) {
+            if found.module == "FoundationEssentials", let module = file.module,
+                !Architecture.usesFoundation.contains(where: file.isIn)
+            {
                 return Complaint(path: file.path, line: found.line, message: "\(module) imports FoundationEssentials")
             }
             return nil
@@ -51,7 +53,9 @@ enum Rules {
 
     /// Modules that are pure take no clock, randomness, input or output, and no tasks.
     static func purity(_ file: SourceFile) -> [Complaint] {
-        guard file.isSwift, let module = file.module, Architecture.pure.contains(module) else { return [] }
+        guard file.isSwift, Architecture.pure.contains(where: file.isIn), !Architecture.impure.contains(where: file.isIn) else {
+            return []
+        }
         let banned: Set<String> = [
             "Foundation", "FoundationEssentials", "Glibc", "Task", "TaskGroup", "async", "await", "actor", "Date", "Clock",
             "ContinuousClock", "SuspendingClock", "SystemClock", "WallClock", "random", "shuffled", "randomElement",
@@ -74,7 +78,7 @@ enum Rules {
                 message = "\(word.text) says nothing in a release build; precondition does"
             case "try" where text.follows(word, "!"): message = "try! stops with no word of why"
             case "fatalError" where text.follows(word, "()"): message = "fatalError with no message"
-            case "print" where text.follows(word, "(") && file.module != nil && file.layer != "CLI":
+            case "print" where text.follows(word, "(") && file.module != nil && file.layer != "Program":
                 message = "print outside the command"
             default: message = nil
             }
@@ -128,7 +132,7 @@ enum Rules {
         }
     }
 
-    /// One name means one thing: no two modules give the same name to a public type.
+    /// One name means one thing: no two modules give the same name to an exported type.
     static func names(_ files: [SourceFile]) -> [Complaint] {
         var modules: [String: String] = [:]
         return files.flatMap { file -> [Complaint] in
@@ -137,18 +141,18 @@ enum Rules {
                 let first = modules[name] ?? module
                 modules[name] = first
                 guard first != module, !Architecture.sharedNames.contains(name) else { return nil }
-                return Complaint(path: file.path, line: line, message: "\(first) has a public type \(name) too")
+                return Complaint(path: file.path, line: line, message: "\(first) exports a type \(name) too")
             }
         }
     }
 
-    /// The public types that a file declares at its top level.
+    /// The public and package types that a file declares at its top level.
     private static func publicTypes(_ file: SourceFile) -> [(name: String, line: Int)] {
         let kinds: Set<String> = ["struct", "class", "enum", "protocol", "actor", "typealias"]
         return file.code.lines.enumerated().compactMap { index, line in
             guard let start = line.first, start != UInt8(ascii: " ") else { return nil }
             let words = line.split { !isWordByte($0) }.map { String(decoding: $0, as: UTF8.self) }
-            guard let access = words.firstIndex(of: "public") else { return nil }
+            guard let access = words.firstIndex(where: { $0 == "public" || $0 == "package" }) else { return nil }
             let rest = words[(access + 1)...].drop { ["final", "indirect", "nonisolated"].contains($0) }
             guard let kind = rest.first, kinds.contains(kind) else { return nil }
             return rest.dropFirst().first.map { ($0, index + 1) }

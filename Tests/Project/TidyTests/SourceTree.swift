@@ -26,10 +26,15 @@ struct SourceFile: Sendable {
 
     var components: [Substring] { self.path.split(separator: "/") }
 
-    /// `Store` for `Sources/Etcd/Store/Txn.swift`; nil outside `Sources`.
+    /// `Store` for `Sources/Member/Store/Txn.swift`; nil outside `Sources`.
     var module: String? { self.layer.map { _ in String(self.components[2]) } }
 
-    /// `Etcd` for the same file.
+    /// Whether it belongs to a module, such as `Member`, or to a folder of one, such as `Member/Gateway`.
+    func isIn(_ place: String) -> Bool {
+        self.module != nil && self.components.dropFirst(2).starts(with: place.split(separator: "/"))
+    }
+
+    /// `Member` for the same file.
     var layer: String? {
         let parts = self.components
         return parts.count >= 4 && parts[0] == "Sources" ? String(parts[1]) : nil

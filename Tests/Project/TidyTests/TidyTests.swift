@@ -19,9 +19,9 @@ struct TidyTests {
     func found() {
         #expect(self.files.count { $0.isSwift && $0.module != nil } > 20)
         #expect(self.files.contains { $0.path == "Tests/Project/TidyTests/TidyTests.swift" })
-        #expect(self.manifest.dependencies["ClusterOperator"]?.contains("Resources") == true)
+        #expect(self.manifest.dependencies["Controller"]?.contains("Resources") == true)
         #expect(self.manifest.dependencies["APIServer"]?.contains("ServiceLifecycle") == true)
-        #expect(self.manifest.dependencies["ControllerRuntime"]?.contains("Logging") == true)
+        #expect(self.manifest.dependencies["StateStore"]?.contains("Logging") == true)
     }
 
     private var layers: [String: String] {
@@ -57,10 +57,9 @@ struct TidyTests {
     @Test("docs/internals/architecture.md lists every Swift module under its layer")
     func documentedModules() throws {
         let page = try #require(self.files.first { $0.path == "docs/internals/architecture.md" })
-        let sections = String(decoding: page.text, as: UTF8.self).split(separator: "\n### ")
+        let rows = String(decoding: page.text, as: UTF8.self).split(separator: "\n| **")
         let missing = self.layers.filter { module, layer in
-            self.manifest.dependencies[module] != nil
-                && !sections.contains { $0.hasPrefix(layer) && $0.contains("`\(module)`") }
+            self.manifest.dependencies[module] != nil && !rows.contains { $0.hasPrefix(layer) && $0.contains("| `\(module)` |") }
         }
         #expect(missing == [:])
     }

@@ -1,4 +1,4 @@
-public import Domain
+public import Platform
 
 /// What can be restored from a backup store: a pure function of the store's contents and the verification results.
 ///

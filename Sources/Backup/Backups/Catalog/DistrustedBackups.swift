@@ -1,5 +1,4 @@
-package import Domain
-internal import Platform
+package import Platform
 
 /// Keeps a restore from using what came from a member whose data differed from the majority's.
 extension [Divergence] {

@@ -1,5 +1,4 @@
 package import Platform
-internal import YAML
 
 /// A period in which one member's data may have differed from the majority's, so that the backups from it cannot be trusted.
 ///

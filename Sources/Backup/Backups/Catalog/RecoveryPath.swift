@@ -1,4 +1,3 @@
-public import Domain
 public import Platform
 
 /// The files that a restore reads to reach a target. It opens no others, so a snapshot in cold storage does not stop a restore

@@ -1,4 +1,3 @@
-package import Domain
 package import Platform
 
 /// Why a target is not restored from a catalog.

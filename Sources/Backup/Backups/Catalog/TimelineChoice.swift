@@ -1,4 +1,3 @@
-internal import Domain
 internal import Platform
 
 /// Decides which timeline of a store a restore reads, and names the others.

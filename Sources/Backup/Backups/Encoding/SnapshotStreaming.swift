@@ -1,5 +1,4 @@
 public import Codecs
-internal import Digests
 internal import Platform
 
 /// Reads a snapshot's contents from its bytes as they pass, and checks its pages. Every call blocks.

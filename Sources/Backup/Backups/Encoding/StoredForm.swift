@@ -1,7 +1,5 @@
 internal import Codecs
-internal import Digests
 public import Platform
-package import YAML
 
 /// A compressed or encrypted file as the store has it. This is what can be checked without an identity.
 public struct StoredForm: Sendable, Hashable {

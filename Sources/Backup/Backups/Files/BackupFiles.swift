@@ -1,4 +1,3 @@
-public import Domain
 public import Platform
 
 /// The files of a backup store, by name: `orders-20261122T230000Z.snapshot`, `archive/62845eec-0/…`. In a directory, in a

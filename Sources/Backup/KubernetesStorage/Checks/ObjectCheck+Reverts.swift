@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// Checks that a revert does not undo a change on which something outside etcd has acted.
 ///

@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// A write of one object, as the checks see it.
 package struct ProposedWrite: Sendable {

@@ -1,5 +1,4 @@
 internal import Platform
-internal import YAML
 
 /// Reads the part of CBOR (RFC 8949) that the API server writes: definite lengths, string keys, and text in byte strings.
 struct CBORReader {

@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 extension DecodedObject {
     private static let assignedMetadata = [

@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 extension DecodedObject {
     /// Beta versions that are stored even when only `v1` is served, and their kinds, which have the same fields in `v1`.

@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 extension DecodedObject {
     /// One line for each change, such as `spec.replicas: 2 -> 3`. Ignores `resourceVersion` and `managedFields`.

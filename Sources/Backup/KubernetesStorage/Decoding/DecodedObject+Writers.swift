@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 extension DecodedObject {
     /// The field manager with the latest time; nil if several wrote in that second.

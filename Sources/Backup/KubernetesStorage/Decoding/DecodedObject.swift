@@ -1,4 +1,4 @@
-package import YAML
+package import Platform
 
 /// A stored Kubernetes object as the API server would return it in JSON. A custom resource keeps its storage version.
 package struct DecodedObject: Sendable, Hashable {

@@ -1,4 +1,4 @@
-package import YAML
+package import Platform
 
 extension Limits {
     /// Far above etcd's default request limit of 1.5 MiB, and the depth of the largest CRDs.

@@ -1,5 +1,5 @@
 internal import EtcdWire
-internal import YAML
+internal import Platform
 
 /// What recovery needs to know about a stored object. It is read without the schema, so it works for every kind.
 package struct ObjectMetadata: Sendable, Hashable {

@@ -1,6 +1,5 @@
 internal import EtcdWire
 internal import Platform
-internal import YAML
 
 /// Converts a protobuf object to its JSON form.
 struct ProtobufDecoder {

@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// Writes CBOR (RFC 8949) as the API server does: definite lengths, and text in byte strings.
 struct CBORWriter {

@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// Changes a few fields of a stored value in its own encoding. The rest keeps its bytes, including what the schema lacks.
 package struct ObjectEditor {

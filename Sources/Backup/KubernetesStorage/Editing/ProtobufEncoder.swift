@@ -1,6 +1,5 @@
 internal import EtcdWire
 internal import Platform
-internal import YAML
 
 /// Converts the result of a lossless ``ProtobufDecoder`` back to protobuf. It omits the zeros that JSON omits.
 struct ProtobufEncoder {

@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// An object in its storage version, decoded so that it can be changed and encoded again without losing unknown fields.
 struct StoredObject {

@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// Members of one struct that Kubernetes validates together. A merge bypasses validation, so it may only produce a combination
 /// that one of its inputs had.

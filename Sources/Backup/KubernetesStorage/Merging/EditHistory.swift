@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// Replays the versions of an object in a period, and builds the content that it would have had without the period's edits.
 struct EditHistory {

@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// The location of a field, in the notation of `managedFields`: `f:NAME` for a member, `k:JSON` for the list element with those
 /// keys, and `v:JSON` for an element of a set.

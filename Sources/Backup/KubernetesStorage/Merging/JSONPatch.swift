@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// The JSON patch (RFC 6902) between two versions of an object. Every change is preceded by a test of the value that it replaces.
 struct JSONPatch {

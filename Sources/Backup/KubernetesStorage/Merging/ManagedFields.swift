@@ -1,5 +1,4 @@
 internal import Platform
-internal import YAML
 
 /// An object's `metadata.managedFields`. A write takes over the fields that it changes, so the owner of a field that has just
 /// changed is its writer.

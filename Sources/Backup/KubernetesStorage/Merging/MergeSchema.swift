@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// How one value is merged, from the table of built-in kinds or from a CRD. Without either, objects are merged by member and
 /// lists are atomic, as in server-side apply.

@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// Validation rules that span several structs, which two valid edits can break together. They match by field name, so they also
 /// cover pod templates in custom resources. Callers ignore the violations that the API server has accepted.

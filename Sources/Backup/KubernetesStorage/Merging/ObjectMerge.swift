@@ -1,5 +1,4 @@
 package import Platform
-package import YAML
 
 /// Applies the inverse of an object's edits to its current version, field by field.
 ///

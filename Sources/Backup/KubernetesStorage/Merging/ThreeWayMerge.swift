@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// Applies the difference between two versions of an object to a third. A field that conflicts keeps its value.
 struct ThreeWayMerge {

@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// Tells the edits in one write from what controllers maintain.
 ///

@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// What clients have set in one version of an object, without the status and what the cluster assigns. It holds no value.
 package struct ObjectContent: Sendable {

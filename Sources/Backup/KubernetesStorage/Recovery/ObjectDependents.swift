@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// Finds what a removal would harm: the objects that the garbage collector would delete, and those that refer to it by name.
 package struct ObjectDependents: Sendable {

@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// Compares an object with the earlier version that is to replace it.
 package struct ObjectRevert: Sendable {

@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// Reads the facts of the kinds that can conflict with the cluster, or that Kubernetes derives from others.
 extension ObjectSummary {

@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// The names that a CustomResourceDefinition gives its resource.
 package struct ResourceDefinition: Sendable, Hashable {

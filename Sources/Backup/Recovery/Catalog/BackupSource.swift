@@ -1,8 +1,8 @@
 public import Backups
+internal import EtcdFiles
 internal import EtcdWire
 public import Platform
 public import WALArchive
-internal import WriteAheadLog
 
 /// Backups as the source of a restore: snapshots and WAL archives, among which the ``BackupCatalog`` chooses.
 public struct BackupSource: Sendable, Hashable {

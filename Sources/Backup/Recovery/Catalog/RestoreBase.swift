@@ -1,5 +1,4 @@
 internal import Backups
-internal import Domain
 internal import Platform
 
 /// The database that the WAL of a planned path is replayed onto.

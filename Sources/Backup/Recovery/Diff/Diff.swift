@@ -1,9 +1,7 @@
 public import Backups
-internal import Domain
 internal import EtcdWire
 internal import KubernetesStorage
 public import Platform
-public import YAML
 
 /// The differences of keys between two revisions, of one source or of two. Writes nothing into the sources. Every call blocks;
 /// memory grows with the number of keys that are compared.

@@ -1,6 +1,6 @@
 internal import Backups
-internal import Bolt
-internal import Digests
+internal import Codecs
+internal import EtcdFiles
 internal import EtcdWire
 internal import Platform
 

@@ -1,6 +1,5 @@
 public import Backups
-internal import Digests
-public import Domain
+internal import Codecs
 internal import KubernetesStorage
 public import Platform
 

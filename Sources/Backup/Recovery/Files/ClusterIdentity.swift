@@ -1,4 +1,4 @@
-internal import Digests
+internal import Codecs
 package import EtcdWire
 internal import Store
 

@@ -1,7 +1,6 @@
 public import Backups
-internal import Bolt
+internal import EtcdFiles
 public import Platform
-internal import YAML
 
 /// Reads snapshots and database files without etcd: checks every page in use, and reads etcd's buckets. Every call blocks.
 /// Memory stays small however large the file is.

@@ -1,9 +1,7 @@
-internal import Bolt
-internal import Domain
+internal import EtcdFiles
 internal import EtcdWire
 public import Platform
 internal import Store
-internal import WriteAheadLog
 
 /// The data of a member that does not run, to be made fit for a later release of etcd. Nothing that it holds is removed.
 public struct StoppedMember {

@@ -1,5 +1,5 @@
 public import Backups
-internal import Bolt
+internal import EtcdFiles
 internal import EtcdWire
 public import Platform
 

@@ -1,5 +1,4 @@
 internal import Backups
-internal import Domain
 internal import EtcdWire
 internal import KubernetesStorage
 internal import Platform

@@ -1,7 +1,6 @@
-internal import Domain
-package import Platform
 internal import EtcdWire
 internal import KubernetesStorage
+package import Platform
 
 /// The last deletion of a key, or of any key of a range.
 package struct Deletion {

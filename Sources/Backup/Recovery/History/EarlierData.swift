@@ -1,6 +1,6 @@
+internal import EtcdFiles
 internal import EtcdWire
 internal import WALArchive
-internal import WriteAheadLog
 
 /// Evidence that a WAL which has entry 1 is not the whole history, so that it must not be replayed onto an empty store.
 struct EarlierData {

@@ -1,7 +1,7 @@
+internal import EtcdFiles
 internal import EtcdWire
 internal import Glibc
 internal import Platform
-internal import WriteAheadLog
 
 /// Reads the entries of the parts of a WAL in order, each as the last leader left it. A copy that was made before the first
 /// entry reads them again.

@@ -1,5 +1,5 @@
 package import Backups
-package import Domain
+package import Platform
 package import WALArchive
 
 /// The backups and files that a ``HistoryReader`` reads, and what it accepts of them.

@@ -1,5 +1,4 @@
 internal import Backups
-internal import Domain
 internal import Platform
 
 /// A part of a history, opened for replay: the files of one ``RecoveryPath``, members' files, or both.

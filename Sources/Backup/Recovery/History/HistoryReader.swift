@@ -1,5 +1,4 @@
 package import Backups
-package import Domain
 package import EtcdWire
 package import KubernetesStorage
 package import Platform

@@ -1,4 +1,4 @@
-internal import Bolt
+internal import EtcdFiles
 package import EtcdWire
 package import Platform
 

@@ -1,6 +1,5 @@
 internal import Backups
-internal import Bolt
-internal import Domain
+internal import EtcdFiles
 internal import EtcdWire
 internal import Platform
 

@@ -1,8 +1,7 @@
 public import Backups
-internal import Domain
+internal import EtcdFiles
 internal import EtcdWire
 public import Platform
-internal import WriteAheadLog
 
 /// Says what is in a snapshot, a database, a data directory or a log. Writes nothing, and looks on after damage. Every call
 /// blocks.

@@ -1,8 +1,6 @@
-internal import Domain
+internal import EtcdFiles
 public import EtcdWire
-internal import Platform
-internal import WriteAheadLog
-public import YAML
+public import Platform
 
 extension Finding {
     /// `{"file", "offset", "what"}`

@@ -1,4 +1,3 @@
-internal import Domain
 internal import Backups
 internal import EtcdWire
 package import Platform

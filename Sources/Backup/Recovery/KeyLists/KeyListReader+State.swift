@@ -1,5 +1,5 @@
 internal import Backups
-internal import Bolt
+internal import EtcdFiles
 internal import EtcdWire
 internal import KubernetesStorage
 internal import Platform

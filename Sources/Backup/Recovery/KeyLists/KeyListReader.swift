@@ -1,8 +1,8 @@
 internal import Backups
+internal import EtcdFiles
 internal import EtcdWire
 internal import Platform
 internal import WALArchive
-internal import WriteAheadLog
 
 /// Reads the key lists of a backup store, and the values that they point to. Every call blocks.
 ///

@@ -1,7 +1,6 @@
-internal import KubernetesStorage
 internal import Backups
-internal import Domain
 internal import EtcdWire
+internal import KubernetesStorage
 internal import Platform
 internal import WALArchive
 

@@ -1,5 +1,4 @@
 internal import EtcdWire
-internal import KineTable
 
 /// Makes etcd's rows of kine's, one after the other.
 ///

@@ -1,7 +1,6 @@
 internal import Backups
-internal import Bolt
+internal import EtcdFiles
 internal import EtcdWire
-internal import KineTable
 public import Platform
 
 /// A file with kine's table, in which K3s keeps Kubernetes' objects without etcd, as the source of a restore: a database of

@@ -1,6 +1,5 @@
 package import Backups
-internal import Bolt
-internal import Domain
+internal import EtcdFiles
 package import EtcdWire
 package import Platform
 internal import Store

@@ -1,5 +1,4 @@
 package import Backups
-internal import Domain
 package import Platform
 
 /// What a restore of the latest point would read, and how a replica gets to the same point.

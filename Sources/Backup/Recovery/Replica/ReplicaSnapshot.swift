@@ -1,5 +1,5 @@
 package import Backups
-internal import Bolt
+internal import EtcdFiles
 internal import Platform
 
 /// A replica's database as it was at one commit. Another thread can read it while the follower continues. Every call blocks.

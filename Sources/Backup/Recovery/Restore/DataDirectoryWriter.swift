@@ -1,9 +1,8 @@
 internal import Backups
-internal import Bolt
+internal import EtcdFiles
 internal import EtcdWire
 internal import Glibc
 internal import Platform
-internal import WriteAheadLog
 
 /// Writes a data directory under a temporary name, syncs it and renames it, so that a crash leaves all of it or nothing.
 /// The database is synced once, just before that rename.

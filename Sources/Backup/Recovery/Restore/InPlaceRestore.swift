@@ -1,6 +1,5 @@
 internal import Backups
-internal import Bolt
-package import Domain
+internal import EtcdFiles
 package import Platform
 
 /// Turns a ``BuiltDatabase`` into the data directory of a cluster with one member, without reading its keys. Every call blocks.

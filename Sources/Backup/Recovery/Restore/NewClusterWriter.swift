@@ -1,5 +1,4 @@
-internal import Bolt
-internal import Domain
+internal import EtcdFiles
 internal import EtcdWire
 internal import Platform
 internal import Store

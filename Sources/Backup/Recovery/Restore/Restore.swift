@@ -1,8 +1,6 @@
 package import Backups
-internal import Domain
 internal import EtcdWire
 package import Platform
-internal import YAML
 
 /// Makes a data directory that etcd boots from as a new cluster, from backups or from the remains of members.
 ///

@@ -1,7 +1,5 @@
 public import Backups
-public import Domain
 public import Platform
-public import YAML
 
 /// What a restore did: what was chosen and why, what came from where, and what is lost.
 public struct RestoreReport: Sendable, Hashable {

@@ -1,5 +1,5 @@
 package import Backups
-package import Domain
+package import Platform
 
 /// What to restore, from which sources, and into which cluster. The properties of its input and its options can be set
 /// on it directly.

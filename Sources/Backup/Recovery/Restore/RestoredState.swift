@@ -1,5 +1,5 @@
-internal import Bolt
-internal import Digests
+internal import Codecs
+internal import EtcdFiles
 internal import Platform
 
 /// What members that are restored separately must agree on.

@@ -1,6 +1,6 @@
 internal import Backups
-internal import Bolt
-internal import Digests
+internal import Codecs
+internal import EtcdFiles
 internal import Platform
 
 /// Turns a finished database into a snapshot file as `etcdctl snapshot save` writes it: the pages in use, then their SHA-256.

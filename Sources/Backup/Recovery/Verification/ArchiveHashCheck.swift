@@ -1,5 +1,5 @@
 internal import Backups
-internal import Domain
+internal import Platform
 
 /// Compares the replay of an external cluster's archive with the HashKV that the cluster itself reported. Every call blocks.
 enum ArchiveHashCheck {

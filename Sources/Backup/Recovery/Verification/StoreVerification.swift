@@ -1,5 +1,4 @@
 public import Backups
-internal import Domain
 public import Platform
 internal import WALArchive
 

@@ -1,8 +1,7 @@
 public import Backups
-public import Platform
-internal import Domain
+internal import EtcdFiles
 internal import EtcdWire
-internal import WriteAheadLog
+public import Platform
 
 /// The result of ``Verify``.
 public struct Verdict: Sendable, Hashable {

@@ -1,5 +1,4 @@
 internal import Backups
-internal import HelperPrograms
 internal import Platform
 
 /// Finds the credentials for a bucket. Every call reads its sources again, and may block on the network.

@@ -1,5 +1,4 @@
 internal import Platform
-internal import YAML
 
 /// An IAM role to assume.
 struct Role {

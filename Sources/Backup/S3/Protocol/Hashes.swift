@@ -1,5 +1,5 @@
-internal import Platform
 internal import Crypto
+internal import Platform
 
 /// The hashes of a body, made before it is sent.
 struct BodyHashes: Sendable, Hashable {

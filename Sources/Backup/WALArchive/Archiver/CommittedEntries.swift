@@ -1,6 +1,6 @@
 internal import Backups
+internal import EtcdFiles
 internal import EtcdWire
-internal import WriteAheadLog
 
 /// Of the records of a member's log as they come, the entries that are committed, each once and in order. What is not
 /// committed yet may still be replaced by another leader's, and is held back.

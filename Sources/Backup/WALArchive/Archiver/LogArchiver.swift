@@ -1,7 +1,7 @@
 public import Backups
+internal import EtcdFiles
 public import EtcdWire
 public import Platform
-internal import WriteAheadLog
 
 /// Follows the log of a member and copies every committed entry to an archive, so that any point in time can be restored.
 ///

@@ -1,6 +1,6 @@
+internal import EtcdFiles
 internal import EtcdWire
 public import Platform
-internal import WriteAheadLog
 
 /// Whose a log is.
 public enum LogIdentity {

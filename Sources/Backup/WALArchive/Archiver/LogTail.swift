@@ -1,6 +1,6 @@
+internal import EtcdFiles
 internal import EtcdWire
 package import Platform
-internal import WriteAheadLog
 
 /// The end of a stopped member's WAL.
 ///

@@ -1,7 +1,7 @@
 internal import Backups
+internal import EtcdFiles
 internal import EtcdWire
 internal import Platform
-internal import WriteAheadLog
 
 /// An archive that is being written: its newest segment open, those before it closed, each with a manifest.
 final class OpenArchive {

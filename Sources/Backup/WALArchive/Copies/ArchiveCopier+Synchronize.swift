@@ -1,7 +1,7 @@
 package import Backups
+internal import EtcdFiles
 internal import EtcdWire
 internal import Platform
-internal import WriteAheadLog
 
 /// One listing of an archive.
 private struct ListedArchive {

@@ -1,6 +1,6 @@
 package import Backups
+internal import EtcdFiles
 internal import Platform
-internal import WriteAheadLog
 
 /// One catch-up: lists the WAL archives of the first store and of a copy, and copies what the copy lacks, as it is stored.
 ///

@@ -1,6 +1,6 @@
 internal import Backups
-internal import WriteAheadLog
-internal import YAML
+internal import EtcdFiles
+internal import Platform
 
 /// The files of a closed WAL segment in one store, compared with its manifest without decoding anything.
 struct CheckedSegment {

@@ -1,9 +1,9 @@
 package import Backups
 package import Codecs
+internal import EtcdFiles
 internal import EtcdWire
 package import Platform
 internal import Synchronization
-internal import WriteAheadLog
 
 /// Uploads the WAL archive that is being written from the spool to one copy, and reads that copy back.
 ///

@@ -1,5 +1,4 @@
 internal import Backups
-internal import EtcdAPI
 internal import EtcdWire
 internal import Platform
 internal import Synchronization

@@ -1,7 +1,6 @@
 public import Backups
-package import EtcdAPI
 package import Codecs
-internal import EtcdWire
+package import EtcdWire
 public import Platform
 internal import Synchronization
 

@@ -1,9 +1,8 @@
 public import Backups
-internal import Digests
+internal import Codecs
+internal import EtcdFiles
 internal import Glibc
 public import Platform
-internal import WriteAheadLog
-internal import YAML
 
 /// A directory with the archived log of one cluster, without gaps from one entry on.
 ///

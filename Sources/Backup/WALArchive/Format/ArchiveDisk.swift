@@ -1,5 +1,5 @@
 internal import Backups
-internal import WriteAheadLog
+internal import EtcdFiles
 internal import Glibc
 package import Platform
 internal import Synchronization

@@ -1,7 +1,7 @@
 internal import Backups
+internal import EtcdFiles
 internal import EtcdWire
 internal import Platform
-internal import WriteAheadLog
 
 /// The end of an archive that its next writer cannot append to, where that writer begins a new one.
 ///

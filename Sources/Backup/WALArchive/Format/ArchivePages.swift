@@ -1,5 +1,5 @@
 internal import Backups
-internal import WriteAheadLog
+internal import EtcdFiles
 
 /// Lists the directory of a WAL archive in a bucket, several pages at a time.
 ///

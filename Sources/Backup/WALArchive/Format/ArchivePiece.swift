@@ -1,5 +1,5 @@
 public import Backups
-internal import YAML
+internal import Platform
 
 /// A part of a log segment that is still written, as a bucket keeps it, where nothing can be appended to a file.
 ///

@@ -1,7 +1,6 @@
 public import Backups
+internal import EtcdFiles
 public import Platform
-internal import WriteAheadLog
-internal import YAML
 
 /// Where an archive begins since older segments were removed. It is written before they go, to prove that nothing after it is
 /// missing.

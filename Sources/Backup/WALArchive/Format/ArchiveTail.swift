@@ -1,7 +1,7 @@
 package import Backups
+internal import EtcdFiles
 package import EtcdWire
 package import Platform
-internal import WriteAheadLog
 
 /// Reads one WAL archive from a backup store as it grows. Every call blocks.
 ///

@@ -1,6 +1,5 @@
 public import Backups
 public import Platform
-internal import YAML
 
 /// The manifest of one closed segment of an archived log. It has the hash of the manifest before it, so that a missing or
 /// changed one shows.

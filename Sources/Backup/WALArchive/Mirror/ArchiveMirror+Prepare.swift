@@ -1,6 +1,6 @@
 internal import Backups
+internal import EtcdFiles
 public import Platform
-internal import WriteAheadLog
 
 extension ArchiveMirror {
     /// Makes the spool continue what the bucket has of this cluster's log. Called before the archiver opens it, and after an

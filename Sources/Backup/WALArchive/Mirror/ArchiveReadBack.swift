@@ -1,6 +1,6 @@
 internal import Backups
+internal import EtcdFiles
 internal import Platform
-internal import WriteAheadLog
 
 /// Confirms that a backup store still has the WAL files that were uploaded to it, or seen in it before.
 ///

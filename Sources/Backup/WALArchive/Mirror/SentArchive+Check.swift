@@ -1,5 +1,5 @@
 internal import Backups
-internal import WriteAheadLog
+internal import EtcdFiles
 
 /// Closed segments can vanish from a bucket: by a rule of it that removes what is old, or by a person.
 extension SentArchive {

@@ -1,5 +1,5 @@
 internal import Backups
-internal import WriteAheadLog
+internal import EtcdFiles
 
 /// Finds the ends of an archive in a bucket without listing all of it. A week's archive is about 70 pages of a listing.
 extension SentArchive {

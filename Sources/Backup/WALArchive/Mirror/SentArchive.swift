@@ -1,8 +1,7 @@
 internal import Backups
 internal import Codecs
+internal import EtcdFiles
 internal import Platform
-internal import WriteAheadLog
-internal import YAML
 
 /// One archive as a bucket has it, and the place where the next piece goes.
 ///

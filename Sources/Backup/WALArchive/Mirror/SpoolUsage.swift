@@ -1,7 +1,7 @@
 internal import Backups
+internal import EtcdFiles
 internal import EtcdWire
 internal import Platform
-internal import WriteAheadLog
 
 /// The disk space that the archives of a spool take.
 struct SpoolUsage {

@@ -1,7 +1,7 @@
 internal import Backups
+internal import EtcdFiles
 internal import EtcdWire
 internal import Platform
-internal import WriteAheadLog
 
 /// Reads one archive of a spool. What is durable there stays as it is, so that it can be read while its archiver writes on.
 struct SpooledArchive {

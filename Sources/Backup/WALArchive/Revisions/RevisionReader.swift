@@ -1,5 +1,4 @@
 package import Backups
-internal import EtcdAPI
 internal import EtcdWire
 internal import Platform
 

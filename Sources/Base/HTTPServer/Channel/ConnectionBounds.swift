@@ -1,5 +1,5 @@
-internal import Certificates
 public import NIOCore
+internal import Network
 internal import Synchronization
 
 /// What one address may take of a listener's room: no client can keep the others out, be it by many connections, or by

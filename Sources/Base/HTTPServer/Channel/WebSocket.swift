@@ -1,4 +1,4 @@
-internal import Digests
+internal import Codecs
 internal import NIOCore
 internal import NIOHTTP1
 internal import NIOWebSocket

@@ -1,4 +1,4 @@
-internal import HelperPrograms
+internal import Platform
 
 /// Runs the `exec` plugins of kubeconfig files.
 package enum CredentialProgram {

@@ -1,12 +1,10 @@
 package import AsyncHTTPClient
-internal import Certificates
-internal import Domain
 internal import Glibc
-internal import HTTPClients
 internal import NIOCore
 internal import NIOHTTP1
 internal import NIOPosix
 internal import NIOSSL
+internal import Network
 internal import Platform
 internal import Synchronization
 

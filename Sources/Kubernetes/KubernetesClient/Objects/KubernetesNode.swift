@@ -1,4 +1,4 @@
-package import YAML
+package import Platform
 
 /// The fields of a Kubernetes Node that the operator reads.
 package struct KubernetesNode: Sendable {

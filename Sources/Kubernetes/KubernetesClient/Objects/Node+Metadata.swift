@@ -1,5 +1,4 @@
-internal import Platform
-package import YAML
+package import Platform
 
 /// The `metadata` that every Kubernetes object has.
 extension Node {

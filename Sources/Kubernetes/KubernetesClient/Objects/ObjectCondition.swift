@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// An entry of `status.conditions`.
 package struct ObjectCondition: Sendable {

@@ -1,4 +1,4 @@
-package import YAML
+package import Platform
 
 /// The fields of a PersistentVolumeClaim that the operator reads. Sizes are in bytes.
 package struct PersistentVolumeClaim: Sendable {

@@ -1,4 +1,4 @@
-package import YAML
+package import Platform
 
 /// The fields of a Pod that the operator reads.
 package struct Pod: Sendable {

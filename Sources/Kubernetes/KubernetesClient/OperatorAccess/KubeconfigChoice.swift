@@ -1,4 +1,3 @@
-package import Domain
 package import Platform
 
 /// The kubeconfig file and context that a command line names.

@@ -1,5 +1,4 @@
-internal import Platform
-package import YAML
+package import Platform
 
 /// The key that commands present to the operator's API, so that other pods cannot use it. It is in a Secret of the operator's
 /// namespace.

@@ -1,8 +1,6 @@
 package import AsyncHTTPClient
-package import Domain
 internal import NIOHTTP1
-internal import Platform
-internal import YAML
+package import Platform
 
 /// The kubeconfig and namespace of an operator, from the command line.
 package struct OperatorLocation: Sendable, Hashable {

@@ -1,6 +1,4 @@
 internal import APIServer
-internal import ControllerRuntime
-internal import EtcdAPI
 internal import EtcdWire
 internal import KubernetesClient
 internal import Logging
@@ -8,7 +6,6 @@ internal import Platform
 internal import Resources
 internal import StateStore
 internal import Synchronization
-internal import YAML
 
 /// How an object of Kubernetes comes into the store. The object's key must be held.
 extension KubernetesBackedStore {

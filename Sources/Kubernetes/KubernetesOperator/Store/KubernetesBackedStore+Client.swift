@@ -1,4 +1,3 @@
-package import EtcdAPI
 package import EtcdWire
 internal import KubernetesClient
 internal import Resources

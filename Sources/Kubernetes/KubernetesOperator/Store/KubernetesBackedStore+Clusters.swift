@@ -1,6 +1,5 @@
-internal import AdmissionRules
 internal import ClusterState
-internal import EtcdAPI
+internal import Controller
 internal import EtcdWire
 internal import Resources
 internal import Synchronization

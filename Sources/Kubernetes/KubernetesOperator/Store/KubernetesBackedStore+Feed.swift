@@ -1,12 +1,10 @@
 internal import APIServer
-internal import EtcdAPI
 internal import EtcdWire
 internal import KubernetesClient
 internal import Logging
 internal import Platform
 internal import Resources
 internal import Synchronization
-internal import YAML
 
 /// Why the store cannot be used with this Kubernetes.
 package struct KubernetesBackedStoreError: Error, Hashable, CustomStringConvertible {

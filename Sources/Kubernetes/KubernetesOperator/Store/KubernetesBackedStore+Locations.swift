@@ -1,15 +1,13 @@
 internal import APIServer
-internal import AdmissionRules
 internal import Backups
 internal import ClusterState
-internal import Digests
-internal import EtcdAPI
+internal import Codecs
+internal import Controller
 internal import EtcdWire
 internal import Logging
 internal import Platform
 internal import Resources
 internal import Synchronization
-internal import YAML
 
 /// Applies the ``LocationPolicy`` to what arrives from Kubernetes. What arrives through the operator's own API is an
 /// administrator's, and is not checked.

@@ -1,6 +1,6 @@
 internal import APIServer
 internal import ClusterState
-internal import EtcdAPI
+internal import EtcdWire
 internal import KubernetesClient
 internal import Logging
 internal import Resources

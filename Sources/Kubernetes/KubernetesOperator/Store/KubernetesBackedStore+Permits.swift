@@ -1,7 +1,6 @@
 internal import APIServer
-internal import AdmissionRules
 internal import ClusterState
-internal import EtcdAPI
+internal import Controller
 internal import EtcdWire
 internal import Logging
 internal import Resources

@@ -1,13 +1,12 @@
 internal import APIServer
 internal import Backups
-internal import EtcdAPI
+internal import EtcdWire
 internal import KubernetesClient
 internal import Logging
 internal import Platform
 internal import Resources
 internal import Runtimes
 internal import Synchronization
-internal import YAML
 
 extension KubernetesBackedStore.State {
     /// Whether the controller has the cluster under a key. It lacks one whose spec was never accepted.

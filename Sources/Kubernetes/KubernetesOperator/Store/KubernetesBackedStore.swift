@@ -1,16 +1,14 @@
 internal import APIServer
-package import AdmissionRules
 package import Backups
-internal import ControllerRuntime
-package import EtcdAPI
-internal import EtcdWire
+package import Controller
+package import EtcdWire
 package import KubernetesClient
 package import Logging
 package import Platform
 internal import Resources
 package import Runtimes
+internal import StateStore
 internal import Synchronization
-internal import YAML
 
 /// The state store of an operator on Kubernetes. Each write goes to Kubernetes first and to the embedded store second, so an
 /// intent survives the loss of the pod.

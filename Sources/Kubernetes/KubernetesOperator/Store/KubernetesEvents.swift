@@ -3,7 +3,6 @@ internal import Logging
 internal import Platform
 internal import Resources
 internal import Synchronization
-internal import YAML
 
 /// The controller's events on their way to Kubernetes. No work waits for them. Of an event that was repeated, Kubernetes has
 /// one, with its count.

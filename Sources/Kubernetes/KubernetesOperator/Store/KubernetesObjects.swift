@@ -1,5 +1,4 @@
 internal import APIServer
-internal import EtcdAPI
 internal import EtcdWire
 internal import KubernetesClient
 internal import Resources

@@ -1,4 +1,4 @@
-package import EtcdAPI
+package import EtcdWire
 internal import Synchronization
 
 /// Refuses all calls unless this operator holds the Lease. Before that it has not loaded the state from Kubernetes, and

@@ -4,7 +4,6 @@ internal import KubernetesClient
 internal import Planning
 internal import Platform
 internal import Resources
-internal import YAML
 
 /// Converts a Kubernetes object to its form in the state store. Pure functions.
 ///

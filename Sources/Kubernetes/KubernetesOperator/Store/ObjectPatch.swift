@@ -1,9 +1,9 @@
 internal import APIServer
-internal import ClusterOperator
 internal import ClusterState
+internal import Controller
 internal import KubernetesClient
+internal import Platform
 internal import Resources
-internal import YAML
 
 /// Converts a change in the state store to the Kubernetes requests that carry it out. Pure functions.
 struct ObjectPatch {

@@ -1,7 +1,6 @@
 internal import KubernetesClient
 internal import Platform
 internal import Synchronization
-internal import YAML
 
 /// The controller's records in Secrets of its namespace: `quorate-records-0`, `quorate-records-1` and so on, many records in
 /// each. They are read by name alone, so no right to list Secrets is needed.

@@ -1,5 +1,5 @@
 import Backups
-import Bolt
+import EtcdFiles
 import EtcdWire
 import Platform
 import Recovery

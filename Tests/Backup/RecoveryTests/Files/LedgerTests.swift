@@ -1,4 +1,4 @@
-import Bolt
+import EtcdFiles
 import EtcdWire
 import Mutations
 import Platform

@@ -1,11 +1,10 @@
 internal import APIServer
 internal import ClusterState
+internal import FakeKubernetes
 internal import KubernetesClient
+internal import Platform
 internal import Resources
 internal import Testing
-internal import YAML
-
-internal import FakeKubernetes
 
 @Suite("Every spec field is applied, refused or reported as pending")
 struct SpecFieldTests {

@@ -1,13 +1,12 @@
 import ClusterState
-import ControllerRuntime
 import ControllerTestSupport
 import FakeKubernetes
 import KubernetesClient
+import Platform
 import Resources
 import StateStore
 import TestSupport
 import Testing
-import YAML
 
 @testable import APIServer
 @testable import KubernetesOperator

@@ -1,4 +1,3 @@
-import ControllerRuntime
 import EtcdWire
 import FakeKubernetes
 import KubernetesClient
@@ -8,7 +7,6 @@ import Resources
 import StateStore
 import TestSupport
 import Testing
-import YAML
 
 @testable import APIServer
 @testable import KubernetesOperator

@@ -1,18 +1,16 @@
-import AdmissionRules
 import Backups
-import ControllerRuntime
+import Controller
 import ControllerTestSupport
-import EmbeddedStore
 import EtcdWire
 import FakeKubernetes
 import KubernetesClient
 import Platform
 import Resources
 import Runtimes
+import StateStore
 import Synchronization
 import TestSupport
 import Testing
-import YAML
 
 @testable import APIServer
 @testable import KubernetesOperator

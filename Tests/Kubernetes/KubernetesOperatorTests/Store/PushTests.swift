@@ -1,6 +1,5 @@
-import ControllerRuntime
 import ControllerTestSupport
-import EtcdAPI
+import EtcdWire
 import FakeKubernetes
 import KubernetesClient
 import Platform
@@ -8,7 +7,6 @@ import Resources
 import StateStore
 import TestSupport
 import Testing
-import YAML
 
 @testable import APIServer
 @testable import KubernetesOperator

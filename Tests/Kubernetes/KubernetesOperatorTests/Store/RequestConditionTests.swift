@@ -1,12 +1,11 @@
-import ControllerRuntime
-import Domain
 import FakeKubernetes
 import KubernetesClient
+import Platform
 import Resources
 import Runtimes
+import StateStore
 import TestSupport
 import Testing
-import YAML
 
 @testable import APIServer
 @testable import KubernetesOperator

@@ -1,11 +1,11 @@
 import ClusterState
-import ControllerRuntime
+import Controller
 import ControllerTestSupport
 import FakeKubernetes
-import ClusterOperator
 import Planning
 import Platform
 import Resources
+import StateStore
 import Synchronization
 import TestSupport
 import Testing

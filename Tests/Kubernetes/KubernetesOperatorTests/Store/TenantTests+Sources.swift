@@ -1,15 +1,14 @@
-import AdmissionRules
 import Backups
 import ClusterState
-import ControllerRuntime
+import Controller
 import FakeKubernetes
 import KubernetesClient
 import Platform
 import Resources
 import Runtimes
+import StateStore
 import TestSupport
 import Testing
-import YAML
 
 @testable import APIServer
 @testable import KubernetesOperator

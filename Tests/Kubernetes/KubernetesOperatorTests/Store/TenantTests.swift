@@ -1,11 +1,11 @@
-import AdmissionRules
 import ClusterState
-import ControllerRuntime
+import Controller
 import FakeKubernetes
 import KubernetesClient
+import Platform
 import Resources
+import StateStore
 import Testing
-import YAML
 
 @testable import APIServer
 @testable import KubernetesOperator

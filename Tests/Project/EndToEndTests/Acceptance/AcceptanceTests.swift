@@ -3,7 +3,7 @@ internal import TestSupport
 internal import Testing
 
 extension EndToEnd {
-    /// Runs ``Story``. Each runtime has a suite, because `scripts/suites` runs suites side by side.
+    /// Runs ``Story``. Each runtime has a suite, because `scripts/support/suites` runs suites side by side.
     @Suite struct AcceptanceTests {
         static func configurations(_ runtime: StoryConfiguration.Runtime) -> [StoryConfiguration] {
             let all = StoryConfiguration.all + StoryConfiguration.external
@@ -50,7 +50,7 @@ extension EndToEnd {
             }
         }
 
-        /// Started by `scripts/try-kubernetes`.
+        /// Started by `scripts/trials/try-kubernetes`.
         @Suite(.enabled(if: KubectlDeployment.settingsPath != nil)) struct OnKubernetes {
             @Test func story() async throws {
                 let configuration = StoryConfiguration(runtime: .pods, options: [.bucket, .encrypted, .users])

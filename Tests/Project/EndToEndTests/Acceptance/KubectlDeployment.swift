@@ -3,7 +3,7 @@ internal import Resources
 internal import Synchronization
 internal import TestSupport
 
-/// The operator on a real Kubernetes, which `scripts/try-kubernetes` has prepared.
+/// The operator on a real Kubernetes, which `scripts/trials/try-kubernetes` has prepared.
 final class KubectlDeployment: Deployment {
     static let settingsPath = ProcessInfo.processInfo.environment["QUORATE_STORY_KUBERNETES"]
 

@@ -3,7 +3,6 @@ internal import KubernetesClient
 internal import Platform
 internal import Resources
 internal import TestSupport
-internal import YAML
 
 /// The operator on the in-memory Kubernetes, whose pods are processes in network namespaces.
 final class PodDeployment: Deployment {

@@ -1,11 +1,9 @@
-internal import EtcdAPI
 internal import EtcdWire
 internal import Platform
 internal import Resources
 internal import Synchronization
 internal import TestSupport
 internal import Testing
-internal import YAML
 
 extension Story {
     func checkClaims() async throws {

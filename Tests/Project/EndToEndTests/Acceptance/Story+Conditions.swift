@@ -1,6 +1,6 @@
+internal import Platform
 internal import TestSupport
 internal import Testing
-internal import YAML
 
 extension Story {
     /// With manifests and conditions alone: takes a snapshot, and plans a restore from it by its name.

@@ -3,7 +3,6 @@ internal import Resources
 internal import Synchronization
 internal import TestSupport
 internal import Testing
-internal import YAML
 
 // The steps for pins, monitoring without Prometheus, and the loss of a site.
 extension Story {

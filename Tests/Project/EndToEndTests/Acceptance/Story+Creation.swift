@@ -1,4 +1,4 @@
-internal import EtcdAPI
+internal import EtcdWire
 internal import Platform
 internal import Resources
 internal import Synchronization

@@ -1,7 +1,7 @@
+internal import Platform
 internal import Resources
 internal import TestSupport
 internal import Testing
-internal import YAML
 
 extension Story {
     /// The dashboard has measured the writer, and its timeline has the snapshots of `quorate backups`.

@@ -1,11 +1,9 @@
-internal import EtcdAPI
 internal import EtcdWire
 internal import Platform
 internal import Resources
 internal import Synchronization
 internal import TestSupport
 internal import Testing
-internal import YAML
 
 // The story of a cluster that its owner runs and restores, and that Quorate only backs up.
 extension Story {

@@ -1,4 +1,3 @@
-internal import Domain
 internal import Platform
 internal import Resources
 internal import Synchronization

@@ -1,8 +1,6 @@
-internal import EtcdAPI
 internal import EtcdWire
 internal import Platform
 internal import Testing
-internal import YAML
 
 extension Story {
     /// Deletes a namespace as Kubernetes does, with a snapshot in the middle and a compaction after each half. Only the backups

@@ -1,8 +1,8 @@
 internal import KubernetesClient
+internal import Platform
 internal import Resources
 internal import TestSupport
 internal import Testing
-internal import YAML
 
 extension Story {
     /// Adds a label and removes it again. A long run does the same with a pod template, which takes two rolling restarts.

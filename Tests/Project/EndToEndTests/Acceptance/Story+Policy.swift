@@ -1,4 +1,4 @@
-internal import Domain
+internal import Platform
 internal import Resources
 internal import TestSupport
 internal import Testing

@@ -1,4 +1,3 @@
-internal import EtcdAPI
 internal import EtcdWire
 internal import Platform
 internal import Resources

@@ -1,4 +1,4 @@
-internal import EtcdAPI
+internal import EtcdWire
 internal import Glibc
 internal import Platform
 internal import Resources

@@ -2,7 +2,6 @@ internal import Platform
 internal import Resources
 internal import Synchronization
 internal import TestSupport
-internal import YAML
 
 /// The life of a cluster as its user drives it through the CLI, while clients write and watch. After every step,
 /// ``checkClaims()`` compares what Quorate reports with what the clients and a rehearsal see.

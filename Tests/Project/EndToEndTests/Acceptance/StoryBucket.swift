@@ -5,7 +5,7 @@ internal import Platform
 internal import Synchronization
 internal import TestSupport
 
-@testable internal import BackupClients
+@testable internal import S3
 
 /// The bucket that holds the story's backups.
 final class StoryBucket: Sendable {

@@ -1,6 +1,6 @@
+internal import Platform
 internal import TestSupport
 internal import Testing
-internal import YAML
 
 extension EndToEnd {
     /// `protect`, `rehearse` and `restore-host` on hosts made of namespaces, with real etcd.

@@ -1,7 +1,7 @@
 internal import AsyncHTTPClient
 internal import NIOCore
 internal import NIOHTTP1
-internal import YAML
+internal import Platform
 
 /// A probe of a container, asked over HTTP as the kubelet does.
 struct PodProbe {

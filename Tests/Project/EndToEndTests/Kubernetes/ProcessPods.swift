@@ -4,7 +4,6 @@ internal import KubernetesClient
 internal import Platform
 internal import Synchronization
 internal import TestSupport
-internal import YAML
 
 /// Runs the first container of each pod as a process, in a network namespace of its own, and looks after it as the kubelet
 /// does. Claims are directories that outlive pods. A pod that is made anew has another address.

@@ -11,7 +11,7 @@ extension EndToEnd {
         func recoveryFromGit() async throws {
             let etcd = String(try EtcdBinary.find(.v35).etcd.dropLast("/etcd".count))
             let output = try await Command.run(
-                Repository.path("scripts/try-argocd"), [QuorateBinary.path, etcd], timeout: .seconds(3600))
+                Repository.path("scripts/trials/try-argocd"), [QuorateBinary.path, etcd], timeout: .seconds(3600))
             #expect(output.status == 0, "\(output.text)")
         }
     }

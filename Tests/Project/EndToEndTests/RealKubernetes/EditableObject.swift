@@ -1,4 +1,4 @@
-internal import YAML
+internal import Platform
 
 /// An object that `RandomUndoTests` edits, and the fields that it may add, change or remove.
 struct EditableObject: Hashable {

@@ -1,5 +1,5 @@
+internal import Platform
 internal import TestSupport
-internal import YAML
 
 /// Makes the writes of a ``RandomEditHistory`` in one namespace, with kubectl.
 struct EditedNamespace {

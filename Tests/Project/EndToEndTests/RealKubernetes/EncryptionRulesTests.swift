@@ -1,8 +1,7 @@
-internal import ExternalBackups
+internal import Backups
 internal import Platform
 internal import TestSupport
 internal import Testing
-internal import YAML
 
 extension EndToEnd {
     /// Starts a real kube-apiserver with each kind of encryption configuration that a restore or a rehearsal writes.

@@ -1,6 +1,6 @@
+internal import Platform
 internal import TestSupport
 internal import Testing
-internal import YAML
 
 /// The steps of `RealKubernetesTests`. Each starts in an empty namespace.
 struct ObjectRecoveryStory {

@@ -1,6 +1,5 @@
 internal import Platform
 internal import TestSupport
-internal import YAML
 
 /// A real Kubernetes control plane on real etcd, whose WAL a controller archives. Commands run in one namespace.
 struct ProtectedKubernetes {

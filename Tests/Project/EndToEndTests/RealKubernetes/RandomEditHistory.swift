@@ -1,5 +1,4 @@
 internal import Platform
-internal import YAML
 
 /// Random writes before, during and after a period. They depend only on the seed.
 struct RandomEditHistory {

@@ -1,7 +1,6 @@
 internal import Platform
 internal import TestSupport
 internal import Testing
-internal import YAML
 
 extension EndToEnd {
     /// Makes the same random writes in two namespaces of a real Kubernetes. One also gets a period of mistakes, which is undone.

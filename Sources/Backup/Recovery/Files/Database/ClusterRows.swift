@@ -1,7 +1,6 @@
-internal import Domain
-internal import Platform
-internal import Bolt
+internal import EtcdFiles
 internal import EtcdWire
+internal import Platform
 internal import Store
 
 /// Takes the rows of all buckets but `key`: members, leases, alarms, users, roles, and versions.

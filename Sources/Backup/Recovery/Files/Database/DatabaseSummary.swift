@@ -1,5 +1,5 @@
 package import Backups
-internal import Bolt
+internal import EtcdFiles
 package import Platform
 
 /// The facts about a database that can be read without scanning its rows.

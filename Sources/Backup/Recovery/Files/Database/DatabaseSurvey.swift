@@ -1,6 +1,6 @@
 package import Backups
-internal import Bolt
 internal import Dispatch
+internal import EtcdFiles
 internal import EtcdWire
 package import Platform
 internal import Store

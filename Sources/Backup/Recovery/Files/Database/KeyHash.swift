@@ -1,6 +1,6 @@
 package import Backups
+internal import EtcdFiles
 package import Platform
-internal import Bolt
 
 /// HashKV of a database file, as the members of any release compute it.
 package enum KeyHash {

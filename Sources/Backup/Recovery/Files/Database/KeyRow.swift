@@ -1,4 +1,4 @@
-package import Bolt
+package import EtcdFiles
 internal import EtcdWire
 
 /// A row of bucket `key`: what one change left of one key, but for the value, which may be large.

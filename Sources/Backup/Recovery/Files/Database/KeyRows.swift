@@ -1,4 +1,4 @@
-internal import Bolt
+internal import EtcdFiles
 
 /// Counts the rows of bucket `key`, which come in the order of their revisions, and the keys that live at the end.
 ///

@@ -1,5 +1,5 @@
-internal import Platform
 package import EtcdWire
+internal import Platform
 package import Store
 
 /// Who was in the cluster, as a member's `.snap` files and its log say. The rows in its database may be behind them, see

@@ -1,6 +1,6 @@
+package import EtcdFiles
 package import EtcdWire
-package import Bolt
-package import Domain
+package import Platform
 
 /// What bucket `meta` says: how far the log was applied, and how far history was compacted.
 package struct MetaBucket {

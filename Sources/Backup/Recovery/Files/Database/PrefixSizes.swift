@@ -1,4 +1,4 @@
-internal import Bolt
+internal import EtcdFiles
 
 /// Sums up the rows of bucket `key` by the beginning of their keys.
 struct PrefixSizes {

@@ -1,4 +1,4 @@
-package import Bolt
+package import EtcdFiles
 internal import Platform
 
 /// Takes the rows of bucket `key` in their order, checks each against the one before it and against the last of its key,

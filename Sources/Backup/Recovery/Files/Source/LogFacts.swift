@@ -1,6 +1,6 @@
+public import EtcdFiles
 public import EtcdWire
 public import Platform
-public import WriteAheadLog
 
 /// Entries of one term that follow one another.
 public struct TermRun: Sendable, Hashable {

@@ -1,9 +1,9 @@
 package import Backups
+package import EtcdFiles
 package import EtcdWire
 internal import Glibc
 package import Platform
 package import WALArchive
-package import WriteAheadLog
 
 /// Reads all segments of a log, and reports their contents and every damage. After damage it continues with the next segment.
 package struct LogWalk {

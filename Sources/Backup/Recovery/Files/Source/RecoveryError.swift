@@ -1,8 +1,7 @@
 public import Backups
-public import Bolt
+public import EtcdFiles
 internal import Glibc
 public import Platform
-public import WriteAheadLog
 
 /// Why a recovery command could not do what it was asked to.
 public struct RecoveryError: DiskFailure, Hashable, CustomStringConvertible {

@@ -1,8 +1,6 @@
 internal import Backups
-package import Bolt
-internal import KineTable
+package import EtcdFiles
 public import Platform
-internal import WriteAheadLog
 
 /// A database's file: `member/snap/db`, or a snapshot, which has its hash after the image.
 public struct DatabaseFile: Sendable, Hashable {

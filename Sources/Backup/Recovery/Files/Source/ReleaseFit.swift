@@ -1,5 +1,4 @@
-internal import Bolt
-public import Domain
+internal import EtcdFiles
 internal import EtcdWire
 public import Platform
 

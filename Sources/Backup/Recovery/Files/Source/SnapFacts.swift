@@ -1,7 +1,7 @@
+internal import EtcdFiles
 public import EtcdWire
 package import Platform
 internal import Store
-internal import WriteAheadLog
 
 /// A `.snap` file: how far the log had come, and who the members were.
 public struct SnapFacts: Sendable, Hashable {

@@ -1,8 +1,8 @@
 package import Backups
+package import EtcdFiles
 package import EtcdWire
 package import Platform
 internal import WALArchive
-package import WriteAheadLog
 
 /// All that is in a source.
 public struct SourceFacts: Sendable, Hashable {

@@ -1,0 +1,172 @@
+package import Backups
+package import ClusterState
+internal import Codecs
+internal import EtcdWire
+internal import Platform
+package import Resources
+internal import StateStore
+
+/// One cluster's election between two steps.
+struct ElectionState: Sendable {
+    var store: BackupLocation
+    var election = WriterElection()
+    /// Why the last step failed, and how many have in a row.
+    var failure: (message: String, count: Int)?
+}
+
+extension ExternalTasks {
+    /// A few failed steps are as common as a slow bucket.
+    private static let reportedFailures = 3
+
+    /// Whether the election's first step has begun. Until then, this host's role is not known.
+    package var hasHeldElection: Bool { self.elections.state.newest != nil }
+
+    /// Takes the election's next step if that is due. Each step needs an observation from after the step before: a takeover
+    /// compares the cluster's position with the one in the lease.
+    package func elect(_ cluster: EtcdCluster, _ observed: ObservedCluster) async {
+        let paths = ClusterPaths(cluster)
+        // The first step comes before the first claim.
+        self.stores.expectStores(of: cluster, paths)
+        let (store, candidate) = (paths.backups, self.candidate(cluster, observed))
+        let own = candidate.lease
+        let input = [
+            store.path, "\(own.owner.term) \(own.access)", candidate.role.map { "\($0)" }, own.clusterID, own.timelineID,
+            own.rollbackID, candidate.supersedes, candidate.cluster?.description, candidate.storeID,
+        ]
+        await self.elections.startIfDue(
+            for: input.map { $0 ?? "" }, using: WorkerFiles("\(store.path)/lease/\(cluster.metadata.uid)"),
+            waitingAtMost: self.elections.turnTimeout
+        ) { last in
+            let before = last.flatMap { $0.store == store ? $0 : nil } ?? ElectionState(store: store)
+            let state = (try? await blocking { self.step(before, candidate) }) ?? before
+            // The lease must follow the claim at once: without it, other hosts take the backups for another cluster's.
+            let isUnclaimed = state.election.outcome == .noLease && state.failure == nil
+            return (state, .every(isUnclaimed ? .zero : state.election.interval))
+        }
+    }
+
+    /// This host's role by the election's last step.
+    /// - Parameter fingerprint: Of the cluster at the endpoints; nil if that could not be read.
+    package func role(in cluster: EtcdCluster, seeing fingerprint: ClusterFingerprint?) -> WriterRole {
+        guard cluster.spec.backup != nil else { return WriterRole(election: .noLease) }
+        guard let state = self.elections.output, state.store == ClusterPaths(cluster).backups else {
+            return WriterRole(election: .pending)
+        }
+        var role = WriterRole()
+        if let failure = state.failure, failure.count >= Self.reportedFailures { role.failure = failure.message }
+        switch state.election.outcome(seeing: fingerprint) {
+        case nil: break
+        case .noLease: role.election = .noLease
+        case .passive(let lease, let liveness):
+            var seen = ElectionObservation.Lease(lease, isPassive: true)
+            seen.liveness =
+                state.failure != nil || liveness == .notSeen ? .notSeen : liveness == .expired ? .expired : .renewing
+            role.election = .elected(seen)
+        case .excluded(let lease, let current):
+            var seen = ElectionObservation.Lease(lease, isPassive: true)
+            seen.liveness = .notSeen
+            seen.exclusion = ElectionObservation.Exclusion(currentCluster: current.description, token: lease.takeoverToken)
+            role.election = .elected(seen)
+        case .writer(let lease, let continuity):
+            var seen = ElectionObservation.Lease(lease, isPassive: false)
+            let others = state.election.passiveHosts
+            seen.writer.standbyHosts = others.filter { !$0.isStopped(under: lease) }.map(\.name).sorted()
+            seen.writer.stoppedHosts = others.filter { $0.isStopped(under: lease) }.map(\.name).sorted()
+            role.election = .elected(seen)
+            role.continuity = continuity
+        }
+        if var seen = role.election?.lease {
+            seen.missedRestores = state.election.missedRestores.map {
+                .init(advice: $0.advice, isOwn: $0.host == self.host.lowercased(), awaitsHost: $0.awaitsHost)
+            }
+            role.election = .elected(seen)
+        }
+        return role
+    }
+
+    private func step(_ before: ElectionState, _ candidate: WriterElection.Candidate) -> ElectionState {
+        var state = before
+        do throws(BackupError) {
+            try state.election.step(candidate, in: try self.stores.files(of: state.store), at: self.stores.clock.uptime())
+            state.failure = nil
+        } catch {
+            state.failure = (error.message, (before.failure?.count ?? 0) + 1)
+        }
+        return state
+    }
+
+    private func candidate(_ cluster: EtcdCluster, _ observed: ObservedCluster) -> WriterElection.Candidate {
+        let (paths, status) = (ClusterPaths(cluster), cluster.status)
+        let writer = paths.snapshotOwner.writer
+        var lease = WriterLease(
+            owner: StoreWriter(cluster: writer.cluster, uid: writer.uid, term: writer.term), holder: cluster.metadata.uid,
+            host: self.host)
+        let responses = observed.probes.compactMap(\.status)
+        lease.access = observed.external?.revision != nil ? .quorum : responses.isEmpty ? .unreachable : .withoutQuorum
+        let seen = observed.membership.map { String($0.clusterID, radix: 16) }
+        // A timeline belongs to the cluster that the status names.
+        lease.clusterID = status.timelineID == nil ? seen ?? status.clusterID : status.clusterID
+        lease.timelineID = status.timelineID
+        lease.rollbackID = status.rollbackID
+        if lease.access == .quorum, seen == lease.clusterID, let newest = responses.max(by: { $0.raftIndex < $1.raftIndex }) {
+            lease.position = WriterLease.Position(
+                revision: newest.header.revision, raftIndex: newest.raftIndex, raftTerm: newest.raftTerm)
+        }
+        let voters = (observed.membership?.members ?? []).filter { !$0.isLearner && !$0.name.isEmpty }
+        lease.members = voters.flatMap { member in member.peerURLs.map { "\(member.name)=\($0)" } }.joined(separator: ",")
+        lease.recipients = paths.encoding.recipients.map(\.description)
+        var candidate = WriterElection.Candidate(
+            lease, role: status.backup.writer.map { $0.isPassive ? .passive : .writer },
+            supersedes: cluster.spec.backup?.supersedes)
+        candidate.cluster = observed.fingerprint
+        candidate.unstartedPeerURLs = (observed.membership?.members ?? []).filter(\.clientURLs.isEmpty).flatMap(\.peerURLs)
+        candidate.now = self.stores.clock.now()
+        candidate.storeID = paths.snapshotOwner.hasUsedStore ? status.backup.storeID : nil
+        return candidate
+    }
+
+    /// Whether another cluster at the endpoints belongs to the lineage of the one whose backups the store has.
+    package func isInLineage(_ other: ClusterFingerprint, of cluster: EtcdCluster) async -> Bool {
+        guard cluster.spec.backup != nil else { return false }
+        let paths = ClusterPaths(cluster)
+        let input = [paths.backups.path, other.description]
+        await self.records.startIfDue(for: input, waitingAtMost: self.records.turnTimeout) { _ in
+            let record = try? await blocking {
+                try StoreRecord.read(of: paths.snapshotOwner.key, in: try self.stores.files(of: paths.backups))
+            }
+            return (record ?? StoreRecord(), .every(.seconds(5)))
+        }
+        return self.records.output.map { ![.unclaimed, .foreign].contains($0.standing(of: other)) } ?? false
+    }
+
+    /// Releases the lease if this controller holds it, so that a passive host takes over at once. Call it after the last upload.
+    package func releaseLease() async {
+        guard let state = self.elections.output else { return }
+        // A lease that is not released expires.
+        await within(.seconds(3), self.stores.clock) {
+            try? await blocking { try state.election.release(in: try self.stores.files(of: state.store)) }
+        }
+    }
+}
+
+extension ElectionObservation.Lease {
+    fileprivate init(_ lease: WriterLease, isPassive: Bool) {
+        self.init(BackupWriter(uid: lease.owner.uid, term: lease.owner.term, host: lease.host, isPassive: isPassive))
+        self.holder = lease.holder
+        self.supportsFailover = lease.supportsFailover
+        self.clusterID = lease.clusterID
+        self.timelineID = lease.timelineID
+        self.rollbackID = lease.rollbackID
+    }
+}
+
+extension ObservedCluster {
+    /// What identifies the cluster that an ``ExternalProbe`` has observed; nil if no member could be read.
+    package var fingerprint: ClusterFingerprint? {
+        guard let id = self.membership?.clusterID, let identity = self.external?.identity else { return nil }
+        var fingerprint = ClusterFingerprint(clusterID: String(id, radix: 16))
+        fingerprint.kubeSystemUID = identity.kubeSystemUID
+        fingerprint.authorities = identity.authorities
+        return fingerprint
+    }
+}

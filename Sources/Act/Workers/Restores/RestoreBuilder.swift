@@ -1,0 +1,347 @@
+internal import Backups
+internal import ClusterState
+internal import Platform
+internal import Recovery
+internal import Runtimes
+internal import WALArchive
+
+/// Builds the database that a ``TargetQuery`` asks for, in the work directory of ``StagedData``. Previews and restores use
+/// the same code, so a plan and its result agree. Every call blocks, and changes no source.
+struct RestoreBuilder {
+    let places: ClusterPaths
+    let staged: StagedData
+    let disk: any Disk
+    let progress: ProgressReport?
+    var cancellation: Cancellation?
+    var handover: ReplicaHandover?
+    var replicaUse = ReplicaUse.copy
+
+    /// A request, and what describes its source if the catalog does not.
+    private struct Sources {
+        var request: RestoreRequest
+        /// A data directory or kine's table that was named.
+        var named: String?
+        /// What to add to the report if backups next to the named snapshot are left out.
+        var remedy = ""
+        /// Whether the planner chooses the snapshot. The warm replica never stands in for one that was named.
+        var isWholeStore = false
+        var skipped: [SkippedSurvivor] = []
+    }
+
+    /// A complete database that has not been kept under its next name yet.
+    struct Built {
+        /// Nil if only an outline was built, which has no keys. The approval takes the replica instead.
+        var database: String?
+        var resolved: ResolvedTarget
+        var survivors: SurvivorLogs
+        /// Whether it is the result of the preview, for which nothing was read again.
+        var isAsPreviewed = false
+
+        func requireDatabase() throws(RecoveryError) -> String {
+            guard let database else { throw RecoveryError(.refused, "", "only a preview was built, which has no data") }
+            return database
+        }
+    }
+
+    /// The database of the approved preview, with the writes that have arrived since if the query asks for them.
+    /// - Returns: Nil if the query has no such database.
+    func continuePreview(of question: TargetQuery) throws -> Built? {
+        guard var preview = question.reusablePreview, let kept = preview.kept, let path = try self.staged.path(of: kept.name)
+        else { return nil }
+        preview.kept = nil
+        preview.isSnapshotRead = false
+        let isCurrent =
+            question.target != .latest
+            || kept.lastSeen.revision == question.lastSeen.revision
+                && kept.lastSeen.archivedIndex == question.lastSeen.archivedIndex
+                && kept.survivors.matches(self.fingerprints(of: question.survivors))
+        if isCurrent { return Built(database: path, resolved: preview, survivors: kept.survivors, isAsPreviewed: true) }
+        guard question.isOpenEnded else { return nil }
+        // A replay that fails leaves the file with later entries, so it must lose the name that the plan refers to.
+        let base = try BuiltDatabase(path: path, timeline: preview.clusterID)
+            .keep(at: "\(self.staged.workDirectory).preview", disk: self.disk)
+        var built = try self.build(question, from: base)
+        guard !built.resolved.isSnapshotRead else { return built }
+        let added = built.resolved.sources.filter { !$0.hasPrefix(base.path) && !preview.sources.contains($0) }
+        built.resolved.sources = preview.sources + added
+        built.resolved.usesSurvivors = built.resolved.usesSurvivors || preview.usesSurvivors
+        built.resolved.usesReplica = preview.usesReplica
+        return built
+    }
+
+    /// - Parameter base: Is used instead of a snapshot, if it is on the path to the target.
+    func build(_ question: TargetQuery, from base: BuiltDatabase? = nil) throws -> Built {
+        if base == nil, let built = try self.buildFromReplicaAlone(question) { return built }
+        let built = try self.build(question, from: base, mayUseReplica: true)
+        guard let hash = question.sourceHash, try self.differs(built, from: hash) else { return built }
+        if built.resolved.usesReplica || base != nil {
+            try self.staged.removeWork()
+            let again = try self.build(question, from: nil, mayUseReplica: false)
+            guard try self.differs(again, from: hash) else { return again }
+        }
+        throw RecoveryError(
+            .damaged, question.from ?? "",
+            "its keys at revision \(hash.revision) differ from those that the source has handed over. Wake the source, take a "
+                + "snapshot, and hibernate it again. If the source is lost, --fenced promotes this data without the comparison")
+    }
+
+    /// False also if it cannot be compared, as the outline of a preview.
+    private func differs(_ built: Built, from hash: MemberHash) throws -> Bool {
+        guard let path = built.database, let found = try KeyHash.ofLiveKeys(path, at: hash.revision, disk: self.disk) else {
+            return false
+        }
+        return found.compactRevision == hash.compactRevision && found.hash != hash.hash
+    }
+
+    private func build(_ question: TargetQuery, from base: BuiltDatabase?, mayUseReplica: Bool) throws -> Built {
+        // Taken first, so that a write during the build counts as a change.
+        let fingerprints = self.fingerprints(of: question.survivors)
+        var sources = try self.sources(of: question)
+        sources.request.base = base
+        if base == nil, mayUseReplica, sources.isWholeStore {
+            sources.request.replicaDirectory = self.places.replicaDirectory
+            sources.request.replicaUse = self.replicaUse
+            sources.request.previewedEnd = question.previewedEnd
+            sources.request.replicaHandover = self.handover
+        } else {
+            self.handover?.close()
+        }
+        sources.request.options = question.options
+        sources.request.sourceReleases = question.releases
+        sources.request.cancellation = self.cancellation
+        let (database, original) = try self.materialize(
+            sources.request, skipping: question.skippableSurvivors, &sources.skipped)
+        // The error may pass, and the survivor may have the rest.
+        if let skipped = sources.skipped.first, original.revision < question.plannedRevision ?? 0 {
+            throw RecoveryError(.disk, skipped.path, skipped.cause)
+        }
+        let usesReplica = original.usesBuiltDatabase && base == nil
+        var report = original
+        // The plan names the replica, and not its temporary copy.
+        if usesReplica, !report.parts.isEmpty { report.parts[0].file = self.places.replicaDirectory }
+        let meaning =
+            report.time == nil ? report.meaning.map { ": \($0)" } ?? "" : ", the last one known to be before that time"
+        var resolved = ResolvedTarget(
+            revision: report.revision, snapshot: try report.snapshot ?? sources.named.map { try self.manifest(of: $0, report) },
+            meaning: "revision \(report.revision)\(meaning)")
+        resolved.writtenBy = report.writtenBy
+        resolved.highestRevision = report.highestRevision
+        resolved.lastEntry = report.index
+        resolved.clusterID = report.clusterOfBackups ?? ""
+        resolved.timing = report.time?.sentences ?? []
+        resolved.sources = report.restored.sources
+        resolved.omitted = report.omitted.map { $0 + sources.remedy } + sources.skipped.map(\.note)
+        resolved.usesSurvivors =
+            question.aside.isEmpty && report.parts.contains { part in question.survivors.contains(where: part.file.hasPrefix) }
+        resolved.isAuthEnabled = report.isAuthEnabled
+        resolved.sizeBytes = report.databaseBytes
+        resolved.usesReplica = usesReplica
+        resolved.isSnapshotRead = !report.usesBuiltDatabase
+        let survivors = SurvivorLogs(
+            fingerprints: sources.skipped.isEmpty ? fingerprints : nil, hasMajority: report.hasMajority)
+        return Built(database: report.isOutline ? nil : database.path, resolved: resolved, survivors: survivors)
+    }
+
+    /// See ``SurvivorLogs/fingerprints``.
+    func fingerprints(of directories: [String]) -> [String]? {
+        var all: [String] = []
+        for log in directories.map({ "\($0)/member/wal" }) {
+            guard let names = try? self.disk.list(log) else { return nil }
+            var segments = ""
+            for name in names where name.hasSuffix(".wal") {
+                // Segments are preallocated, so only their times change. A write within the same tick of the file system's
+                // clock would be hidden, so a time that is coarse or recent shows nothing.
+                guard let file = try? self.disk.stat("\(log)/\(name)"),
+                    !file.modified.nanoseconds.isMultiple(of: 1_000_000_000),
+                    SystemClock().now() - file.modified > .milliseconds(100)
+                else { return nil }
+                segments += "\(name) \(file.size) \(file.modified.nanoseconds);"
+            }
+            all.append(segments)
+        }
+        return all.sorted()
+    }
+
+    /// A member whose database is damaged may still have a sound log, so the restore is tried again with that alone.
+    /// - Parameter skippable: The survivors that are left out if reading them fails.
+    func materialize(
+        _ request: RestoreRequest, skipping skippable: [String], _ skipped: inout [SkippedSurvivor]
+    ) throws(RecoveryError) -> (file: DatabaseFile, report: RestoreReport) {
+        do throws(RecoveryError) {
+            return try Restore.materialize(request, disk: self.disk, progress: self.progress)
+        } catch {
+            if error.code == .disk, let survivor = skippable.first(where: { "\(error.file)/".hasPrefix("\($0)/") }) {
+                var request = request
+                request.sources.removeAll { "\($0)/".hasPrefix("\(survivor)/") }
+                guard !request.sources.isEmpty || request.backups?.snapshots.isEmpty == false else { throw error }
+                skipped.append(SkippedSurvivor(path: survivor, cause: "\(error)"))
+                return try self.materialize(request, skipping: skippable.filter { $0 != survivor }, &skipped)
+            }
+            guard error.code == .damaged, request.backups != nil || request.sources.count > 1,
+                let place = request.sources.firstIndex(where: { error.file.hasPrefix("\($0)/member/snap/") })
+            else { throw error }
+            var request = request
+            request.sources[place] += "/member/wal"
+            var result = try self.materialize(request, skipping: skippable, &skipped)
+            result.report.notes.append("\(error); only that member's WAL is used")
+            return result
+        }
+    }
+
+    private func sources(of question: TargetQuery) throws -> Sources {
+        var request = RestoreRequest(from: [], to: self.staged.workDirectory, target: question.target)
+        guard question.aside.isEmpty else {
+            request.sources = try self.ofOneCluster(question.aside.map { "\($0)/data" } + question.survivors)
+            return Sources(request: request)
+        }
+        if let from = question.from { return try self.sources(named: try SnapshotLocation.parse(from).path, request) }
+        var skipped: [SkippedSurvivor] = []
+        request.sources = try self.survivors(
+            question.survivors, of: question.clusterID, skipping: question.skippableSurvivors, &skipped)
+        var backups = self.places.backupSource(question.snapshots, current: question.clusterID)
+        if question.clusterID.isEmpty, let survivor = request.sources.first {
+            backups = self.places.backupSource(question.snapshots, current: LogIdentity.clusterID(ofData: survivor, self.disk))
+        }
+        backups.results.damagedSnapshots = question.damagedSnapshots
+        backups.replaysArchive = question.includesLaterWrites || question.replaysArchive
+        // Nobody sees a plan of the restore that creates a cluster from its latest backup.
+        backups.skipsDamagedSnapshots = !question.asker.isEmpty || !question.includesLaterWrites || !question.survivors.isEmpty
+        request.backups = backups
+        return Sources(
+            request: request,
+            remedy: backups.replaysArchive ? "" : Self.remedy(request, "--to-end (target: {latest: true})"),
+            isWholeStore: true, skipped: skipped)
+    }
+
+    private static func remedy(_ request: RestoreRequest, _ advice: String) -> String {
+        request.target == .latest ? "; to restore everything that was backed up, use \(advice)" : ""
+    }
+
+    /// The cluster's backups at a path; nil if that is no backup store.
+    func store(at path: String) throws -> BackupSource? {
+        guard var store = try BackupSource(store: path, disk: self.disk) else { return nil }
+        if store.clusterNames.contains(self.places.cluster.name) { store.select(cluster: self.places.cluster.name) }
+        if path == self.places.backups.path { store.archiveRoots = self.places.archiveRoots }
+        return store
+    }
+
+    private func sources(named path: String, _ request: RestoreRequest) throws -> Sources {
+        var request = request
+        if let store = try self.store(at: path) {
+            request.backups = store
+            return Sources(request: request, isWholeStore: true)
+        }
+        if let manifest = try SnapshotManifest.beside(path, disk: self.disk) {
+            let store = String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
+            var backups = self.places.backupSource([manifest], current: nil)
+            if !backups.archiveRoots.contains("\(store)/archive") { backups.archiveRoots.insert("\(store)/archive", at: 0) }
+            backups.replaysArchive = false
+            request.backups = backups
+            return Sources(request: request, remedy: Self.remedy(request, "the whole store, \(store)"))
+        }
+        // What was moved aside is a member's whole directory: its data is in a directory of its own there.
+        let isDirectory = try self.disk.stat(path)?.isDirectory == true
+        let data = try isDirectory && self.disk.stat("\(path)/data/member") != nil ? "\(path)/data" : path
+        let cluster = self.places.cluster.dataDirectory
+        if isDirectory, data.hasPrefix("\(cluster)/"), !data.hasPrefix("\(cluster)/removed/") {
+            throw RecoveryError(
+                .refused, path,
+                "it is the cluster's own data, which a restore moves aside first; after quorum is lost, a restore "
+                    + "without a source recovers the members' data")
+        }
+        request.sources = [data]
+        request.requiresDatabase = true
+        // Only the archive has the time marks of a member's log.
+        if isDirectory, request.target != .latest, let id = LogIdentity.clusterID(ofData: data, self.disk) {
+            request.backups = self.places.backupSource([], current: id)
+        }
+        return Sources(request: request, named: data)
+    }
+
+    /// What a manifest would say of a source that has none.
+    private func manifest(of path: String, _ report: RestoreReport) throws -> SnapshotManifest {
+        let own = try self.disk.stat(path)
+        let isDirectory = own?.isDirectory == true
+        let file = try isDirectory ? self.disk.stat("\(path)/member/snap/db") ?? own : own
+        let labels = SnapshotLabels(
+            cluster: "", clusterID: isDirectory ? LogIdentity.clusterID(ofData: path, self.disk) ?? "" : "", member: "",
+            takenAt: file?.modified ?? Timestamp(seconds: 0))
+        let contents = SnapshotContents(
+            revision: report.revision, compactRevision: report.compactRevision, raftIndex: report.index, raftTerm: report.term,
+            keys: 0, rows: 0, members: [], isAuthEnabled: report.isAuthEnabled)
+        let size = try isDirectory ? file?.size ?? 0 : self.disk.decodedSize(of: path)
+        let isSnapshot = !isDirectory && SavedSnapshot.imageSize(ofFile: size) != nil
+        let named = isDirectory && path.hasSuffix("/data") ? String(path.dropLast("/data".count)) : path
+        let isPlace = try named != path && self.disk.stat("\(named)/place.json") != nil
+        return SnapshotManifest(
+            name: String((isPlace ? named : path).split(separator: "/").last ?? ""),
+            uri: SnapshotLocation(path: isPlace ? named : path).uri, labels: labels, sizeBytes: size,
+            sha256: isSnapshot ? try SavedSnapshot.verify(path, self.disk).sha256 : "", contents: contents, previous: "")
+    }
+
+    /// The data directories that have a log of a cluster. Members of an earlier cluster may have come back with their hosts.
+    /// - Parameter clusterID: Empty for any.
+    func survivors(_ directories: [String], of clusterID: String) throws -> [String] {
+        try directories.filter { path in
+            guard try self.disk.stat("\(path)/member/wal") != nil else { return false }
+            return clusterID.isEmpty || LogIdentity.clusterID(ofData: path, self.disk) == clusterID
+        }
+    }
+
+    /// The same, without those of `skippable` that give an I/O error. One whose WAL names no cluster is always left out.
+    func survivors(
+        _ directories: [String], of clusterID: String, skipping skippable: [String], _ skipped: inout [SkippedSurvivor]
+    ) throws -> [String] {
+        var found: [String] = []
+        for path in directories {
+            do {
+                if try !self.survivors([path], of: clusterID).isEmpty {
+                    found.append(path)
+                } else if try self.disk.stat("\(path)/member/wal") != nil, LogIdentity.clusterID(ofData: path, self.disk) == nil
+                {
+                    skipped.append(SkippedSurvivor(path: path, cause: "its WAL has no readable header"))
+                }
+            } catch {
+                guard skippable.contains(path) else { throw error }
+                skipped.append(SkippedSurvivor(path: path, cause: "\(error)"))
+            }
+        }
+        return found
+    }
+
+    /// Of data directories, those of the cluster that has the most.
+    private func ofOneCluster(_ directories: [String]) throws -> [String] {
+        let clusters = Dictionary(grouping: try self.survivors(directories, of: "")) {
+            LogIdentity.clusterID(ofData: $0, self.disk) ?? ""
+        }
+        guard let limit = clusters.max(by: { ($0.value.count, $1.key) < ($1.value.count, $0.key) }) else {
+            throw RecoveryError(.notFound, "", "there is no longer any member data in \(directories.joined(separator: ", "))")
+        }
+        return limit.value
+    }
+}
+
+/// A surviving member's data directory that a restore leaves out, because it cannot be read.
+struct SkippedSurvivor {
+    var path: String
+    var cause: String
+
+    var note: String {
+        "the data in \(self.path) cannot be read (\(self.cause)), so any writes that reached neither the backups nor another "
+            + "member are left out"
+    }
+}
+
+extension TargetQuery {
+    /// An I/O error may pass, so a survivor is left out only if a plan shows that. An approval never restores less than its plan.
+    fileprivate var skippableSurvivors: [String] {
+        self.aside.isEmpty && (!self.stagesData || self.plannedRevision != nil) ? self.survivors : []
+    }
+
+    /// Where the preview ended, if this approves its revision.
+    fileprivate var previewedEnd: PreviewedEnd? {
+        guard let preview = self.preview, self.plannedRevision == preview.revision, self.target == .revision(preview.revision)
+        else { return nil }
+        return PreviewedEnd(timeline: preview.clusterID, entry: preview.lastEntry)
+    }
+}

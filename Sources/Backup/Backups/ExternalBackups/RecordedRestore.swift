@@ -1,0 +1,65 @@
+package import Platform
+
+/// One step in the lineage of an external cluster: a restore, with what further hosts need to join it.
+package struct RecordedRestore: Sendable, Hashable {
+    /// Whether the restored cluster has become the store's current one.
+    package enum State: String, Sendable, Hashable {
+        /// No writer has seen it with a quorum yet. The cluster that it replaces is still backed up.
+        case pending
+        case completed
+        /// A later restore was begun, or the cluster that was believed lost turned out to be running.
+        case abandoned
+    }
+
+    /// The etcd cluster IDs after and before the restore, hexadecimal.
+    package var clusterID: String
+    package var replacedClusterID: String?
+    package var state = State.pending
+    /// Whether it replaces the current cluster even if that is running: true for a restore on that cluster's own hosts, and
+    /// where the user has said so.
+    package var replacesRunningCluster = false
+    /// Where and when it was begun, by that host's clock.
+    package var host: String
+    package var time: Timestamp?
+    /// The target as the user gave it, such as `--to-time 2027-01-02T03:00:00Z`.
+    package var target = ""
+    /// The members, as etcd's `--initial-cluster`.
+    package var members = ""
+    /// The other values with which every host builds the same data, by name. Empty if a controller recorded the restore.
+    package var parameters: [String: String] = [:]
+
+    package init(clusterID: String, replacedClusterID: String?, host: String, time: Timestamp? = nil) {
+        self.clusterID = clusterID
+        self.replacedClusterID = replacedClusterID
+        self.host = host
+        self.time = time
+    }
+}
+
+extension RecordedRestore {
+    init?(_ node: Node) {
+        guard let id = node["clusterID"]?.string, UInt64(id, radix: 16) != nil else { return nil }
+        self.init(clusterID: id, replacedClusterID: node["replacedClusterID"]?.string, host: node["host"]?.string ?? "")
+        self.state = node["state"]?.string.flatMap { State(rawValue: $0) } ?? .abandoned
+        self.replacesRunningCluster = node["replacesRunningCluster"]?.bool ?? false
+        if let seconds = node["time"]?.int, (0..<1 << 33).contains(seconds) { self.time = Timestamp(seconds: Int64(seconds)) }
+        self.target = node["target"]?.string ?? ""
+        self.members = node["members"]?.string ?? ""
+        for parameter in node["parameters"]?.sequence ?? [] {
+            if let name = parameter["name"]?.string { self.parameters[name] = parameter["value"]?.string }
+        }
+    }
+
+    var node: Node {
+        var fields: Mapping = ["clusterID": .string(self.clusterID), "state": .string(self.state.rawValue)]
+        fields["replacedClusterID"] = self.replacedClusterID.map { .string($0) }
+        fields["replacesRunningCluster"] = .bool(self.replacesRunningCluster)
+        fields["host"] = .string(self.host)
+        fields["time"] = self.time.map { .int($0.seconds) }
+        fields["target"] = .string(self.target)
+        fields["members"] = .string(self.members)
+        let parameters = self.parameters.sorted { $0.key < $1.key }
+        fields["parameters"] = .sequence(parameters.map { .mapping(["name": .string($0.key), "value": .string($0.value)]) })
+        return .mapping(fields)
+    }
+}

@@ -1,3 +1,0 @@
-@_exported public import ClusterModel
-@_exported public import Detectors
-@_exported public import PlanningCore

@@ -1,3 +1,0 @@
-@_exported public import FieldSchema
-@_exported public import Schedules
-@_exported public import struct Domain.EtcdLevel

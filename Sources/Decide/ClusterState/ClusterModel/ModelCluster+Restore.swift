@@ -1,0 +1,66 @@
+internal import Backups
+internal import Platform
+internal import Runtimes
+
+// Restores in the model. It keeps no keys, no times and no archive: every target but a revision means the newest data.
+
+extension ModelCluster {
+    mutating func restore(_ member: String, _ uri: String?, _ options: RestoreOptions) throws(ActionError) {
+        guard var node = self[node: member], node.pid == nil, node.data == .empty else {
+            throw ActionError(
+                action: "Restore", reason: "Refused", message: "\(member) is not provisioned, is running, or already has data")
+        }
+        let snapshot = self.snapshots.first { $0.uri == uri }
+        if options.staged == nil || self.losesStagedData, let uri, snapshot?.sha256 != options.sha256 {
+            throw ActionError(action: "Restore", reason: ActionError.unrestorable, message: "\(uri): no such snapshot")
+        }
+        let old = self.agreement(aside: options.aside) ?? options.lostCluster.flatMap { self.agreement($0.id) }
+        self.joinNew(&node, [InitialMember(name: member, peerURL: node.place.peerURL)], token: options.token)
+        self[node: member] = node
+        guard let index = self.agreements.firstIndex(where: { $0.id == node.clusterID }) else { return }
+        self.agreements[index].revision = options.keepsAllWrites ? old?.revision ?? options.revision : options.revision
+        self.agreements[index].compacted = snapshot?.contents.compactRevision ?? old?.compacted ?? 0
+        self.agreements[index].users = snapshot?.contents.isAuthEnabled == true ? .butRoot : .off
+    }
+
+    func resolve(_ question: TargetQuery) -> TargetResolution {
+        var resolved = ResolvedTarget(revision: 0, snapshot: nil, meaning: "")
+        let survivor = question.survivors.isEmpty ? nil : self.agreement(question.clusterID)
+        if let agreement = self.agreement(aside: question.aside) {
+            (resolved.revision, resolved.sources) = (agreement.revision, question.aside)
+        } else if self.trustsSources, let from = question.from, !self.snapshots.contains(where: { $0.uri == from }) {
+            resolved.revision = 1
+        } else {
+            let snapshots = question.from.map { from in self.snapshots.filter { $0.uri == from } } ?? question.snapshots
+            let damaged = Dictionary(uniqueKeysWithValues: self.damagedSnapshots.map { ($0, "a bit is wrong") })
+            let catalog = BackupCatalog(StoreContents(snapshots: snapshots), VerificationResults(damagedSnapshots: damaged))
+            let path = RestorePlanner(catalog, current: question.clusterID, divergences: []).plan(to: question.target).path
+            guard let newest = survivor?.revision ?? path?.snapshot?.contents.reached else {
+                let source = question.from.map { "\($0): no such snapshot" }
+                return .refused(
+                    snapshots.isEmpty ? source ?? "there is no snapshot" : "no backup can restore \(question.target)")
+            }
+            resolved.revision = newest
+            resolved.snapshot = path?.snapshot
+            resolved.clusterID = survivor == nil ? path?.clusterID ?? "" : question.clusterID
+            resolved.writtenBy = survivor == nil && question.target == .latest ? path?.snapshotTime : nil
+            resolved.isAuthEnabled = path?.snapshot?.contents.isAuthEnabled ?? false
+            resolved.sizeBytes = path?.snapshot?.sizeBytes ?? 0
+        }
+        if case .revision(let revision) = question.target { resolved.revision = revision }
+        resolved.meaning = "revision \(resolved.revision)"
+        resolved.staged = question.stagesData ? "staged.db" : nil
+        return .restorable(resolved)
+    }
+
+    /// - Parameter id: When empty, the cluster of the surviving members is meant.
+    private func agreement(_ id: String) -> Agreement? {
+        id.isEmpty ? self.agreements.last : self.agreements.first { String($0.id, radix: 16) == id }
+    }
+
+    /// The cluster whose data was moved aside to these paths.
+    private func agreement(aside: [String]) -> Agreement? {
+        let ids = aside.filter { path in self.removed.contains { $0.path == path } }.compactMap { self.removedClusters[$0] }
+        return ids.lazy.compactMap { id in self.agreements.first { $0.id == id } }.first
+    }
+}

@@ -1,0 +1,301 @@
+package import Platform
+package import Resources
+
+/// The step of a deletion, as the status names it, in which members must still run.
+package let finalSnapshotStep = Operation.Step.snapshot.rawValue
+
+/// The one change in flight. The status stores it as an `OperationStatus`, whose names stay as they are: a controller that
+/// is upgraded in the midst of a change goes on with it.
+package struct Operation: Hashable {
+    package var change: Change
+    /// Only a restore goes by its step. All other changes look at the cluster to see how far they are, and name the step for
+    /// people alone.
+    package var step: Step
+    package var startedAt: Timestamp
+    /// One sentence for a person.
+    package var intent: String
+    /// Set if a member is added for a planned move.
+    package var move: MemberMove?
+
+    /// What is changed, with what the steps need to know.
+    package indirect enum Change: Hashable {
+        /// An adoption brings back members whose data was kept.
+        case bootstrap(members: [String], isAdoption: Bool)
+        case addMember(String, replacing: String?)
+        /// The id is known once the member is about to leave etcd's list.
+        case removeMember(String, id: UInt64?, isReplaced: Bool)
+        case restore(Restoration)
+        /// Compacts and defragments until the NOSPACE alarm can be disarmed.
+        case freeSpace
+        case delete
+    }
+
+    package enum Step: String, CaseIterable {
+        case provision = "Provision"
+        case start = "Start"
+        case elect = "Elect"
+        case addLearner = "AddLearner"
+        case promote = "Promote"
+        case moveLeader = "MoveLeader"
+        case removeMember = "RemoveMember"
+        case stop = "Stop"
+        case retire = "Retire"
+        case moveAside = "MoveAside"
+        case restore = "Restore"
+        case compact = "Compact"
+        case defragment = "Defragment"
+        case disarm = "Disarm"
+        case snapshot = "Snapshot"
+        case deleteData = "DeleteData"
+        case forget = "Forget"
+    }
+
+    package var type: OperationType {
+        switch self.change {
+        case .bootstrap: .bootstrap
+        case .addMember: .scaleUp
+        case .removeMember(_, _, let isReplaced): isReplaced ? .replace : .scaleDown
+        case .restore: .restore
+        case .freeSpace: .defragment
+        case .delete: .delete
+        }
+    }
+
+    /// The member concerned.
+    package var member: String? {
+        switch self.change {
+        case .addMember(let member, _), .removeMember(let member, _, _): member
+        case .restore(let restoration): restoration.member
+        case .bootstrap, .freeSpace, .delete: nil
+        }
+    }
+}
+
+/// What a restore brings back, as it was settled when the restore began.
+package struct Restoration: Hashable {
+    /// The first member of the new cluster, which gets the data.
+    package var member: String
+    /// The `EtcdRestore` that asked; nil for a cluster that is made from a backup.
+    package var request: String?
+    /// The `--initial-cluster-token` of the new cluster.
+    package var token: String
+    /// Nil where what is left of the members is all there is.
+    package var snapshot: Snapshot?
+    package var target = RestoreTarget.latest
+    /// The revision that the target was found to mean.
+    package var revision: Int64
+    /// The highest revision that was seen of the old cluster; 0 for none.
+    package var lastSeen: Int64
+    /// What the target was found to mean, and what proves when that was there: sentences. Nil where nothing was looked for.
+    package var resolved: String?
+    package var timing: [String] = []
+    /// The id of the cluster that was lost, whose members' logs are brought back with the snapshot; nil for the snapshot alone.
+    package var lostCluster: String?
+    /// Where the old members' data was moved to.
+    package var movedAside: [String] = []
+    /// Where the data is that an earlier restore moved aside and this one brings back; empty for any other source.
+    package var undone: [String] = []
+    /// The revision from which the replaced cluster continued after its own restore; 0 if it had none, or that is not known.
+    package var since: Int64 = 0
+    /// The source that the request named.
+    package var from: String?
+    /// The request's options, without the timeline, which ``snapshot`` determines.
+    package var recovery = RecoveryOptions()
+    /// Whether it promotes a standby that has every write of its hibernated source.
+    package var isLossless = false
+    /// See ``TargetQuery/keepsAllWrites``.
+    package var keepsAllWrites = false
+    /// For a promotion that relies on its source's handover: see ``RestoreBasis/sourceEnd``.
+    package var sourceEnd: String?
+    /// The database that was built before the restore began, and its size in bytes. Earlier versions built none.
+    package var staged: String?
+    package var sizeBytes: Int64 = 0
+    /// See ``ResolvedTarget``.
+    package var highestRevision: Int64 = 0
+    package var writtenBy: Timestamp?
+    package var sources: [String] = []
+    package var omitted: [String] = []
+    /// The id of the cluster that is replaced. The status no longer has it once the data is moved aside.
+    package var replacedClusterID: String?
+    /// If this restore replaced an unfinished one: the label under which that one moved the old data aside.
+    package var inheritedLabel: String?
+    /// Whether the members that it stops were made by that unfinished restore, and so hold none of the old data.
+    package var discardsMembers = false
+    /// What the ``RestoreHistory`` gains when it succeeds; nil after a quorum loss, and for what earlier versions began.
+    package var fingerprint: String?
+    /// See ``LastRestore/predecessorUID``.
+    package var predecessorUID: String?
+    /// Why it cannot go on. Only another restore ends this state.
+    package var failure: String?
+
+    /// What the directories that it moves aside are labelled with.
+    package var label: String { self.inheritedLabel ?? self.request ?? DecisionBuilder.bootstrapLabel }
+
+    package struct Snapshot: Hashable {
+        package var uri: String
+        package var sha256: String?
+        package var clusterID: String
+
+        package init(uri: String, sha256: String?, clusterID: String) {
+            self.uri = uri
+            self.sha256 = sha256
+            self.clusterID = clusterID
+        }
+    }
+
+    package init(member: String, request: String? = nil, token: String, revision: Int64, lastSeen: Int64) {
+        self.member = member
+        self.request = request
+        self.token = token
+        self.revision = revision
+        self.lastSeen = lastSeen
+    }
+}
+
+// MARK: As the status stores it
+
+extension Operation {
+    /// Nil for what no controller stores: an operation that lacks its member.
+    package init?(_ status: OperationStatus) {
+        let details = status.details
+        switch status.type {
+        case .bootstrap:
+            let members = (details["members"] ?? "").split(separator: ",").map(String.init)
+            self.change = .bootstrap(members: members, isAdoption: details["adopt"] == "true")
+        case .scaleUp:
+            guard let member = status.member else { return nil }
+            self.change = .addMember(member, replacing: details["replaces"])
+        case .scaleDown, .replace:
+            guard let member = status.member else { return nil }
+            let id = details["id"].flatMap { UInt64($0, radix: 16) }
+            self.change = .removeMember(member, id: id, isReplaced: status.type == .replace)
+        case .restore:
+            guard let member = status.member else { return nil }
+            self.change = .restore(Restoration(member: member, details: details))
+        case .defragment: self.change = .freeSpace
+        case .delete: self.change = .delete
+        case .snapshot: return nil
+        }
+        self.step = Step(rawValue: status.step) ?? .start
+        self.startedAt = status.startedAt
+        self.intent = status.intent
+        self.move = MemberMove(details: details)
+    }
+
+    package var status: OperationStatus {
+        var status = OperationStatus(
+            type: self.type, step: self.step.rawValue, startedAt: self.startedAt, intent: self.intent, member: self.member)
+        switch self.change {
+        case .bootstrap(let members, let isAdoption):
+            status.details["members"] = members.joined(separator: ",")
+            if isAdoption { status.details["adopt"] = "true" }
+        case .addMember(_, let replaced):
+            status.details = self.move?.details ?? [:]
+            status.details["replaces"] = replaced
+        case .removeMember(_, let id, _): status.details["id"] = id.map { String($0, radix: 16) }
+        case .restore(let restoration): status.details = restoration.details
+        case .freeSpace, .delete: break
+        }
+        return status
+    }
+}
+
+extension Restoration {
+    fileprivate init(member: String, details: [String: String]) {
+        func lines(_ name: String) -> [String] { (details[name] ?? "").split(separator: "\n").map(String.init) }
+        self.member = member
+        self.request = details["restore"]
+        self.token = details["token"] ?? ""
+        self.snapshot = details["uri"].map { uri in
+            Snapshot(uri: uri, sha256: details["sha256"], clusterID: details["snapshotClusterID"] ?? "")
+        }
+        self.target = details["target"].flatMap { RestoreTarget(detail: $0) } ?? .latest
+        self.revision = Int64(details["revision"] ?? "") ?? 0
+        self.lastSeen = Int64(details["lastSeen"] ?? "") ?? 0
+        self.resolved = details["resolved"]
+        self.timing = lines("timing")
+        self.lostCluster = details["lostCluster"]
+        self.movedAside = lines("movedAside")
+        self.undone = lines("undone")
+        self.since = Int64(details["since"] ?? "") ?? 0
+        self.from = details["from"]
+        self.sourceEnd = details["sourceEnd"]
+        self.isLossless = details["lossless"] == "true"
+        self.keepsAllWrites = details["keepsAllWrites"] == "true"
+        self.recovery = RecoveryOptions(fields: details)
+        self.staged = details["staged"]
+        self.sizeBytes = Int64(details["sizeBytes"] ?? "") ?? 0
+        self.highestRevision = Int64(details["highestRevision"] ?? "") ?? 0
+        self.writtenBy = details["writtenBy"].flatMap { Timestamp(rfc3339: $0) }
+        self.sources = lines("sources")
+        self.omitted = lines("omitted")
+        self.replacedClusterID = details["replacedCluster"]
+        self.inheritedLabel = details["movedAsideAs"]
+        self.discardsMembers = details["discardsMembers"] == "true"
+        self.fingerprint = details["fingerprint"]
+        self.predecessorUID = details["predecessorUID"]
+        self.failure = details["failure"]
+    }
+
+    fileprivate var details: [String: String] {
+        var details = [
+            "token": self.token, "mode": self.request == nil ? "bootstrap" : "inPlace", "revision": String(self.revision),
+            "lastSeen": String(self.lastSeen),
+        ]
+        details["restore"] = self.request
+        details["uri"] = self.snapshot?.uri
+        details["sha256"] = self.snapshot?.sha256
+        details["snapshotClusterID"] = self.snapshot?.clusterID
+        if self.target != .latest { details["target"] = self.target.detail }
+        if let resolved = self.resolved {
+            (details["resolved"], details["timing"]) = (resolved, self.timing.joined(separator: "\n"))
+        }
+        details["lostCluster"] = self.lostCluster
+        if !self.movedAside.isEmpty { details["movedAside"] = self.movedAside.joined(separator: "\n") }
+        if !self.undone.isEmpty { details["undone"] = self.undone.joined(separator: "\n") }
+        if self.since > 0 { details["since"] = String(self.since) }
+        details["from"] = self.from
+        details["sourceEnd"] = self.sourceEnd
+        if self.isLossless { details["lossless"] = "true" }
+        if self.keepsAllWrites { details["keepsAllWrites"] = "true" }
+        details.merge(self.recovery.fields) { own, _ in own }
+        details["staged"] = self.staged
+        if self.sizeBytes > 0 { details["sizeBytes"] = String(self.sizeBytes) }
+        if self.highestRevision > 0 { details["highestRevision"] = String(self.highestRevision) }
+        details["writtenBy"] = self.writtenBy?.rfc3339
+        if !self.sources.isEmpty { details["sources"] = self.sources.joined(separator: "\n") }
+        if !self.omitted.isEmpty { details["omitted"] = self.omitted.joined(separator: "\n") }
+        details["replacedCluster"] = self.replacedClusterID
+        details["movedAsideAs"] = self.inheritedLabel
+        if self.discardsMembers { details["discardsMembers"] = "true" }
+        details["fingerprint"] = self.fingerprint
+        details["predecessorUID"] = self.predecessorUID
+        details["failure"] = self.failure
+        return details
+    }
+}
+
+extension EtcdCluster {
+    /// The label of the data that the restore under way moves aside, or else the last one; nil if there was none.
+    package var restoreLabel: String? {
+        if case .restore(let restoration)? = self.status.operation.flatMap({ Operation($0) })?.change {
+            return restoration.label
+        }
+        return self.status.lastRestore?.label
+    }
+}
+
+extension RuleContext {
+    /// The restore that has begun, whether it goes on or has failed.
+    package var restoration: Restoration? {
+        if case .restore(let restoration)? = self.operation?.change { restoration } else { nil }
+    }
+
+    /// The label of what is moved aside for `spec.bootstrap.restore`.
+    package static var bootstrapLabel: String { "restore" }
+}
+
+extension LastRestore {
+    /// The label of the data that it moved aside.
+    package var label: String { self.movedAsideAs ?? (self.name.isEmpty ? DecisionBuilder.bootstrapLabel : self.name) }
+}

@@ -1,0 +1,155 @@
+package import Backups
+package import Platform
+package import Resources
+
+/// A restore target, and the data to resolve it against.
+package struct TargetQuery: Sendable, Hashable {
+    /// The restore that asks; empty for a cluster that is to be created.
+    package var asker: String
+    package var target: RestoreTarget
+    /// The cluster's own snapshots, oldest first, and why those that verification found damaged cannot be used.
+    package var snapshots: [SnapshotManifest]
+    package var damagedSnapshots: [String: String] = [:]
+    /// The cluster that the restore replaces, hexadecimal; empty if there is none, or its id is not known.
+    package var clusterID: String
+    /// Whether the target `latest` includes the WAL archive and `survivors`. Otherwise it is a snapshot alone.
+    package var includesLaterWrites = false
+    /// Whether the target `latest` includes the WAL archive, without `survivors`.
+    package var replaysArchive = false
+    /// The data directories of the members of a cluster that lost its quorum.
+    package var survivors: [String] = []
+    /// The snapshot, data directory or backup store that was named. It is used instead of `snapshots`.
+    package var from: String?
+    package var options = RecoveryOptions()
+    /// See ``RestoreBasis/sourceEnd``. Data that was built before it changed is not used.
+    package var sourceEnd: String?
+    /// Of the live keys that the source of a switchover has handed over.
+    package var sourceHash: MemberHash?
+    /// Whether this is a fenced promotion, which restores the standby's replica if `from` lacks writes of that.
+    package var mayUseReplicaAlone = false
+    /// Whether the replica may be the only copy of its data, so that the restore copies it instead of taking its file.
+    package var keepsReplica = false
+    /// Why `from` could not be read just now. Such a promotion then does not wait for it again.
+    package var sourceFailure: String?
+    /// Member directories that a restore moved aside. If there are any, no backup is read.
+    package var aside: [String] = []
+    /// Whether a restore is to begin with the data. Otherwise this is a preview.
+    package var stagesData = false
+    /// The revision that the approved plan showed; nil for a restore that had no preview.
+    package var plannedRevision: Int64?
+    /// The result of the request's preview, if this controller ran it. See ``reusablePreview``.
+    @Indirect package var preview: ResolvedTarget?
+    /// How far the controller has seen the cluster get.
+    package var lastSeen = ObservedPosition()
+    /// The releases that the members of the replaced cluster reported last.
+    package var releases: [String] = []
+
+    package init(asker: String, target: RestoreTarget, snapshots: [SnapshotManifest], clusterID: String, from: String? = nil) {
+        self.asker = asker
+        self.target = target
+        self.snapshots = snapshots
+        self.clusterID = clusterID
+        self.from = from
+    }
+
+    /// Identifies the question, while snapshots come and go.
+    var identity: [String] {
+        let source = self.aside.isEmpty ? [self.from ?? "", self.from == nil ? self.clusterID : ""] : []
+        let selection = [self.options.timeline, self.sourceEnd, self.replaysArchive ? "archive" : nil]
+        // "damaged" keeps the action IDs of earlier versions.
+        let options = self.options.withoutTimeline.fields.map { $0 == "allowDamagedLog" ? "damaged" : "\($0)=\($1)" }
+        return [self.target.detail, String(self.survivors.isEmpty), String(self.stagesData)] + source
+            + selection.compactMap(\.self) + options.sorted()
+    }
+
+    /// The question, for people.
+    package var key: String {
+        let source =
+            !self.aside.isEmpty
+            ? "from the data that was moved aside" : self.from.map { "from \($0)" } ?? "of cluster \(self.clusterID)"
+        let survivors = self.survivors.isEmpty ? "" : ", with the data of its members"
+        return "\(self.target) \(source)\(survivors)\(self.stagesData ? "" : ", as a preview")"
+    }
+}
+
+/// The result of a ``TargetQuery``.
+package struct TargetQueryResult: Sendable, Hashable {
+    /// The action that asked.
+    package var question: ActionID
+    package var resolution: TargetResolution
+    /// When it was found.
+    package var time: Timestamp
+
+    package init(question: ActionID, resolution: TargetResolution, time: Timestamp) {
+        self.question = question
+        self.resolution = resolution
+        self.time = time
+    }
+}
+
+/// Whether a target can be restored. A refusal is a result, not a failed action: nothing is wrong with the cluster.
+package enum TargetResolution: Sendable, Hashable {
+    case restorable(ResolvedTarget)
+    /// With the cause, and a remedy where there is one.
+    case refused(String)
+}
+
+/// What a restore to a target yields, found by doing it on a copy.
+package struct ResolvedTarget: Sendable, Hashable {
+    package var revision: Int64
+    /// A time by which that revision had been written; nil if no source records one.
+    package var writtenBy: Timestamp?
+    /// The highest revision that the sources hold or imply. The new cluster continues above it.
+    package var highestRevision: Int64 = 0
+    /// The index of the last entry that was restored.
+    package var lastEntry: UInt64 = 0
+    /// The snapshot that it begins with; nil where logs and members' data have everything.
+    package var snapshot: SnapshotManifest?
+    /// The id of the cluster whose backups were used, hexadecimal; empty if that is not known.
+    package var clusterID = ""
+    /// What the target means: one sentence.
+    package var meaning: String
+    /// When the revision was current, and what shows that: a sentence each.
+    package var timing: [String] = []
+    /// Which source has which part, and what is left out: a sentence each.
+    package var sources: [String] = []
+    /// Backups that are damaged or not used, though the target does not exclude them: a sentence each.
+    package var omitted: [String] = []
+    /// Whether any of it comes from the data of the lost cluster's members.
+    package var usesSurvivors = false
+    /// Whether authentication is enabled in the restored data.
+    package var isAuthEnabled = false
+    /// The size of the restored database, in bytes.
+    package var sizeBytes: Int64 = 0
+    /// The name under which the restored database is kept; nil for a preview.
+    package var staged: String?
+    /// The database of a preview; nil if it was not kept.
+    @Indirect package var kept: KeptPreview?
+    /// Whether the data was continued from the warm replica.
+    package var usesReplica = false
+    /// False if a database that was built earlier stood in for `snapshot`, which then was not verified.
+    package var isSnapshotRead = true
+
+    package init(revision: Int64, snapshot: SnapshotManifest?, meaning: String) {
+        self.revision = revision
+        self.snapshot = snapshot
+        self.meaning = meaning
+    }
+}
+
+extension RestoreTarget {
+    package init?(detail: String) {
+        guard detail != "latest" else {
+            self = .latest
+            return
+        }
+        guard let colon = detail.firstIndex(of: ":") else { return nil }
+        let value = String(detail[detail.index(after: colon)...])
+        switch detail[..<colon] {
+        case "revision": self = .revision(Int64(value) ?? 0)
+        case "time": self = .time(Timestamp(rfc3339: value) ?? Timestamp(nanoseconds: 0))
+        case "beforeDelete": self = .beforeDelete(value)
+        default: return nil
+        }
+    }
+}

@@ -1,0 +1,94 @@
+internal import ArgumentParser
+package import Backups
+internal import Client
+internal import ClusterState
+package import ControlPlane
+internal import Controller
+internal import EtcdWire
+internal import Glibc
+internal import NIOCore
+internal import NIOPosix
+internal import Network
+package import Platform
+internal import Resources
+internal import Services
+internal import WALArchive
+internal import Workers
+
+/// This host, its etcd and the terminal, for `quorate restore-host`. Every call blocks, so it needs a thread of its own.
+package struct LocalRestoreIO: HostRestoreIO {
+    package let system: any HostSystem = LocalHost()
+
+    package init() {}
+
+    package var hostName: String { ProcessEnvironment.hostName }
+    package var now: Timestamp { SystemClock().now() }
+
+    package func observe(_ endpoints: String) -> LiveCluster {
+        Self.wait { () -> LiveCluster in
+            do { return try await Self.observe(endpoints) } catch {
+                var live = LiveCluster()
+                live.failures = ["\(error)"]
+                return live
+            }
+        } ?? LiveCluster()
+    }
+
+    private static func observe(_ endpoints: String) async throws -> LiveCluster {
+        let access = try EtcdctlOptions.parse(["--endpoints", endpoints]).access(
+            environment: { _ in nil }, disk: RealDisk())
+        let connector = GRPCConnector()
+        let probe = ExternalProbe(connector: connector, credentials: access.credentials, timeout: .seconds(2))
+        let observed = await probe.observe(access.spec, EtcdClusterStatus())
+        let voters = (observed.membership?.members ?? []).filter { !$0.isLearner && !$0.name.isEmpty }
+        var live = LiveCluster()
+        live.fingerprint = observed.fingerprint
+        live.hasQuorum = observed.external?.revision != nil
+        live.voters = voters.flatMap { member in member.peerURLs.map { "\(member.name)=\($0)" } }.joined(separator: ",")
+        live.unstartedPeerURLs = (observed.membership?.members ?? []).filter(\.clientURLs.isEmpty).flatMap(\.peerURLs)
+        live.responding = observed.probes.filter { $0.status != nil }.map(\.name)
+        live.revision = observed.probes.compactMap { $0.status?.header.revision }.max() ?? 0
+        if !live.responding.isEmpty {
+            let prefix = LiveCluster.nodePrefix
+            let request = RangeRequest(
+                key: prefix, rangeEnd: prefix.dropLast() + [UInt8(ascii: "0")], serializable: true, keysOnly: true)
+            let connection = connector.connect(to: access.spec.endpoints, timeout: .seconds(5), as: access.credentials)
+            live.nodes = (try? await connection.range(request))?.kvs.compactMap { LiveCluster.nodeName(in: $0.key) }
+        }
+        live.failures = observed.probes.compactMap { probe in probe.failure.map { "\(probe.name): \($0)" } }
+        await connector.close()
+        return live
+    }
+
+    package func isAPIServerReady(at url: String) -> Bool {
+        Self.wait {
+            let authority = try LocalHost().read("/etc/kubernetes/pki/ca.crt").map { String(decoding: $0, as: UTF8.self) }
+            let credentials = ClientCredentials(certificate: nil, key: nil, authorities: authority)
+            guard case .response(200, _) = await HTTPMetricsReader().get(url, as: credentials) else { return false }
+            return true
+        } ?? false
+    }
+
+    package func clusterID(of member: String) -> String? {
+        LogIdentity.clusterID(ofLog: "\(member)/wal", RealDisk()).map { String($0, radix: 16) }
+    }
+
+    package func decryption(of member: String, with configuration: EncryptionConfiguration) throws -> SecretDecryption {
+        try SecretDecryption(database: "\(member)/snap/db", disk: RealDisk(), configuration: configuration)
+    }
+
+    package func withoutInterruption(_ work: () throws -> Void) throws {
+        let handlers = [SIGINT, SIGHUP, SIGTERM, SIGPIPE].map { ($0, signal($0, SIG_IGN)) }
+        defer { for (number, handler) in handlers { signal(number, handler) } }
+        try work()
+    }
+
+    package func print(_ lines: [String]) { Output.standard().print(lines) }
+    package func print(field: String, _ values: [String]) { self.print(RestoreView.field(field, values)) }
+    package func note(_ line: String) { Output.standard().note("\(line)\n") }
+
+    /// Nil if the work throws.
+    private static func wait<Value: Sendable>(_ work: @escaping @Sendable () async throws -> Value) -> Value? {
+        try? MultiThreadedEventLoopGroup.singleton.any().makeFutureWithTask(work).wait()
+    }
+}

@@ -1,0 +1,14 @@
+import TestSupport
+import Testing
+
+@testable import Platform
+
+@Suite("The JSON of Domain")
+struct DomainGoldenTests {
+    @Test("Stored and transmitted types keep their names")
+    func names() throws {
+        try golden([EngineType].self, #"["Native", "Etcd"]"#)
+        try golden(MemberPorts.self, #"{"client": 1, "peer": 1}"#)
+        try golden(RestoredData.self, #""{\"revision\":1,\"startRevision\":2,\"sources\":[\"a\"]}""#)
+    }
+}

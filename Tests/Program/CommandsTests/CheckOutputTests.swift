@@ -1,0 +1,25 @@
+internal import CLITestSupport
+internal import Client
+internal import Platform
+internal import Resources
+internal import Testing
+
+@Suite("The text of check")
+struct CheckOutputTests {
+    @Test("The error of an unreadable store is printed once, and the document has every finding whole")
+    func unreadableStore() {
+        let cause = "s3://backups: LIST: Connection refused"
+        var (cluster, report) = (Samples.cluster(), BackupReport(time: Samples.now))
+        report.isStoreUnreadable = true
+        report.notes = ["the backup store cannot be read: \(cause)"]
+        report.findings = [BackupFinding(.unknown, "StoreUnavailable", "\(cause). This is retried automatically")]
+        cluster.status.backup.findings = report.findings
+        var check = BackupCheck(now: Samples.now, maxAge: nil, maxVerificationAge: nil)
+        check.add(cluster, report)
+        for lines in [check.lines, BackupsView.lines(report, of: "orders")] {
+            #expect(lines.count { $0.contains(cause) } == 1, "\(lines)")
+            #expect(lines.contains { $0.hasSuffix("the backup store cannot be read") }, "\(lines)")
+        }
+        #expect(check.document["findings"]?.sequence?.count { $0["message"]?.string?.contains(cause) == true } == 2)
+    }
+}

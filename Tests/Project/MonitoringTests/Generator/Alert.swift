@@ -1,0 +1,72 @@
+internal import Platform
+
+/// A rule by which Prometheus tells people of a trouble.
+package struct Alert: Sendable, Hashable {
+    package enum Severity: String, Sendable {
+        /// Clients are not served, or data is at risk: somebody has to act now.
+        case critical
+        /// Somebody has to act within days, or it gets worse.
+        case warning
+    }
+
+    package var name: String
+    /// PromQL. Each series that it has is a cluster with the trouble, or a member where it has the label `instance`.
+    package var expression: String
+    /// How long that must hold, in minutes. What the controller tells of as a trouble has held for a while already.
+    package var minutes: Int
+    package var severity: Severity
+    /// One sentence that says what is wrong.
+    package var summary: String
+    /// What to do.
+    package var advice: String
+    /// The heading of its section in `docs/guides/troubleshooting.md`, usually a condition's type. Rules that users have loaded
+    /// link to these sections, so a heading stays even if the alert has a runbook now.
+    package var part: String
+    /// Whether members themselves tell of it, not the controller.
+    package var isOfMembers = false
+
+    init(
+        _ name: String, _ expression: String, minutes: Int, _ severity: Severity, _ summary: String, advice: String,
+        part: some CustomStringConvertible
+    ) {
+        self.name = name
+        self.expression = expression
+        self.minutes = minutes
+        self.severity = severity
+        self.summary = summary
+        self.advice = advice
+        self.part = part.description
+    }
+
+    /// The `runbook_url`, relative to the top of the repository: the alert's emergency runbook if it has one, or else its
+    /// section of the troubleshooting guide.
+    package var link: String { Self.runbooks[self.name] ?? "docs/guides/troubleshooting.md#\(self.part.lowercased())" }
+
+    /// The emergency runbooks, by the name of the alert.
+    private static let runbooks = [
+        "EtcdQuorumLost": "docs/emergency/lost-quorum.md",
+        "QuorateClusterAbsent": "docs/emergency/lost-controller.md",
+        "QuorateNotActing": "docs/emergency/lost-controller.md",
+    ]
+
+    /// As a file of rules has it.
+    var node: Node {
+        let isOfCluster = self.expression.contains("cluster")
+        let place = isOfCluster ? "{{ $labels.namespace }}/{{ $labels.cluster }}: " : ""
+        // The controller has to be there to answer.
+        let isDescribed = isOfCluster && !self.isOfMembers
+        let next = isDescribed ? " More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}" : ""
+        var rule: Mapping = ["alert": .string(self.name), "expr": .string(self.expression)]
+        if self.minutes > 0 { rule["for"] = .string("\(self.minutes)m") }
+        var labels: Mapping = ["severity": .string(self.severity.rawValue)]
+        // Tells two rules of one name apart.
+        if self.isOfMembers { labels["source"] = "members" }
+        rule["labels"] = .mapping(labels)
+        rule["annotations"] = .mapping([
+            "summary": .string(place + self.summary),
+            "description": .string(self.advice + next),
+            "runbook_url": .string(self.link),
+        ])
+        return .mapping(rule)
+    }
+}
