@@ -64,9 +64,9 @@ package struct RetentionForecast {
         return max(one, other)
     }
 
-    /// The n-th run from now, from 1 on.
+    /// The n-th run from now, from 1 on. A requested snapshot has a smaller number once the default schedule has passed it.
     private mutating func run(_ number: Int) -> Timestamp? {
-        guard number <= Self.horizon else { return nil }
+        guard (1...Self.horizon).contains(number) else { return nil }
         while self.runs.count < number {
             guard let next = self.following(self.runs[self.runs.count - 1]) else { return nil }
             self.runs.append(next)
@@ -78,7 +78,7 @@ package struct RetentionForecast {
     private mutating func beginning(
         _ number: Int, of span: CalendarSpan, for reason: Retention.Reason, after newest: Timestamp
     ) -> Timestamp? {
-        guard number <= Self.horizon else { return nil }
+        guard (1...Self.horizon).contains(number) else { return nil }
         var begun = self.begun[reason] ?? []
         defer { self.begun[reason] = begun }
         while begun.count < number {

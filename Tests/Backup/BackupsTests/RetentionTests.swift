@@ -52,6 +52,22 @@ import Testing
         }
     }
 
+    @Test(
+        "No end is forecast for a requested snapshot that the default schedule has passed",
+        arguments: [Retention(keepLast: 2), Retention(keepLast: 0, daily: 2)])
+    func requestedAmongScheduled(retention: Retention) {
+        let snapshots = (1...Int64(6)).map { number in
+            var snapshot = Self.manifest("s\(number)", at: number * 86_400, index: UInt64(number), number: number)
+            snapshot.labels.isByDefaultSchedule = number > 1
+            return snapshot
+        }
+        let verdicts = retention.verdicts(on: snapshots)
+        var forecast = RetentionForecast(retention, next: Timestamp(seconds: 7 * 86_400)) { $0 + .seconds(86_400) }
+        let ends = forecast.ends(of: verdicts)
+        #expect(verdicts[0].isKept && ends[0] == nil)
+        #expect(ends[5] == Timestamp(seconds: 8 * 86_400))
+    }
+
     @Test("A manifest records whether its snapshot is a checkpoint")
     func storedCheckpoint() async throws {
         let disk = SimulatedDisk(seed: 1)
