@@ -91,6 +91,15 @@ struct CommitReportWaitTests {
         #expect(try self.points() == [0: 1, 90: 2, 200: 4])
     }
 
+    @Test("It has what was committed during a wait that no report has ended")
+    func writesDuringTheWait() throws {
+        try self.cutPower()
+        for second in [60, 70] { try self.round(at: second, nil) }
+        try self.write(4...9, commit: 9)
+        for second in [80, 90] { try self.round(at: second, nil) }
+        #expect(try self.points() == [0: 1, 90: 9])
+    }
+
     @Test("A second outage does not use up the wait")
     func secondOutage() throws {
         try self.cutPower()

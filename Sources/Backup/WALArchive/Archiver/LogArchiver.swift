@@ -84,6 +84,8 @@ public final class LogArchiver {
     private var reportWait = CommitReportWait()
     /// Committed entries that were read from the member's WAL, and that `reportWait` has delayed.
     private var delayed: [RaftEntry] = []
+    /// No more is read while `delayed` has this much.
+    private static let maxDelayedBytes = 16 << 20
     private var archive: OpenArchive?
     /// The end of `archive`, if that holds an external cluster's revisions.
     private var tail: RevisionTail?
@@ -192,14 +194,27 @@ public final class LogArchiver {
         if self.follower == nil || self.source != log || !self.isLog(of: commit?.member) {
             try self.attach(to: log, now)
         }
-        guard var follower = self.follower, let archive = self.archive else {
-            preconditionFailure("attached above")
-        }
+        guard let archive = self.archive else { preconditionFailure("attached above") }
         if !self.delayed.isEmpty {
+            // They are marked with the time at which the delay ends, so they must include what was committed meanwhile. If
+            // the log can no longer be read, they are still archived, and a later round reports that.
+            if self.delayed.reduce(0, { $0 + $1.data.count }) < Self.maxDelayedBytes {
+                self.delayed += (try? self.read(log, commit).committed) ?? []
+            }
             let progress = try self.append(self.delayed, to: archive, self.isLog(of: commit?.member) ? commit : nil, now)
             if !progress.isDelayed { self.delayed = [] }
             return progress
         }
+        let (committed, isAtEnd) = try self.read(log, commit)
+        var progress = try self.append(committed, to: archive, self.isLog(of: commit?.member) ? commit : nil, now)
+        if progress.isDelayed { self.delayed = committed }
+        progress.isAtEndOfLog = !progress.isDelayed && isAtEnd
+        return progress
+    }
+
+    /// The entries that the member's WAL shows to be committed since the last call.
+    private func read(_ log: String, _ commit: Commit?) throws -> (committed: [RaftEntry], isAtEnd: Bool) {
+        guard var follower = self.follower else { preconditionFailure("the caller attaches") }
         let records: [LogFollower.Record]
         do throws(WALError) { records = try follower.poll() } catch {
             // The member has purged what was not read yet. The next round finds where the archive can continue.
@@ -220,10 +235,7 @@ public final class LogArchiver {
             self.began = error.reason
             throw ArchiveError("\(log): \(error.reason); a new WAL archive is started")
         }
-        var progress = try self.append(committed, to: archive, commit, now)
-        if progress.isDelayed { self.delayed = committed }
-        progress.isAtEndOfLog = !progress.isDelayed && (records.isEmpty || follower.isAtEnd)
-        return progress
+        return (committed, records.isEmpty || follower.isAtEnd)
     }
 
     /// - Parameter laterCommit: See ``RevisionBatch/laterCommit``.
