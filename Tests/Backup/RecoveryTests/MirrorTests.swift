@@ -1,4 +1,5 @@
 import Backups
+import Codecs
 import EtcdFiles
 import EtcdWire
 import FakeBackupStore
@@ -240,6 +241,31 @@ import Testing
         #expect(first.conflicts == 1 && first.told == 6)
         #expect(try !self.disk.list("/first").contains { $0.contains("aside") }, "the bucket has all of it")
         #expect(try SeenBucket.problem(self.bucket, log.entries, told: 6) == nil)
+    }
+
+    @Test("What a suspended writer has marked late is sent only if its successor lacks it", arguments: [true, false])
+    func suspendedWriter(isArchivedAgain: Bool) throws {
+        var random = SeededRandom(seed: 2)
+        var log = try SteadyLog("/member/wal", on: self.disk)
+        var settings = ArchiveMirror.Settings()
+        settings.encoding = Encoding(compresses: true, recipients: [])
+        let (first, second) = (self.controller("/first", settings: settings), self.controller("/second", settings: settings))
+        let start = Timestamp(seconds: 1_800_000_000)
+        for (controller, seconds) in [(first, 0), (second, 30)] {
+            try log.write(5, using: &random)
+            controller.turn(following: log.path, start + .seconds(seconds))
+        }
+        #expect(first.told == 5 && second.told == 10)
+        try log.write(isArchivedAgain ? 0 : 1, using: &random)
+        _ = try first.archiver.round(following: log.path, now: start + .seconds(60))
+        first.archiver.close()
+
+        let again = self.controller("/first", settings: settings)
+        try log.write(1, using: &random)
+        for seconds in [90, 100] { again.turn(following: log.path, start + .seconds(seconds)) }
+        #expect(again.failure == nil && again.told == UInt64(log.entries.count))
+        let directory = again.mirror.bucket.directory(ArchiveLocation(clusterID: SteadyLog.clusterID, base: 0))
+        #expect(try directory.lastEntry(in: directory.endsCatalog()) == (isArchivedAgain ? 5 : 11))
     }
 
     /// The controller that closed the last segment died before it sent any of the next.

@@ -20,7 +20,10 @@ extension ArchiveMirror {
             for location in here where there.contains(location) {
                 let archive = self.unseen(location, now)
                 let found = try archive.lookUnlessDamaged(now)
-                let standing = try found.map(archive.reconcile) ?? .differs
+                var standing = try found.map(archive.reconcile) ?? .differs
+                if standing == .continues, try self.isOvertaken(location, by: there.filter { !here.contains($0) }) {
+                    standing = .isBehind
+                }
                 if standing == .continues {
                     seen[location] = archive
                     continue
@@ -53,6 +56,20 @@ extension ArchiveMirror {
             self.reset(seen)
             return said.isEmpty ? nil : said.joined(separator: "; ")
         }
+    }
+
+    /// Whether another writer has archived again all that only the spool has of an archive.
+    ///
+    /// A writer that was suspended reads on before it notices its successor, and marks those entries with that late time. In the
+    /// store, its marks would hide the successor's; see `ArchiveOverlap`.
+    private func isOvertaken(_ location: ArchiveLocation, by others: [ArchiveLocation]) throws -> Bool {
+        func end(of directory: ArchiveDirectory) throws(BackupError) -> UInt64 {
+            try directory.lastEntry(in: directory.endsCatalog())
+        }
+        let later = others.filter { $0.clusterID == location.clusterID && $0.base > location.base }
+        guard let next = later.min(by: { $0.base < $1.base }) else { return false }
+        let (spooled, sent) = (try end(of: self.spool.directory(location)), try end(of: self.bucket.directory(location)))
+        return try next.base <= sent && sent < spooled && spooled <= end(of: self.bucket.directory(next))
     }
 
     private func hidden(_ location: ArchiveLocation) -> String { "\(self.spool.path)/.\(location.name).new" }
