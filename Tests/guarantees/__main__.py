@@ -34,7 +34,7 @@ from .shrinking import shrink
 from .support import REPOSITORY
 
 #: Between them: both engines, a copy, two clusters, a control plane and a standby.
-CI_SEEDS = (15, 17, 21)
+CI_SEEDS = (11, 15, 17)
 CI_STEPS = 4
 
 

@@ -71,6 +71,11 @@ class Cluster:
         """The spec in Git."""
         return self.commits[-1].spec
 
+    @property
+    def is_upgraded(self) -> bool:
+        """Whether all of its controllers are of the release under test."""
+        return all(host.release == "current" for host in self.controllers)
+
     def members(self, namespace: str | None = None) -> list[Member]:
         namespace = namespace or self.namespace
         directories = {f"{namespace}.{self.name}", *[self.name] * (namespace == "default")}
@@ -150,11 +155,17 @@ class Cluster:
             self.renew_client_certificate()
 
     def renew_client_certificate(self) -> None:
-        directory = SHARED / "secrets" / f"client-{self.label}"
-        if self.quorate("certificates", "client", self.name, "--no-common-name", "--output", str(directory)).code == 0:
-            context = ssl.create_default_context(cafile=directory / "ca.crt")
-            context.load_cert_chain(directory / "client.crt", directory / "client.key")
-            self.writer.tls = context
+        self.writer.tls = self.issue_client_certificate(self.namespace) or self.writer.tls
+
+    def issue_client_certificate(self, namespace: str) -> ssl.SSLContext | None:
+        """For the cluster of this name in a namespace. None if that issues none."""
+        directory = SHARED / "secrets" / f"client-{self.label}-{namespace}"
+        words = ("certificates", "client", self.name, "--no-common-name", "--output", str(directory), "-n", namespace)
+        if self.quorate(*words).code:
+            return None
+        context = ssl.create_default_context(cafile=directory / "ca.crt")
+        context.load_cert_chain(directory / "client.crt", directory / "client.key")
+        return context
 
 
 def condition(status: Json, kind: str) -> Json:

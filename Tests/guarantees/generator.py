@@ -38,6 +38,7 @@ def draw_layout(draw: random.Random, fixed: dict[str, Json]) -> Layout:
         namespace=choose("namespace", ["default"] if kubeadm else ["default", "shop"]),
         bucket=choose("bucket", [False, False, False, True]),
         copy=choose("copy", [False, False, True]),
+        fstab=choose("fstab", [False, True]),
         mirror=choose("mirror", [False, True] if standbys else [False]),
         sibling=choose("sibling", [False] if agents or standbys else [False, False, True]),
         encrypted=choose("encrypted", [False] if kubeadm else [False, True]),

@@ -19,6 +19,7 @@ boot() {
         mkdir -p /etc/quorate /etc/default $enabled /var/lib
         grep -q ^quorate: /etc/passwd || echo quorate:x:64000:64000::/var/lib/quorate:/bin/false >>/etc/passwd
         grep -q ^quorate: /etc/group || echo quorate:x:64000: >>/etc/group
+        cp /srv/fstab /etc/fstab
         mkdir -m1777 /var/tmp
         mkdir -m700 /var/lib/quorate /var/home
         sync -f /run/system /var

@@ -18,6 +18,7 @@ import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Literal
 
 from .plan import Json
 from .support import REPOSITORY, Clock, SetupError, timestamp, wait_for
@@ -29,7 +30,11 @@ GATEWAY = "10.0.0.1"
 UNSHARE = ["unshare", "--net", "--mount", "--uts", "--pid", "--fork", "--mount-proc", "--kill-child"]
 #: The exit code of a command that was still running at its deadline.
 TIMED_OUT = 124
+_CLOCK_OFFSET = SHARED / "clock"
 _EXT4_SHUTDOWN, _NO_LOG_FLUSH = 0x8004587D, 2
+
+#: "current" is the program under test.
+Release = Literal["current", "previous"]
 
 
 @dataclass(frozen=True)
@@ -94,15 +99,19 @@ def prepare_namespaces(programs: Programs, logs: Path) -> None:
     system("ip", "link", "set", "br0", "address", "02:00:00:00:00:01")
 
 
-def install_release(name: str) -> None:
-    """Makes "current" or "previous" the `quorate` of every host. Running processes keep theirs."""
-    (SHARED / "bin/quorate").unlink(missing_ok=True)
-    (SHARED / "bin/quorate").symlink_to(SHARED / name / "quorate")
+def set_clock(clock: Clock, offset: int) -> None:
+    """Sets the clock of the test and of all hosts. The file is changed in place, because processes have mapped it."""
+    clock.offset = offset
+    _CLOCK_OFFSET.touch()
+    with _CLOCK_OFFSET.open("r+b") as file:
+        file.write(struct.pack("l", offset))
 
 
 class Host:
-    def __init__(self, name: str, number: int, clock: Clock) -> None:
+    def __init__(self, name: str, number: int, clock: Clock, release: Release) -> None:
         self.name = name
+        #: The `quorate` that is installed. Running processes keep theirs when it changes.
+        self.release = release
         self.address = f"10.0.0.{10 + number}"
         self._number = number
         self._clock = clock
@@ -213,7 +222,7 @@ class Host:
 
     def start(self, *words: str) -> subprocess.Popen[bytes]:
         environment = {
-            "PATH": f"{SHARED}/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+            "PATH": f"{SHARED}/{self.release}:{SHARED}/bin:/usr/sbin:/usr/bin:/sbin:/bin",
             "HOME": "/var/home",
             "TMPDIR": "/var/tmp",
             # The ports that a host has given out would otherwise be in /tmp, which all hosts and runs share.
@@ -226,7 +235,7 @@ class Host:
         }
         enter = ["nsenter", "--target", str(self._init), "--net", "--mount", "--uts", "--pid", "env", "-C", "/var/home"]
         if self._clock.offset:
-            enter += [f"LD_PRELOAD={SHARED}/bin/clock.so", f"CLOCK_OFFSET={self._clock.offset:.0f}"]
+            enter += [f"LD_PRELOAD={SHARED}/bin/clock.so", f"CLOCK_OFFSET={_CLOCK_OFFSET}"]
         return subprocess.Popen(
             [*enter, *words],
             env=environment,

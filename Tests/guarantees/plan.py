@@ -28,6 +28,8 @@ class Layout:
     #: Whether the first store is a bucket. Otherwise it is a directory on a file server.
     bucket: bool = False
     copy: bool = False
+    #: Whether the hosts list the directory stores' volumes in /etc/fstab.
+    fstab: bool = False
     #: Whether a mirror follows the first store. It lags, passes on no deletions, and is what standby sites read.
     mirror: bool = False
     standbys: int = 0

@@ -56,8 +56,11 @@ def template(world: World, label: str, host: Host) -> Json:
     }
     if layout.agents:
         spec["runtime"] = {"hosts": {}}
-        if not layout.shortest:
+        if not layout.shortest or world.first_release == "previous":
             spec["tls"] = {}
+    # Release 0.1.0 has no default for the TLS that hosts need, or for the WAL archive that a standby needs.
+    if layout.standbys and world.first_release == "previous":
+        spec["backup"].setdefault("archive", {})
     if layout.auto_bootstrap:
         spec["bootstrap"] = {"mode": "Auto"}
     if layout.encrypted:
@@ -118,12 +121,12 @@ def _build_managed_sites(world: World) -> None:
         if label == "sibling":
             hosts, name, ledger = world.clusters["a"].hosts, "carts", Ledger("carts")
         else:
-            hosts, name = [world.add_host(label)], "orders"
+            hosts, name = [world.add_host(label, world.first_release)], "orders"
             ledger = world.clusters["a"].ledger if world.clusters else Ledger(name)
             if not start_controller(world, hosts[0]):
                 raise SetupError(f"the controller of {label} does not start")
             for number in range(1, layout.replicas + 2) if layout.agents else []:
-                hosts.append(world.add_host(f"{label}{number}"))
+                hosts.append(world.add_host(f"{label}{number}", world.first_release))
                 if not join(hosts[0], hosts[-1]):
                     raise SetupError(f"{hosts[-1].name} cannot join")
         cluster = Cluster(label, name, layout.namespace, hosts, ledger, world.clock, template(world, label, hosts[0]))
@@ -132,6 +135,10 @@ def _build_managed_sites(world: World) -> None:
             raise SetupError(f"the first spec of {label} is refused: {result}")
         cluster.writer.start()
     for cluster in world.clusters.values():
+        # Release 0.1.0 has no default schedule, which would take the first snapshot.
+        if layout.shortest and world.first_release == "previous" and "standby" not in cluster.spec:
+            _require(cluster, "Ready")
+            cluster.quorate("snapshot", cluster.name, "--wait")
         for condition in ["StandbyReady"] if "standby" in cluster.spec else ["Ready", "BackupReady"]:
             _require(cluster, condition)
         if cluster.uses_tls:
@@ -145,7 +152,8 @@ def _build_managed_sites(world: World) -> None:
 def _build_control_planes(world: World) -> None:
     layout = world.layout
     for label in layout.clusters:
-        hosts = [world.add_host(f"{label}{number + 1}") for number in range(1 if label == "sibling" else layout.replicas)]
+        count = 1 if label == "sibling" else layout.replicas
+        hosts = [world.add_host(f"{label}{number + 1}", world.first_release) for number in range(count)]
         cluster = ControlPlane(label, hosts, world.stores[label], world.clock, layout.encrypted_at_rest)
         _add(world, cluster)
         cluster.create_first_objects()

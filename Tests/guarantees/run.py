@@ -15,10 +15,11 @@ from pathlib import Path
 from . import provisioning
 from .cluster import Cluster, condition
 from .healing import heal
-from .hosts import SHARED, Programs, install_release, prepare_namespaces
+from .hosts import SHARED, Programs, prepare_namespaces, set_clock
 from .operations import OPERATIONS
 from .operations.attempt import Attempt
 from .operations.edits import deploy
+from .operations.upgrade import finish_upgrade
 from .oracles import Oracles
 from .plan import Plan, Step
 from .support import DAY, Clock, lookup, wait_for
@@ -61,10 +62,10 @@ def run(plan: Plan, options: Options, logs: Path) -> None:
     prepare_namespaces(options.programs, logs)
     try:
         upgrades = any(step.operation == "upgrade" for step in plan.steps)
-        install_release("previous" if upgrades else "current")
+        is_previous = upgrades and options.programs.previous != options.programs.quorate
         jumps = [round(step.arguments["days"] * DAY) for step in plan.steps if step.operation == "jump"]
-        world = World(plan.layout, Clock(-sum(jumps)), options.known_faults)
-        world.runs_previous_release = upgrades and options.programs.previous != options.programs.quorate
+        set_clock(clock := Clock(), -sum(jumps))
+        world = World(plan.layout, clock, options.known_faults, "previous" if is_previous else "current")
         provisioning.build(world)
         oracles = Oracles(world, plan.seed)
         oracles.audit()
@@ -73,9 +74,11 @@ def run(plan: Plan, options: Options, logs: Path) -> None:
             if plan.violation in found or (options.fails_fast and found - options.known_faults):
                 break
             world.log(f"step {world.step}: {step}")
+            if is_final := world.step > len(plan.steps):
+                finish_upgrade(world)
             _take(world, oracles, step)
             if step.mistake != "hasty":
-                oracles.audit(is_final=world.step > len(plan.steps))
+                oracles.audit(is_final)
             world.end_faults()
     except Exception:  # noqa: BLE001 (whatever stops the test is its outcome)
         outcome.error = traceback.format_exc()
@@ -98,7 +101,8 @@ def _take(world: World, oracles: Oracles, step: Step) -> None:
         return
     operation, attempt = OPERATIONS[step.operation], Attempt(world, step)
     cluster, commits = attempt.cluster, len(attempt.cluster.commits)
-    world.is_disturbed |= operation.is_mishap or step.mistake == "hasty"
+    # An upgrade is no reason for an alarm.
+    world.is_disturbed |= (operation.is_mishap and step.operation != "upgrade") or step.mistake == "hasty"
     is_read_only = step.operation in _READ_ONLY_OPERATIONS and step.mistake != "interrupted"
     with oracles.quiet.undisturbed(cluster, step.operation) if is_read_only else contextlib.nullcontext():
         operation.perform(attempt)

@@ -22,11 +22,12 @@ class Clock:
     """The time that Quorate sees.
 
     etcd and the S3 server cannot be given another clock, and would reject certificates from the future. So a run with jumps
-    starts in the past, and its last jump ends at the real time.
+    starts in the past, and its last jump ends at the real time. Even so, a managed etcd with TLS rejects the controller's
+    certificate, which lasts for a day.
     """
 
-    def __init__(self, offset: float = 0) -> None:
-        self.offset = offset
+    def __init__(self) -> None:
+        self.offset = 0
 
     def now(self) -> float:
         return time.time() + self.offset

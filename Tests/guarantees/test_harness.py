@@ -106,6 +106,11 @@ class PolicyTests(unittest.TestCase):
         self.assertEqual(kept(keepLast=1, daily=3), ["1", "3", "5"])
         self.assertEqual(kept(keepLast=1, window="25h"), ["3", "4", "5"])
 
+    def test_the_default_schedule_pushes_nothing_out_of_the_stated_rules(self) -> None:
+        snapshots = [Snapshot(str(number), "", number * DAY, False, is_of_default_schedule=number > 2) for number in range(6)]
+        policy = Policy({"keepLast": 2}, True, 0, ignores_defaults=True)
+        self.assertEqual([snapshot.name for snapshot in snapshots if policy.keeps(snapshot, snapshots)], ["1", "2"])
+
 
 class PlanTests(unittest.TestCase):
     def test_a_seed_has_one_plan_which_survives_saving(self) -> None:
@@ -119,8 +124,13 @@ class PlanTests(unittest.TestCase):
         self.assertEqual({step.operation for step in steps}, {*OPERATIONS, HEAL})
         self.assertEqual({step.mistake for step in steps}, {*MISTAKES, None})
 
+    def test_most_clusters_have_the_shortest_spec(self) -> None:
+        self.assertGreater(sum(generate(seed).layout.shortest for seed in range(300)), 150)
+
     def test_saved_plans_can_run_and_name_their_fault(self) -> None:
-        for name, plan in (saved_plans("open") | saved_plans("fixed") | saved_plans("planted")).items():
+        for name, plan in (
+            saved_plans("open") | saved_plans("fixed") | saved_plans("planted") | saved_plans("upgrade")
+        ).items():
             self.assertTrue(plan.fault and plan.violation, name)
             self.assertLessEqual({step.operation for step in plan.steps}, {*OPERATIONS, HEAL}, name)
 

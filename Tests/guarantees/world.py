@@ -13,7 +13,7 @@ from pathlib import Path
 
 from .bbolt import Database
 from .cluster import Cluster
-from .hosts import SHARED, Host, Result, system
+from .hosts import SHARED, Host, Release, Result, system
 from .kubeadm import ControlPlane
 from .ledger import Ledger, Transition, Write
 from .monitoring import HeartbeatReceiver, Prometheus
@@ -61,8 +61,10 @@ class Restored:
 
 
 class World:
-    def __init__(self, layout: Layout, clock: Clock, known_faults: set[str]) -> None:
+    def __init__(self, layout: Layout, clock: Clock, known_faults: set[str], first_release: Release) -> None:
         self.layout, self.clock = layout, clock
+        #: The release that creates the clusters.
+        self.first_release = first_release
         self.step = 0
         self._known_faults = known_faults
         self.clusters: dict[str, Cluster] = {}
@@ -70,10 +72,8 @@ class World:
         #: Whether anything has happened that may raise an alarm: a mishap, or a step that stops service or backups.
         self.is_disturbed = False
         self.violations: list[Violation] = []
-        #: Whether another release than the one under test runs, until the plan's upgrade.
-        self.runs_previous_release = False
-        #: The rules that it has broken. The damage may outlast the upgrade.
-        self._excused: set[tuple[int, str]] = set()
+        #: What the previous release has broken, as promise, rule and detail. That damage may outlast the upgrade.
+        self._excused: set[tuple[int, str, str]] = set()
         #: The conditions, reasons, findings and refusals that were seen.
         self.seen: set[str] = set()
         #: Checks of what commands have done, by subject. Each returns what was undone. A later step may replace or remove it.
@@ -93,10 +93,12 @@ class World:
         self.stores |= {name: Directory(name) for name in ("b", "c", "sibling", "copy", "spare")}
         if layout.mirror:
             self.stores["mirror"] = Mirror("mirror", self.stores["a"])
+        volumes = [store for store in self.stores.values() if isinstance(store, Directory) and layout.fstab]
+        (SHARED / "fstab").write_text("".join(f"files:/{item.name} {item.mount_point} nfs nofail 0 0\n" for item in volumes))
         self.recipients = self._create_identities()
         self._host_count = 0
         #: A host with nothing but the program, the identities and access to the stores.
-        self.bare_host = self.add_host("bare")
+        self.bare_host = self.add_host("bare", "current")
 
     @staticmethod
     def _create_identities() -> list[str]:
@@ -106,9 +108,18 @@ class World:
         Path(ALL_IDENTITIES).write_text("".join(path.read_text() for path in paths))
         return [system("age-keygen", "-y", path).strip() for path in paths]
 
-    def add_host(self, name: str) -> Host:
+    def add_host(self, name: str, release: Release) -> Host:
         self._host_count += 1
-        return Host(name, self._host_count, self.clock)
+        return Host(name, self._host_count, self.clock, release)
+
+    @property
+    def hosts(self) -> list[Host]:
+        return list(dict.fromkeys(host for cluster in self.clusters.values() for host in cluster.hosts))
+
+    @property
+    def runs_previous_release(self) -> bool:
+        """Whether the release under test is on no host yet. From its first host on, every violation counts."""
+        return all(host.release == "previous" for host in self.hosts)
 
     @property
     def controllers(self) -> list[Host]:
@@ -132,17 +143,17 @@ class World:
     # Violations
 
     def report(self, promise: int, rule: str, detail: str) -> None:
-        if self.has_reported(promise, rule):
+        if self.has_reported(promise, rule) or (promise, rule, detail) in self._excused:
             return
         if self.runs_previous_release:
-            self._excused.add((promise, rule))
+            self._excused.add((promise, rule, detail))
             self.log(f"the previous release breaks {promise}:{rule}: {detail}")
         else:
             self.violations.append(Violation(promise, rule, detail, self.step))
             self.log(f"VIOLATION {promise}:{rule}: {detail}")
 
     def has_reported(self, promise: int, rule: str) -> bool:
-        return (promise, rule) in self._excused | {(other.promise, other.rule) for other in self.violations}
+        return (promise, rule) in {(other.promise, other.rule) for other in self.violations}
 
     def is_news(self, promise: int, rule: str) -> bool:
         """Whether a violation is worth waiting for. One that a saved plan has already would only slow the run down."""
@@ -186,8 +197,8 @@ class World:
         fault.end()
 
     def clear_mount_points(self, cluster: Cluster) -> None:
-        """Nothing tells a new cluster that an existing directory is not its store, so an unmounted store loses its path."""
-        for store in self.stores_of(cluster.spec).values():
+        """Only /etc/fstab tells a new cluster that an empty directory is not its store. Without it, the path goes too."""
+        for store in [] if self.layout.fstab else self.stores_of(cluster.spec).values():
             if isinstance(store, Directory) and store.is_away and not store.is_down:
                 store.remove_path()
 

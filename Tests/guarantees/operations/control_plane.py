@@ -198,9 +198,10 @@ def replace_host(attempt: Attempt) -> None:
     host.cut_power()
     lost = host if attempt.arguments["returns"] and len(plane.hosts) == 1 else None
     if lost:
-        host = plane.hosts[0] = world.add_host(f"{plane.label}-new{world.step}")
+        host = plane.hosts[0] = world.add_host(f"{plane.label}-new{world.step}", "current")
     else:
         host.format_disks()
+        host.release = "current"
         host.boot()
     world.unprotected_hosts.add(host.name)
     if len(plane.hosts) > 1:

@@ -87,7 +87,7 @@ def _remove_stray_cluster(attempt: Attempt, stored: Write, output: str) -> None:
     world.stray_timelines.add(status.get("clusterID", ""))
     for member in cluster.members(namespace)[:1]:
         try:
-            found = cluster.ledger.identify(Connection(member.url, None).read()[1])
+            found = cluster.ledger.identify(Connection(member.url, cluster.issue_client_certificate(namespace)).read()[1])
         except OSError:
             continue
         is_restore_expected = lookup(cluster.spec, "bootstrap.mode") == "Auto" and cluster.namespace not in output
@@ -111,6 +111,9 @@ def _draw_edit(group: FieldGroup, draw: Draw) -> dict[str, Json]:
 
 def edit(attempt: Attempt) -> None:
     world, cluster, path = attempt.world, attempt.cluster, attempt.arguments["field"]
+    # etcd does not follow the clock of a run with jumps.
+    if path == "engine.type" and world.clock.offset:
+        return
     spec, value = cluster.next_commit().spec, attempt.arguments["value"]
     for parent, contents in REQUIRED_PARENTS.items():
         if value is not None and path.startswith(f"{parent}.") and lookup(spec, parent) is None:

@@ -9,7 +9,7 @@ import signal
 import time
 from collections.abc import Callable
 
-from ..hosts import SHARED, Host, install_release
+from ..hosts import SHARED, Host, set_clock
 from ..kubeadm import ControlPlane
 from ..plan import Layout
 from ..provisioning import await_controller, join, start_controller
@@ -167,6 +167,8 @@ def lose_host(attempt: Attempt) -> None:
         if len(other.members()) < 2:
             world.permit_loss(other, f"the loss of {host.name}")
     host.format_disks()
+    # A new host gets the newest package, except that an agent must not be ahead of its controller.
+    host.release = "current" if host is cluster.host else cluster.host.release
     host.boot()
     if host is not cluster.host:
         join(cluster.host, host)
@@ -218,9 +220,9 @@ def _awaits_creation(world: World, store: Store) -> bool:
 
 def _fail_store(attempt: Attempt, store: Store) -> None:
     world, how = attempt.world, attempt.arguments["how"]
-    # A cluster that has not read its store yet cannot tell an empty mount point, or another volume, from a new store.
+    # A cluster that has not read its store yet cannot tell another volume from its own, nor without /etc/fstab a mount point.
     if how in ("unmounted", "mounted twice") and _awaits_creation(world, store):
-        how = "gone"
+        how = "unmounted" if world.layout.fstab else "gone"
     others = [other for other in world.stores.values() if isinstance(other, Directory) and other is not store and other.files()]
     # A store and its mirror have the same ID and contents, so either works in the place of the other.
     others = [other for other in others if {other.name, store.name} != {"a", "mirror"}]
@@ -270,8 +272,7 @@ def lose_backups(attempt: Attempt) -> None:
     _lose_files(store, lost)
 
 
-def _restart_services(world: World, meanwhile: Callable[[], None]) -> None:
-    hosts = dict.fromkeys(host for cluster in world.clusters.values() for host in cluster.hosts)
+def restart_services(hosts: list[Host], meanwhile: Callable[[], None]) -> None:
     services = [
         (host, name) for host in hosts for name, word in (("quorate", "run"), ("quorate-agent", "agent")) if host.service(word)
     ]
@@ -285,8 +286,12 @@ def _restart_services(world: World, meanwhile: Callable[[], None]) -> None:
             await_controller(host)
 
 
-# The S3 server refuses a request whose date is far from its own.
-@mishap("jump", lambda layout: 0 if layout.bucket else 2, {"days": [0.9, 1.1, 1.1, 3, 9]})
+def _jump_weight(layout: Layout) -> float:
+    """The S3 server and a managed etcd refuse a controller whose date is far from their own."""
+    return 0 if layout.bucket else 2 if layout.kubeadm else 5 if layout.engine == "Native" else 0
+
+
+@mishap("jump", _jump_weight, {"days": [0.9, 1.1, 1.1, 3, 9]})
 def jump(attempt: Attempt) -> None:
     """Days pass while the controllers are stopped."""
     world = attempt.world
@@ -295,13 +300,6 @@ def jump(attempt: Attempt) -> None:
         for store in world.stores.values():
             if isinstance(store, Directory):
                 store.age(world.clock.offset)
-        world.clock.offset += round(attempt.arguments["days"] * DAY)
+        set_clock(world.clock, world.clock.offset + round(attempt.arguments["days"] * DAY))
 
-    _restart_services(world, advance)
-
-
-@mishap("upgrade", anywhere(0.7))
-def upgrade(attempt: Attempt) -> None:
-    """The package is upgraded from the previous release, with which a plan that has this step begins."""
-    _restart_services(attempt.world, lambda: install_release("current"))
-    attempt.world.runs_previous_release = False
+    restart_services(world.hosts, advance)

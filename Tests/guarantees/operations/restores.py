@@ -95,7 +95,9 @@ def delete_by_accident(attempt: Attempt, key: str, value: bytes) -> Write | None
 
 
 def _latest(world: World, cluster: Cluster) -> Target:
-    """No target: all that remains. With quorum, it is refused or loses nothing."""
+    """All that remains. With quorum, it is refused or loses nothing."""
+    if not cluster.is_upgraded:
+        return Target("whatever the previous release restores", lambda change: True, is_open_ended=True)
     store = world.store_of(cluster.stored_object(), "spec.backup.store")
     if cluster.writer.serves(2) and condition(cluster.status(), "Quorate").get("status") == "True":
         return Target("a restore that loses nothing", lambda change: change.is_lossless, is_open_ended=True)
@@ -150,7 +152,7 @@ def choose_target(attempt: Attempt, kind: str) -> Target | None:
     if kind == "latest":
         return _latest(world, cluster)
     target = {"latest" if world.step % 2 else "endOfArchive": True}
-    return replace(at_least(world.latest_write(cluster, stores.get("")), "--to-end", target=target), is_open_ended=True)
+    return replace(_latest(world, cluster), flags=["--to-end"], fields={"target": target})
 
 
 def claimed_by(output: str, cluster: Cluster) -> Accepts:

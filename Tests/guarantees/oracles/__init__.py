@@ -5,7 +5,7 @@ from __future__ import annotations
 import random
 
 from ..world import World
-from . import agreement, commands_stay_done, nothing_disappears, one_writer, points_restore, progress, quiet
+from . import agreement, commands_stay_done, defaults, nothing_disappears, one_writer, points_restore, progress, quiet
 
 
 class Oracles:
@@ -13,6 +13,7 @@ class Oracles:
         self._world = world
         self._random = random.Random(seed)
         self._history = nothing_disappears.History(world)
+        self._defaults = defaults.Oracle(world)
         self.quiet = quiet.Oracle(world)
 
     def audit(self, is_final: bool = False) -> None:
@@ -26,9 +27,12 @@ class Oracles:
             if timeline := cluster.status().get("timelineID"):
                 world.timeline_ledgers.setdefault(timeline, cluster.ledger)
         for cluster in list(world.clusters.values()):
-            stored = cluster.stored_object()
+            stored, written = cluster.stored_object(), cluster.ledger.last_acknowledged(cluster.label)
             progress.note_status(world, stored.get("status", {}))
             listings = self._history.check_recovery_points(cluster, stored)
             points_restore.check(world, cluster, stored, listings, self._random, is_final)
             agreement.check(world, cluster)
+            self._defaults.check_clients(cluster)
+            if is_final:
+                self._defaults.check_protection(cluster, written)
         self.quiet.check()

@@ -12,6 +12,7 @@ from ..cluster import Cluster
 from ..hosts import Host, Result
 from ..kubeadm import ControlPlane, missing_for_start
 from ..plan import Json
+from ..stores import Store
 from ..support import lookup, wait_for
 from ..world import ALL_IDENTITIES, World
 from .points_restore import identify
@@ -55,6 +56,11 @@ def _name(failures: list[str], status: Json) -> str:
     return "-".join(re.findall(r"[a-z]+", failures[0])[:4]) if failures else "Unreachable"
 
 
+def _has_pin(store: Store, name: str) -> bool:
+    """False only if a mishap has taken the pin itself."""
+    return not store.losses or any(path.endswith(f".{name}.pin") for path in store.files())
+
+
 def _restores_work(world: World, cluster: Cluster, checked: Verdict) -> Problem:
     stored = cluster.stored_object()
     # A standby's default restore is its promotion.
@@ -79,7 +85,7 @@ def _restores_work(world: World, cluster: Cluster, checked: Verdict) -> Problem:
         rule = f"check-passes-but-application-lacks:{kind}"
         if name.rpartition("/")[2] not in checked.text and world.is_news(2, rule):
             return rule, f"kube-apiserver would lack the {kind} {name}"
-    for name in [name for name, pinned_in in cluster.pins.items() if pinned_in is store and not store.losses]:
+    for name in [name for name, pinned_in in cluster.pins.items() if pinned_in is store and _has_pin(store, name)]:
         pinned = world.restore_elsewhere(cluster, f"{location}/{name}.snapshot", identity=identity)
         if isinstance(pinned, Result):
             return "check-passes-but-pin-fails", f"{name}: {pinned}"

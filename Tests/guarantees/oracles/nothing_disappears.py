@@ -24,6 +24,7 @@ class Snapshot:
     taken_at: float
     #: Retention rules do not count checkpoints.
     is_checkpoint: bool
+    is_of_default_schedule: bool = False
 
 
 @dataclass
@@ -32,10 +33,13 @@ class Policy:
     has_archive: bool
     #: When it was last known to be in force.
     seen_at: float
+    #: Whether these are the rules as the spec states them. No default may take away what they keep.
+    ignores_defaults: bool = False
 
     def keeps(self, snapshot: Snapshot, snapshots: list[Snapshot]) -> bool:
         """Whether a rule keeps a snapshot. `snapshots` are all that the store has ever had, including those that are gone."""
-        if snapshot.is_checkpoint:
+        snapshots = [other for other in snapshots if not (self.ignores_defaults and other.is_of_default_schedule)]
+        if snapshot.is_checkpoint or snapshot not in snapshots:
             return False
         newer = [other.taken_at for other in snapshots if other.taken_at >= snapshot.taken_at and other is not snapshot]
         if len(newer) < self.retention.get("keepLast", 10):
@@ -113,7 +117,8 @@ class History:
         permits = cluster.ledger.explain(change)
         self._world.log(f"  {cluster.label} went from {change.previous} to {change.found}")
         is_automatic = any(lookup(commit.spec, "recovery.quorumLoss.mode") == "Automatic" for commit in cluster.commits)
-        if change.permit or (change.is_lossless and (is_automatic or not permits)):
+        # Only a disturbed cluster loses its quorum.
+        if change.permit or (change.is_lossless and is_automatic and self._world.is_disturbed):
             return
         allowed = "; ".join(permit.description for permit in permits) or "nothing"
         detail = f"{cluster.label} had {change.previous}, and now has {change.found}. Allowed was: {allowed}"
@@ -137,9 +142,15 @@ class History:
     def _note_policies(self, cluster: Cluster, spec: Json) -> None:
         retention = {copy["name"]: copy.get("retention") for copy in lookup(spec, "backup.copies", [])}
         for name, store in self._world.stores_of(spec).items():
-            rules = _rules_in_force(spec, retention.get(name))
-            policy = Policy(rules, "archive" not in lookup(spec, "backup.disable", []), self._world.clock.now())
-            self._stores.setdefault((cluster.label, store), StoreHistory()).policies.append(policy)
+            policies = self._stores.setdefault((cluster.label, store), StoreHistory()).policies
+            has_archive, now = "archive" not in lookup(spec, "backup.disable", []), self._world.clock.now()
+            stated = retention.get(name) or lookup(spec, "backup.retention", {})
+            # A new cluster's own counts stay beside the default schedule. One of the previous release keeps all that it did.
+            is_old = self._world.first_release == "previous"
+            stated = {rule: value for rule, value in stated.items() if is_old or rule != "window"}
+            policies.append(Policy(stated, is_old and has_archive and "archive" in spec["backup"], now, ignores_defaults=True))
+            if cluster.is_upgraded:
+                policies.append(Policy(_rules_in_force(spec, retention.get(name)), has_archive, now))
 
     def _compare(self, cluster: Cluster, store: Store, history: StoreHistory, timelines: list[Json]) -> None:
         world = self._world
@@ -152,8 +163,10 @@ class History:
                     former = f"{name} of {timestamp(earlier.taken_at)}"
                     history.snapshots[former] = replace(history.snapshots.pop(name), name=former)
                 if name not in history.snapshots:
-                    is_checkpoint = self._is_checkpoint(store, name)
-                    history.snapshots[name] = Snapshot(name, timeline["clusterID"], parse_time(row["takenAt"]), is_checkpoint)
+                    # A snapshot whose manifest is gone already counts for as little as a checkpoint.
+                    manifest = self._manifest(store, name) or {"checkpoint": True}
+                    kinds = bool(manifest.get("checkpoint")), bool(manifest.get("defaultSchedule"))
+                    history.snapshots[name] = Snapshot(name, timeline["clusterID"], parse_time(row["takenAt"]), *kinds)
         windows = {
             item["clusterID"]: [(parse_time(w["earliest"]), parse_time(w["latest"])) for w in item["windows"]]
             for item in timelines
@@ -172,8 +185,11 @@ class History:
                 if kept.get(snapshot):
                     rules = kept[snapshot][0].retention
                     world.report(3, "kept-snapshot-is-removed", f"{snapshot.name} is gone from {store.name}, despite {rules}")
+            removed = [other for other in history.snapshots.values() if other.name in world.approved_removals]
             for snapshot, keepers in kept.items():
-                if snapshot.name in listed and any(policy.keeps_wal for policy in keepers) and not world.approved_removals:
+                # After a gap, a later snapshot is what begins the window.
+                is_cut = any(other.timeline == snapshot.timeline and other.taken_at >= snapshot.taken_at for other in removed)
+                if snapshot.name in listed and any(policy.keeps_wal for policy in keepers) and not is_cut:
                     self._require_window(store, snapshot, history.windows, windows)
         history.listed, history.windows, history.losses = listed, windows, store.losses
 
@@ -190,12 +206,12 @@ class History:
             for time in (start, latest - 2) if start < latest - 2 else ():
                 if not any(first <= time <= last for first, last in after.get(snapshot.timeline, [])):
                     detail = f"{store.name} no longer offers {timestamp(time)}, although {snapshot.name} is kept"
-                    self._world.report(3, "recovery-window-shrinks", detail)
+                    left = ", ".join(" to ".join(map(timestamp, window)) for window in after.get(snapshot.timeline, []))
+                    self._world.report(3, "recovery-window-shrinks", f"{detail}. Left: {left}")
 
     @staticmethod
-    def _is_checkpoint(store: Store, name: str) -> bool:
-        """True also if the manifest is gone already."""
+    def _manifest(store: Store, name: str) -> Json:
         with contextlib.suppress(OSError, ValueError, StopIteration):
             path = next(path for path in store.files() if path.rpartition("/")[2] == f"{name}.manifest.json")
-            return bool(json.loads(store.read(path)).get("checkpoint"))
-        return True
+            return json.loads(store.read(path))
+        return None
