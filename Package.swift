@@ -242,7 +242,7 @@ let libraries: [(url: String, version: Version, products: String)] = [
 /// Set by `scripts/quickstart`, which does not need ``hotModules`` optimised.
 let isUnoptimised = Context.environment["QUORATE_UNOPTIMISED"] != nil
 
-/// Set by `scripts/planted`, to compile the planted bugs.
+/// Set by `scripts/checks/planted`, to compile the planted bugs.
 let isPlanted = Context.environment["QUORATE_PLANTED"] != nil
 
 /// The modules that have `#if QUORATE_PLANTED_BUGS`. The others keep their flags, so a planted build is incremental.
@@ -314,7 +314,7 @@ for (root, layers) in [("Sources", sources), ("Tests", tests)] {
     for (layer, modules) in layers { targets += modules.map { target($0, in: "\(root)/\(layer)") } }
 }
 
-// The benchmarks need LMDB, so only `scripts/benchmark` and CI build them.
+// The benchmarks need LMDB, so only `scripts/checks/benchmark` and CI build them.
 if Context.environment["QUORATE_BENCHMARKS"] != nil {
     let benchmarks = Module(
         "Benchmarks",

@@ -87,6 +87,9 @@ extension BackupRules {
                 "It has lost all its files, or another store is in its place. Mount its volume again, or "
                     + "give the copy another name to fill it again."
             )
+        case .otherCluster? where self.status.clusterID == nil && self.status.standby == nil:
+            // A restore takes the copy over by itself. With `supersedes`, the cluster would start empty instead.
+            return (.unknown, "CatchingUp", "It has an earlier cluster's backups, and this cluster is not created yet.")
         case let conflict?:
             if let wait = self.holderWait(in: copy.snapshots, field: "spec.backup.copies") {
                 let status: Condition.Status = wait.isTransient ? .unknown : .false
