@@ -143,7 +143,8 @@ def main() -> int:
         print(f"\n{never_seen(list(outcomes.values()))}")
     for name in failed:
         print(
-            f"\n{name} failed. Its logs are beside its plan:  scripts/checks/guarantees --shrink {campaign.directory / name}/plan.json"
+            f"\n{name} failed. Its logs are beside its plan:  "
+            f"scripts/checks/guarantees --shrink {campaign.directory / name}/plan.json"
         )
     print(f"\nplans: {len(outcomes) - len(failed)} passed, {len(failed)} failed")
     return 1 if failed else 0

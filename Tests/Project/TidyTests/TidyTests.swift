@@ -59,7 +59,8 @@ struct TidyTests {
         let page = try #require(self.files.first { $0.path == "docs/internals/architecture.md" })
         let rows = String(decoding: page.text, as: UTF8.self).split(separator: "\n| **")
         let missing = self.layers.filter { module, layer in
-            self.manifest.dependencies[module] != nil && !rows.contains { $0.hasPrefix(layer) && $0.contains("| `\(module)` |") }
+            self.manifest.dependencies[module] != nil
+                && !rows.contains { $0.hasPrefix(layer) && $0.contains("| `\(module)` |") }
         }
         #expect(missing == [:])
     }
