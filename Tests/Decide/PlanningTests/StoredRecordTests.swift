@@ -1,3 +1,4 @@
+import Platform
 import Resources
 import Runtimes
 import TestSupport

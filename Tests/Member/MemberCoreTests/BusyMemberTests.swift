@@ -1,4 +1,5 @@
 import EtcdWire
+import Platform
 import Raft
 import Store
 import Testing

@@ -1,4 +1,5 @@
 import EtcdWire
+import Platform
 import Testing
 
 @testable import MemberCore

@@ -1,6 +1,7 @@
 import EtcdWire
 import HTTPServer
 import MemberCore
+import Platform
 import Store
 import Synchronization
 import TestSupport

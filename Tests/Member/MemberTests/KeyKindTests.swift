@@ -1,5 +1,6 @@
 import Member
 import MemberCore
+import Platform
 import TestSupport
 import Testing
 

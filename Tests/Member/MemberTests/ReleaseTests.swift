@@ -1,5 +1,6 @@
 import EtcdWire
 import MemberCore
+import Platform
 import TestSupport
 import Testing
 

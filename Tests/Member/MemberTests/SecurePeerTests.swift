@@ -1,6 +1,7 @@
 import Member
 import MemberCore
 import Network
+import Platform
 import TestSupport
 import Testing
 

@@ -2,6 +2,7 @@ import Member
 import MemberCore
 import NIOCore
 import NIOPosix
+import Platform
 import TestSupport
 import Testing
 

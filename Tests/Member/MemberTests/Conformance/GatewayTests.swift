@@ -1,6 +1,7 @@
 import Member
 import MemberCore
 import NIOPosix
+import Platform
 import TestSupport
 import Testing
 
