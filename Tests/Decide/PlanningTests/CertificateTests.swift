@@ -226,6 +226,16 @@ struct CertificateTests {
         #expect(play.model.nodes.allSatisfy { $0.security?.takesAnyPeerName == nil })
     }
 
+    @Test("Members that are released get certificates that last as long as their CA")
+    func released() throws {
+        var play = Self.settled { $0.tls = TLSSpec() }
+        let signer = try #require(play.status.tls?.authorities.first)
+        play.cluster.metadata.annotations[ReleaseRequest.annotation] = play.cluster.metadata.uid
+        #expect(play.step().action?.name == "IssueCertificates")
+        #expect(play.model.nodes.map { $0.certificates?.ends.seconds } == Array(repeating: signer.ends.seconds, count: 3))
+        #expect(decide(play.input).action == .forget)
+    }
+
     @Test("A person may ask for another authority")
     func asked() throws {
         var play = Self.settled { $0.tls = TLSSpec() }

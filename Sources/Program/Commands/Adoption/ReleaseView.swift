@@ -43,11 +43,12 @@ package enum ReleaseView {
         if cluster.spec.maintenance.compaction != nil || cluster.spec.maintenance.defragmentation != nil {
             lines.append("  - compact and defragment, with etcd's --auto-compaction-retention and etcdctl defrag")
         }
+        if let signer = cluster.status.tls?.authorities.last(where: { $0.signsSince != nil }) {
+            lines.append("  - give clients certificates from a CA of your own, which you add to the members' trusted CA file.")
+            lines.append("    The members' issued certificates are renewed now, to last until \(signer.ends)")
+        }
         if let ends = cluster.status.tls?.certificateExpiry {
-            lines.append(
-                "  - renew certificates: the first expires at \(ends), in \(Human.age(ends - now)). For more time, raise")
-            lines.append(
-                "    spec.tls.certificateLifetime, and then run:  quorate certificates rotate \(cluster.metadata.name)")
+            lines.append("  - renew other certificates: at present, the first expires at \(ends), in \(Human.age(ends - now))")
         }
         if cluster.status.members.contains(where: { !$0.host.isEmpty }) {
             lines.append("An agent keeps restarting members that exit: stop it before systemd takes them over.")

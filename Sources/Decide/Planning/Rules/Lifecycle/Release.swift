@@ -1,6 +1,7 @@
 internal import ClusterState
 internal import Platform
 internal import Resources
+internal import Runtimes
 
 extension MembershipRules {
     /// Ends the care for a cluster whose owner ordered that. Nothing is stopped, and all data stays: `deletionPolicy` is for
@@ -28,6 +29,20 @@ extension MembershipRules {
             self.block("Release", failure, until: "the host's processes can be listed")
             return nil
         }
+        if let action = self.lastingCertificates {
+            return self.act(action, why: "Nobody renews the members' certificates after the release.")
+        }
         return self.act(.forget, why: "The cluster was released. Its members keep running.")
+    }
+
+    /// Makes the members' issued certificates last as long as their CA, whose key stays with the controller. Nil if they do.
+    private var lastingCertificates: Action? {
+        guard self.issuesCertificates,
+            let signer = self.input.observed.authorities?.last(where: { $0.signsSince != nil && $0.ends > self.now })
+        else { return nil }
+        let members = self.places.filter { member in
+            !member.isUnreachable && member.process?.certificates.map { $0.ends.seconds < signer.ends.seconds } == true
+        }
+        return members.isEmpty ? nil : .issueCertificates(members: members.map(\.name), ends: signer.ends)
     }
 }
