@@ -15,13 +15,15 @@ package struct UserFingerprint: Sendable, Hashable {
         }
     }
 
-    /// Hexadecimal SHA-256 of the names of all users and roles; empty if there is no user.
+    /// Hexadecimal SHA-256 of the names of all users and roles, and of any grants; empty if there is no user.
     let names: String
     /// Nil without users, or if a member may run etcd 3.4.
     private let status: Status?
 
-    package init(users: [String], roles: [String] = [], status: Status? = nil) {
-        let lists = [users, roles].map { list in list.sorted().map { "\($0.utf8.count):\($0)" }.joined() }
+    /// - Parameter grants: A text for each role of a user and each permission of a role, where no status shows their changes.
+    package init(users: [String], roles: [String] = [], grants: [String] = [], status: Status? = nil) {
+        let all = grants.isEmpty ? [users, roles] : [users, roles, grants]
+        let lists = all.map { list in list.sorted().map { "\($0.utf8.count):\($0)" }.joined() }
         self.names = users.isEmpty ? "" : sha256(lists.joined(separator: "/").utf8)
         self.status = status
     }

@@ -43,6 +43,34 @@ struct UserPoll {
     }
 }
 
+extension UserPoll {
+    /// Each user and role costs the cluster a Raft entry in every poll, so with more than this only the names are compared.
+    static let maxReadGrants = 50
+
+    /// For etcd 3.4, which has no revision of its users.
+    /// - Returns: Also the number of requests, with the two that listed the names.
+    static func readGrants(
+        users: [String], roles: [String], from reader: any UserListReader
+    ) async throws(EtcdError) -> (users: UserFingerprint?, requests: UInt64) {
+        guard users.count + roles.count <= Self.maxReadGrants else { return (UserFingerprint(users: users, roles: roles), 2) }
+        var grants: [String] = []
+        for user in users {
+            for role in try await reader.roles(ofUser: user) { grants.append("user \(user.utf8.count):\(user) \(role)") }
+        }
+        for role in roles {
+            for permission in try await reader.permissions(ofRole: role) {
+                grants.append("role \(Base64.encode(permission.encoded())) \(role)")
+            }
+        }
+        return (UserFingerprint(users: users, roles: roles, grants: grants), UInt64(2 + users.count + roles.count))
+    }
+}
+
+extension ObservedCluster {
+    /// The minor versions of the members that respond.
+    fileprivate var memberLevels: [EtcdLevel] { self.members.compactMap { $0.status.flatMap { EtcdLevel($0.version) } } }
+}
+
 /// The ``UserPoll`` of one cluster's supervisor.
 final class UserPollState: Sendable {
     let poll = Mutex(UserPoll())
@@ -78,6 +106,10 @@ extension LiveObserver {
             let users = try await reader.userNames()
             guard !users.isEmpty else { return .success((UserFingerprint(users: []), 1)) }
             let roles = try await reader.roleNames()
+            // Only a version that was seen decides this, so that a failed request for one does not look like a change.
+            if observed.memberLevels.contains(where: { $0 < EtcdLevel(3, 5) }) {
+                return .success(try await UserPoll.readGrants(users: users, roles: roles, from: reader))
+            }
             guard await self.isBeyond34(observed, at: endpoint) else {
                 return .success((UserFingerprint(users: users, roles: roles), 2))
             }
@@ -89,10 +121,9 @@ extension LiveObserver {
         }
     }
 
-    /// Whether it is certain that no member runs etcd 3.4.
+    /// Whether it is certain that no member runs etcd 3.4, given that none of those that respond does.
     private func isBeyond34(_ observed: ObservedCluster, at endpoint: String) async -> Bool {
-        let levels = observed.members.compactMap { $0.status.flatMap { EtcdLevel($0.version) } }
-        if levels.contains(where: { $0 < EtcdLevel(3, 5) }) { return false }
+        let levels = observed.memberLevels
         // Members are at most one minor version apart.
         if levels.contains(where: { $0 > EtcdLevel(3, 5) }) { return true }
         if levels.count == observed.membership?.members.count, observed.external?.isProxied == false { return true }

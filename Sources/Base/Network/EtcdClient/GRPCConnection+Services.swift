@@ -178,6 +178,14 @@ extension GRPCConnection: UserListReader {
     func userNames() async throws(EtcdError) -> [String] { try await self.call(Methods.userList, AuthUserListRequest()).users }
     func roleNames() async throws(EtcdError) -> [String] { try await self.call(Methods.roleList, AuthRoleListRequest()).roles }
 
+    func roles(ofUser name: String) async throws(EtcdError) -> [String] {
+        try await self.call(Methods.userGet, AuthUserGetRequest(name: name)).roles
+    }
+
+    func permissions(ofRole name: String) async throws(EtcdError) -> [Permission] {
+        try await self.call(Methods.roleGet, AuthRoleGetRequest(role: name)).perm
+    }
+
     func authStatus() async throws(EtcdError) -> AuthStatusResponse {
         try await self.call(Methods.authStatus, AuthStatusRequest())
     }

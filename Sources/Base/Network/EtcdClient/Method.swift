@@ -68,6 +68,8 @@ enum Methods {
     static let authStatus = Method<AuthStatusRequest, AuthStatusResponse>("Auth", "AuthStatus", .read)
     static let userList = Method<AuthUserListRequest, AuthUserListResponse>("Auth", "UserList", .read)
     static let roleList = Method<AuthRoleListRequest, AuthRoleListResponse>("Auth", "RoleList", .read)
+    static let userGet = Method<AuthUserGetRequest, AuthUserGetResponse>("Auth", "UserGet", .read)
+    static let roleGet = Method<AuthRoleGetRequest, AuthRoleGetResponse>("Auth", "RoleGet", .read)
     static let authEnable = Method<AuthEnableRequest, HeaderResponse>("Auth", "AuthEnable", .write)
     static let userAdd = Method<AuthUserAddRequest, HeaderResponse>("Auth", "UserAdd", .write)
     static let userDelete = Method<AuthUserDeleteRequest, HeaderResponse>("Auth", "UserDelete", .write)

@@ -41,6 +41,29 @@ struct UserPollTests {
         #expect(asked("3.5.30", nil, recorded: "3.4.23") == nil)
     }
 
+    private struct Reader: UserListReader {
+        var granted = ["app"]
+        var prefix = "/app"
+
+        func userNames() -> [String] { ["client"] }
+        func roleNames() -> [String] { ["app"] }
+        func roles(ofUser name: String) -> [String] { self.granted }
+        func permissions(ofRole name: String) -> [Permission] { [Permission(key: Array(self.prefix.utf8))] }
+        func authStatus() throws(EtcdError) -> AuthStatusResponse { throw EtcdError(.unimplemented, "etcd 3.4") }
+    }
+
+    @Test("With etcd 3.4, a revoked role and a changed permission are changes too, unless there are too many to read")
+    func grants() async throws {
+        let stored = try await UserPoll.readGrants(users: ["client"], roles: ["app"], from: Reader())
+        #expect(stored.requests == 4)
+        for (reader, isSame) in [(Reader(), true), (Reader(granted: []), false), (Reader(prefix: "/"), false)] {
+            let read = try await UserPoll.readGrants(users: ["client"], roles: ["app"], from: reader)
+            #expect(read.users?.isIncluded(in: stored.users) == isSame)
+        }
+        let many = (0...UserPoll.maxReadGrants).map { "user-\($0)" }
+        #expect(try await UserPoll.readGrants(users: many, roles: [], from: Reader()).requests == 2)
+    }
+
     @Test("A failure keeps the last result, is tried again, and is reported if it lasts")
     func failures() {
         var poll = UserPoll()
