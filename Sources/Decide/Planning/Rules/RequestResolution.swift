@@ -53,6 +53,7 @@ extension DecisionBuilder {
         case ReleaseRequest.annotation, AbandonAdoptionRequest.annotation:
             return value == self.cluster.metadata.uid ? .inEffect : .notInEffect("\(shown) is not this object's metadata.uid")
         case EmptyStoreAcceptance.annotation:
+            if self.lostBackupIDs.contains(value) { return .accepted }
             return .accepted(
                 if: value == EmptyStoreAcceptance.value(for: self.cluster.status.backup.lastSnapshot),
                 else: "\(shown) is not the file name of status.backup.lastSnapshot")
@@ -105,5 +106,14 @@ extension DecisionBuilder {
     private var snapshotsInAllStores: [SnapshotManifest]? {
         guard let listing = self.input.observed.snapshots else { return nil }
         return ([listing] + self.input.observed.copies.compactMap(\.snapshots)).flatMap { $0.snapshots + $0.others }
+    }
+}
+
+extension DecisionBuilder {
+    /// The values that let a new cluster start empty although its stores have had backups.
+    fileprivate var lostBackupIDs: [String] {
+        let listings = [self.input.observed.snapshots] + self.input.observed.copies.map(\.snapshots)
+        return self.cluster.status.backup.foundSnapshots.map { FileName($0).leaf }
+            + listings.compactMap { $0?.earlierBackups?.id }
     }
 }

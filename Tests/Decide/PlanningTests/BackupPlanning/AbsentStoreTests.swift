@@ -45,7 +45,7 @@ struct AbsentStoreTests {
         input.cluster.metadata.annotations[EmptyStoreAcceptance.annotation] = "older.snapshot"
         #expect(!Self.isCreated(input))
         input.cluster.metadata.annotations[EmptyStoreAcceptance.annotation] = "\(snapshot.name).snapshot"
-        #expect(Self.isCreated(input))
+        #expect(Self.isCreated(input) && decide(input).status.conditions[.requestIgnored] == nil)
     }
 
     @Test("It does not start empty in an emptied bucket whose versions it may not list", arguments: [nil, BootstrapMode.auto])
@@ -56,7 +56,7 @@ struct AbsentStoreTests {
         let wait = try #require(decide(input).status.blocked.first { $0.action == "Bootstrap" })
         #expect(wait.unblockedWhen.contains("s3:ListBucketVersions") && wait.unblockedWhen.hasSuffix("to \"v7\""))
         input.cluster.metadata.annotations[EmptyStoreAcceptance.annotation] = "v7"
-        #expect(Self.isCreated(input))
+        #expect(Self.isCreated(input) && decide(input).status.conditions[.requestIgnored] == nil)
     }
 
     @Test("Mode Auto does not start empty in a directory that is on no volume of the operator", arguments: [false, true])
