@@ -18,6 +18,8 @@ package struct TargetQuery: Sendable, Hashable {
     package var replaysArchive = false
     /// The data directories of the members of a cluster that lost its quorum.
     package var survivors: [String] = []
+    /// Whether others created the cluster, perhaps on a copied database. A survivor's WAL alone may then lack earlier data.
+    package var wasAdopted = false
     /// The snapshot, data directory or backup store that was named. It is used instead of `snapshots`.
     package var from: String?
     package var options = RecoveryOptions()

@@ -56,6 +56,21 @@ struct InitialDataTests {
         #expect(decision.restores.contains { $0.status.phase == .failed } == isRefused)
     }
 
+    @Test("The WALs of an adopted cluster are not known to begin with an empty store", arguments: [true, false])
+    func adoptedOrigin(isAdopted: Bool) {
+        var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }
+        #expect(play.run { $0.isSettled })
+        Self.write(upTo: 10, snapshot: "backups", &play)
+        if isAdopted {
+            play.cluster.status.adoption = AdoptionStatus(source: AdoptSpec())
+            play.cluster.status.adoption?.completedAt = play.input.now
+        }
+        Self.request(RestoreSource(from: "backups"), in: &play)
+        var wasAdopted: Bool?
+        if case .resolveTarget(let query)? = decide(play.input).action { wasAdopted = query.wasAdopted }
+        #expect(wasAdopted == isAdopted)
+    }
+
     @Test("A reused snapshot name fails, unless the cluster was re-created too", arguments: [true, false])
     func reusedName(isClusterNew: Bool) {
         var play = Play(replicas: 1) { $0.backup = BackupSpec.onRequest }

@@ -190,6 +190,7 @@ struct RestoreBuilder {
 
     private func sources(of question: TargetQuery) throws -> Sources {
         var request = RestoreRequest(from: [], to: self.staged.workDirectory, target: question.target)
+        request.requiresDatabase = question.wasAdopted
         guard question.aside.isEmpty else {
             request.sources = try self.ofOneCluster(question.aside.map { "\($0)/data" } + question.survivors)
             return Sources(request: request)

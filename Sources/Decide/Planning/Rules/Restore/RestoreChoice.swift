@@ -68,6 +68,7 @@ extension RuleContext {
             asker: restore?.metadata.name ?? "", target: source.target, snapshots: [], clusterID: self.replacedClusterID ?? "",
             from: source.from)
         question.options = source.options
+        question.wasAdopted = self.status.adoption != nil
         question.sourceEnd = self.sourceEnd
         question.mayUseReplicaAlone = restore.map(self.mayPromoteReplicaAlone) ?? false
         if self.isSwitchover(restore) {
