@@ -86,6 +86,12 @@ extension BackupSpec {
     /// Whether snapshots are scheduled although the spec names no schedule.
     package var hasDefaultSchedule: Bool { self.statedSchedule == nil && self.schedule != nil }
 
+    /// Whether the WAL archive gets a snapshot a week, because no schedule runs. A spec that states `archive` and disables the
+    /// schedule asks for all WAL since its requested snapshots.
+    package var hasWeeklySnapshots: Bool {
+        self.archive != nil && (self.suspend || self.schedule == nil && self.statedArchive == nil)
+    }
+
     private mutating func enable<Value>(_ part: BackupPart, with value: Value?) -> Value? {
         if value == nil { self.disabled.insert(part) } else { self.disabled.remove(part) }
         return value

@@ -227,7 +227,8 @@ package struct DescribeView {
             if !others.isEmpty { fields.append(("Standbys", others.joined(separator: ", "))) }
         }
         let next = spec.suspend ? " (suspended)" : status.nextScheduledTime.map { ", next at \($0)" } ?? ""
-        fields.append(("Schedule", spec.schedule.map { "\($0) \(spec.timeZone ?? "UTC")\(next)" } ?? "none, only on request"))
+        let unscheduled = spec.hasWeeklySnapshots ? "none; once a week for the WAL archive" : "none, only on request"
+        fields.append(("Schedule", spec.schedule.map { "\($0) \(spec.timeZone ?? "UTC")\(next)" } ?? unscheduled))
         if status.missedRuns > 0 { fields.append(("Missed runs", "\(status.missedRuns)")) }
         return fields
     }

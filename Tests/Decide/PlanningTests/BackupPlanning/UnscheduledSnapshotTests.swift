@@ -40,6 +40,18 @@ struct UnscheduledSnapshotTests {
         #expect(play.model.snapshots.allSatisfy { $0.labels.isByDefaultSchedule })
     }
 
+    @Test("Without a schedule, only the default WAL archive gets a weekly snapshot", arguments: [true, false])
+    func disabled(isArchiveStated: Bool) {
+        var play = Self.play { backup in
+            backup.schedule = nil
+            if isArchiveStated { backup.archive = ArchiveSpec() }
+        }
+        play.model.put()
+        play.now = play.now + .seconds(7 * 86_400)
+        play.step(for: .seconds(10))
+        #expect(play.model.snapshots.map(\.labels.isByDefaultSchedule) == (isArchiveStated ? [false] : [true, true]))
+    }
+
     @Test("A failed snapshot is repeated ever less often, and its finding ends with its cause")
     func failed() {
         var play = Self.play { $0.archive = nil }

@@ -285,7 +285,8 @@ package enum BackupAccount {
         } else if backup.suspend {
             report.notes.append("spec.backup.suspend is true: no scheduled snapshots are taken")
         } else if backup.schedule == nil {
-            report.notes.append("spec.backup.disable lists schedule: snapshots are taken only on request")
+            let when = backup.hasWeeklySnapshots ? "on request, and once a week for the WAL archive" : "only on request"
+            report.notes.append("spec.backup.disable lists schedule: snapshots are taken \(when)")
         }
         if backup.archive == nil {
             report.notes.append(

@@ -43,7 +43,7 @@ extension BackupRules {
     /// Whether a snapshot is due whatever the schedule says.
     private var needsSnapshot: Bool {
         self.lacksBase || self.hasUnrecordedAcceptance || self.needsReadableSnapshot || self.isBehindCopy
-            || self.needsSnapshotOfUsers || self.repeatsFailedSnapshot || self.outgrowsSuspension
+            || self.needsSnapshotOfUsers || self.repeatsFailedSnapshot || self.needsWeeklySnapshot
             || self.awaitsAdoptionSnapshot && self.input.observed.snapshots != nil
     }
 
@@ -53,11 +53,11 @@ extension BackupRules {
         self.status.backup.lastFailure != nil && self.spec.backup?.schedule != nil && self.spec.backup?.suspend == false
     }
 
-    /// Whether a suspended cluster has archived writes for a week. Retention removes WAL only as snapshots are added.
-    private var outgrowsSuspension: Bool {
-        guard let backup = self.spec.backup, backup.suspend, backup.archive != nil,
-            let newest = self.input.observed.snapshots?.snapshots.last
-        else { return false }
+    /// Whether a week of writes has been archived without a snapshot. Retention removes WAL only as snapshots are added.
+    private var needsWeeklySnapshot: Bool {
+        guard self.spec.backup?.hasWeeklySnapshots == true, let newest = self.input.observed.snapshots?.snapshots.last else {
+            return false
+        }
         return self.now - newest.labels.takenAt >= BackupSpec.defaultWindow && self.view.revision > newest.contents.reached
     }
 
@@ -124,7 +124,7 @@ extension BackupRules {
         var labels = self.snapshotLabels(member: source.name)
         labels.isCheckpoint = pending.isCheckpoint
         // Snapshots that the spec does not ask for must not push the others out of retention.
-        let isUnasked = self.spec.backup.map { $0.hasDefaultSchedule || $0.suspend } ?? false
+        let isUnasked = self.spec.backup.map { $0.hasDefaultSchedule || $0.suspend || $0.hasWeeklySnapshots } ?? false
         labels.isByDefaultSchedule = pending.isScheduled && !pending.isCheckpoint && isUnasked
         let action = Action.takeSnapshot(name: pending.metadata.name, labels: labels, endpoint: endpoint)
         if let failure = self.memory.failures[action.retryID], failure.isFinal(at: self.now) {
