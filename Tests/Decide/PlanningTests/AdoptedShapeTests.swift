@@ -51,6 +51,19 @@ struct AdoptedShapeTests {
         #expect(Self.refusal(local) == nil, "one host with three addresses")
     }
 
+    @Test("Revoked clients are not admitted again, unless the spec names the flag")
+    func restrictions() {
+        func refusal(_ value: String, _ change: (inout EtcdClusterSpec) -> Void = { _ in }) -> String? {
+            var input = Self.input(hosts: 0, change)
+            input.observed.found = Self.found(input) { process, _ in process.settings["client-crl-file"] = value }
+            return Self.refusal(input)
+        }
+        #expect(refusal("/etc/etcd/revoked.crl")?.contains("its members have --client-crl-file") == true)
+        #expect(refusal("/etc/etcd/revoked.crl") { $0.options.extraArgs = ["--client-crl-file="] } == nil)
+        #expect(refusal("/etc/etcd/revoked.crl") { $0.bootstrap?.adopt?.inPlace = true } == nil)
+        #expect(refusal("") == nil)
+    }
+
     @Test("The defaults neither remove members nor upgrade etcd")
     func defaults() {
         #expect(Self.refusal(Play.adopting(5).input)?.contains("spec.replicas is 5") == true)

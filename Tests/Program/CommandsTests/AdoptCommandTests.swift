@@ -83,6 +83,21 @@ struct AdoptCommandTests {
         #expect(try EtcdCluster(json: try #require(run.requests.last).body).spec.bootstrap?.adopt?.keepLastMember == true)
     }
 
+    @Test("Known clients are not cut off", arguments: [false, true])
+    func clients(isAPIServer: Bool) {
+        var member = OldMember(entry: Member())
+        member.clients = isAPIServer ? [] : ["10.0.0.9"]
+        var old = OldCluster(clusterID: 1, members: [member])
+        old.tenants.apiServers = isAPIServer ? ["10.0.0.9"] : []
+        var request = AdoptionRequest(name: "orders")
+        func isAllowed() -> Bool {
+            (try? AdoptionApproval.checkClients(of: old, for: request.cluster(for: old, isApproved: true))) != nil
+        }
+        #expect(!isAllowed())
+        request.keepsLastMember = true
+        #expect(isAllowed())
+    }
+
     @Test("What the controller would refuse is neither suggested nor stored", arguments: [[], ["--approve"]])
     func blockedPlan(words: [String]) async throws {
         let blocked = #"{"action":"Take over","reason":"a serves v2 keys","since":"2026-01-01T00:00:00Z","unblockedWhen":"x"}"#

@@ -51,7 +51,7 @@ extension EndToEnd {
             let files = ["cacert=\(site.path)/files/ca.crt", "authority-key=\(site.path)/files/ca.key"]
             let own = ["cert=\(site.path)/files/client.crt", "key=\(site.path)/files/client.key"]
             let access = endpoints[0].hasPrefix("https") ? (files + own).map { "--\($0)" } : []
-            let flags = access + ["--machines=all", "--approve"]
+            let flags = access + ["--machines=all", "--approve", "--force"]
             let answer = try await site.run(on: "c", ["adopt", "orders", places] + flags, timeout: .seconds(60))
             guard answer.exitCode == 0 else {
                 throw TestSupportError("quorate adopt --approve ended with \(answer.exitCode): \(answer.text)")

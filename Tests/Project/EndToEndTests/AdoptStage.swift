@@ -46,7 +46,7 @@ extension Stage {
 
     /// Lets the controller begin.
     func adopt(_ old: HandmadeCluster, _ arguments: [String] = [], at endpoints: [String]? = nil) async throws {
-        let response = try await self.quorate(adopting: old, at: endpoints, arguments + ["--approve"])
+        let response = try await self.quorate(adopting: old, at: endpoints, arguments + ["--approve", "--force"])
         guard response.exitCode == 0 else {
             throw TestSupportError("quorate adopt --approve ended with \(response.exitCode): \(response.text)")
         }

@@ -18,6 +18,17 @@ package enum AdoptionApproval {
         plan.adoptionBlockers.map { .obstacle("\($0.reason).", "It can be adopted when \($0.unblockedWhen).") }
     }
 
+    /// - Throws: `CommandError` if known clients would lose all of their endpoints within seconds.
+    static func checkClients(of old: OldCluster, for cluster: EtcdCluster) throws(CommandError) {
+        guard let adopt = cluster.spec.bootstrap?.adopt, !adopt.inPlace, !adopt.keepLastMember else { return }
+        let clients = Set(old.members.flatMap(\.clients) + old.tenants.apiServers).sorted()
+        guard !clients.isEmpty else { return }
+        throw CommandError(
+            .unsafe,
+            "nothing was changed: the clients at \(clients.joined(separator: ", ")) would be cut off with the last old "
+                + "member. Add --keep-last-member, or --force if they find the new members by themselves.")
+    }
+
     /// - Parameter isForced: Whether clients may be cut off.
     /// - Throws: `CommandError` unless an old member is kept, and is not known to be needed.
     package static func checkFinish(of cluster: EtcdCluster, isForced: Bool) throws(CommandError) {

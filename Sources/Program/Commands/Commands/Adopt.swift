@@ -69,7 +69,7 @@ struct Adopt: ControllerCommand {
     @Flag(name: .long, help: "Remove the old member that was kept, unless clients are connected to it.")
     var finish = false
 
-    @Flag(name: .long, help: "With --finish, remove it even if clients are connected.")
+    @Flag(name: .long, help: "With --approve or --finish, remove the last old member even if it has clients.")
     var force = false
 
     @Option(name: .shortAndLong, help: ArgumentHelp("Print only the spec.", valueName: "yaml"))
@@ -85,8 +85,9 @@ struct Adopt: ControllerCommand {
         guard [self.inPlace, self.keepLastMember, self.finish].count(where: \.self) < 2 else {
             throw ValidationError("Give only one of --in-place, --keep-last-member and --finish.")
         }
-        guard self.finish ? self.output == nil : !self.force else {
-            throw ValidationError(self.finish ? "--finish cannot be combined with -o." : "--force requires --finish.")
+        guard !self.finish || self.output == nil else { throw ValidationError("--finish cannot be combined with -o.") }
+        guard !self.force || self.finish || self.approve else {
+            throw ValidationError("--force requires --finish or --approve.")
         }
         guard self.inPlace || self.finish || !self.urls.isEmpty else {
             throw ValidationError("Give the client URL of a member: --endpoints http://10.0.0.5:2379")
@@ -166,6 +167,7 @@ struct Adopt: ControllerCommand {
         try AdoptionApproval.check(findings)
         let plan = try await context.client.plan(cluster)
         try AdoptionApproval.check(AdoptionApproval.blockers(in: plan))
+        if !self.force { try AdoptionApproval.checkClients(of: old, for: cluster) }
         // Only the controller knows the hosts and the Unix user that the members will have.
         context.note("\(plan.summary)\n")
         for finding in findings { context.note("warning: \(finding.text)\n  \(finding.remedy)\n") }

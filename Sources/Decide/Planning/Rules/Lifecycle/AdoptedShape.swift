@@ -26,6 +26,7 @@ extension MembershipRules {
                 "spec.replicas is \(voters); scale it down after the adoption"
             )
         }
+        if let restrictions = self.lostRestrictions { return restrictions }
         let (old, needed) = (self.oldHostCount, min(self.oldHostCount, self.spec.replicas))
         guard let available = self.availableHostCount, available < needed else { return nil }
         let remedy =
@@ -46,6 +47,25 @@ extension MembershipRules {
 }
 
 extension RuleContext {
+    /// The old members' flags that keep holders of valid certificates out, if the spec lacks them.
+    fileprivate var lostRestrictions: (reason: String, until: String)? {
+        // A member that keeps its process and its certificates keeps these flags.
+        guard let wanted = self.spec.bootstrap?.adopt, !wanted.inPlace || wanted.namesAuthority else { return nil }
+        // Issued peer certificates come with a restriction of their own.
+        let peerNames = self.spec.tls?.peer == nil ? [] : ["peer-cert-allowed-cn", "peer-cert-allowed-hostname"]
+        let names = ["client-crl-file", "client-cert-allowed-hostname", "peer-crl-file"] + peerNames
+        let given = self.spec.options.extraArgs.compactMap { ExtraArgument($0)?.name }
+        let old = self.oldVoters.compactMap { self.process(behind: $0) }
+        let lost = names.filter { name in !given.contains(name) && old.contains { $0.settings[name]?.isEmpty == false } }
+        guard !lost.isEmpty else { return nil }
+        let flags = lost.map { "--\($0)" }.joined(separator: ", ")
+        let remedy = "a spec file of quorate run has each in spec.options.extraArgs, with an empty value to drop it; or "
+        return (
+            "its members have \(flags), and the new ones would admit the certificates that these keep out",
+            (self.runtime.usesSecrets ? "" : remedy) + "the old members run without them"
+        )
+    }
+
     /// What an adoption that has not begun keeps, changes and risks. It begins with a space.
     var adoptionOutlook: String {
         guard let wanted = self.spec.bootstrap?.adopt else { return "" }
