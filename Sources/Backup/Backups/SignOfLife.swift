@@ -141,7 +141,7 @@ extension StoreOwners {
             switch verdict {
             case .claim(let claimed):
                 claimed.entries.filter { $0.supersededBy == owner.uid }.map(\.uid)
-                    + (self.hasEarlierTerm(than: owner.writer) ? [owner.uid] : [])
+                    + (!owner.isElected && self.hasEarlierTerm(than: owner.writer) ? [owner.uid] : [])
             case .conflict(.otherCluster(let uid)):
                 [uid] + self.entries.filter { $0.cluster == owner.key && $0.uid != uid }.map(\.uid)
             case .owned, .conflict: []

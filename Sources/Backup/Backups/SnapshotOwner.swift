@@ -17,6 +17,8 @@ public struct SnapshotOwner: Sendable, Hashable {
     public var succession = Succession.shares
     /// Whether ``SnapshotStore/tend(_:)`` takes ownership of the store. Otherwise the first snapshot does.
     public var claimsStore = false
+    /// Whether an election among the cluster's hosts has given it its term, and so has replaced the writers of earlier ones.
+    package var isElected = false
     /// The uid of a lost cluster whose latest backup this one was created from, and whose snapshots it takes over.
     package var predecessorUID: String?
     /// `spec.backup.supersedes`, whatever the ``succession`` is.

@@ -199,6 +199,7 @@ extension SnapshotOwner {
         let (spec, status) = (cluster.spec, cluster.status)
         self.init(uid: status.backup.writer?.uid ?? place.uid, key: place.key, clusterID: place.clusterID)
         self.writer.term = status.backup.writer?.term ?? place.term ?? 0
+        self.isElected = status.backup.writer != nil
         self.writer.replacesEarlierTerm = RecoveredStore(cluster)?.isAt(store) != false || spec.backup?.supersedes == place.uid
         self.pinChanges = PinRequest(in: cluster.metadata).changes.filter { name, isPinned in
             isPinned || !status.backup.completedUnpins.contains(name)

@@ -251,6 +251,17 @@ struct StoreOwnersTests {
         #expect(try await self.conflict(copy) == .original)
     }
 
+    @Test("An elected writer takes a copy from the former one at once, whatever the sign of life says")
+    func elected() async throws {
+        try await self.take(1, as: Self.owner("u1"))
+        try SignOfLife(uid: "u1").write(to: DirectoryFiles(path: "/backups", disk: self.disk))
+        var next = Self.owner("u1", term: 1)
+        #expect(try await self.conflict(next) == .otherCluster(uid: "u1"))
+        next.isElected = true
+        #expect(try await self.conflict(next) == nil)
+        #expect(try await self.conflict(Self.owner("u1")) == .laterTerm(1))
+    }
+
     @Test("A damaged list of owners is written anew, and the record's term counts meanwhile")
     func damaged() async throws {
         let next = Self.owner("u1", term: 7)

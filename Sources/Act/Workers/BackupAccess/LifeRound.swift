@@ -76,7 +76,7 @@ struct LifeRound: Sendable {
         sign.renew(at: clock.now())
         if let stored, stored.state != .alive {
             // A recovered controller would answer its own request to the former one.
-            if job.writer.term > 0, (try? StoreOwners(reading: files))?.hasEarlierTerm(than: job.writer) == true { return }
+            if job.writer.term > 0, try StoreOwners(reading: files).hasEarlierTerm(than: job.writer) { return }
             try sign.write(to: files)
         } else if job.ownsStore, stored == nil || uptime - renewedAt >= SignOfLife.idleInterval {
             // The fence keeps it out of an empty mount point, and out of a store that was just released.
