@@ -73,7 +73,7 @@ struct ReleaseTests {
         #expect(Self.versions(play) == Array(repeating: EtcdLevel(3, 7), count: 4))
     }
 
-    @Test("A member that has no program of its own release any more goes on to 3.7 as it is")
+    @Test("A member that has no program of its own release any more does not go to 3.7 until it is back")
     func replacedProgram() throws {
         var play = Self.play(.etcd, "3.6.11")
         play.cluster.spec.engine.version = "3.7"
@@ -82,7 +82,10 @@ struct ReleaseTests {
         #expect(action.description.hasSuffix(" to shorten its WAL"))
         let error = ActionError(action: "Restart", reason: "EngineMissing", message: "no etcd")
         play.memory.record(error, of: action, at: play.now)
-        #expect(decide(play.input).action?.description.hasSuffix(" as Etcd 3.7") == true)
+        play.step()
+        #expect(play.actions.isEmpty && play.status.blocked.contains { $0.reason == "no etcd" })
+        let isMoved = play.run(until: Self.isMoved)
+        #expect(isMoved && play.actions.first?.description == action.description)
     }
 
     @Test("A member that ends before it went to 3.7 is started as what it was")

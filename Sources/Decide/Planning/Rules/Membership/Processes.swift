@@ -155,10 +155,14 @@ extension MembershipRules {
                 why: "\(next.name) is the leader, and is about to be restarted.")
         }
         if !self.hasRolloutFailed, let start = self.shorteningStart(of: next) {
+            let action = Action.restart(member: start, changes: Self.shortening, grace: .seconds(5))
+            // Without its own binary, a member that the later release stops would have no way back. Other work goes on.
+            let lacksBinary = self.memory.failures[action.retryID]?.reason == "EngineMissing"
             return self.act(
-                .restart(member: start, changes: Self.shortening, grace: .seconds(5)),
+                action,
                 why: "etcd \(self.spec.engine.level) cannot read WAL entries that 3.5 wrote. \(next.name) takes a "
-                    + "Raft snapshot, so that they are not replayed.")
+                    + "Raft snapshot, so that they are not replayed.",
+                yielding: lacksBinary)
         }
         return self.restart(next, with: self.wantedEngine)
     }

@@ -85,9 +85,7 @@ extension MembershipRules {
         var start = self.memberStart(member.name, self.joinOptions(for: member))
         start.engine = last
         start.options.tuning.snapshotCount = 1
-        // Where its program was replaced by the later one, that has to do: most logs are long past such entries.
-        let key = Action.restart(member: start, changes: Self.shortening, grace: .zero).retryID
-        return self.memory.failures[key]?.reason == "EngineMissing" ? nil : start
+        return start
     }
 
     static let shortening = "to shorten its WAL"
