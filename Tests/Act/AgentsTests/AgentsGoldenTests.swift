@@ -17,7 +17,7 @@ struct AgentsGoldenTests {
             [AgentCall].self,
             """
             [{"look": {}}, {"certify": {"certificate": "a"}}, {"dismiss": {}}, {"records": {}}, {"summaries": {}},
-            {"checkEngine": {}}, {"members": {}}, {"strangers": {}}, {"unusedMarks": {}}, {"removed": {}},
+            {"checkEngine": {}}, {"members": {}}, {"strangers": {}}, {"removed": {}},
             {"clearRemoved": {"paths": ["a"]}}, {"found": {}}, {"takeOver": {"process": {"pid": 1, "program": "a", "name": "a",
             "dataDirectory": "a", "clientURLs": ["a"], "peerURLs": ["a"], "arguments": ["a"], "environment": {"a": "a"},
             "settings": {"a": "a"}}, "member": "a"}}, {"provision": {"member": "a", "security": {"clients": "clearText",
@@ -26,7 +26,7 @@ struct AgentsGoldenTests {
             "mark": {"authority": "a", "trust": "a", "endsAt": 1}}}}, {"start": {"member": "a",
             "options": {"clusterState": "new", "initialCluster": [{"name": "a", "peerURL": "a"}], "token": "a",
             "tuning": {"quota": 1, "heartbeatInterval": [0, 1000000000000000000], "electionTimeout": [0, 1000000000000000000],
-            "snapshotCount": 1}}}}, {"stop": {"member": "a", "grace": [0, 1000000000000000000]}},
+            "snapshotCount": 1, "flags": []}}}}, {"stop": {"member": "a", "grace": [0, 1000000000000000000]}},
             {"retire": {"member": "a", "label": "a"}}, {"deleteData": {}}, {"release": {}},
             {"keep": {"record": {"cluster": "a", "uid": "a", "term": 1, "object": "a"}}},
             {"needsData": {"member": "a", "origin": {"source": "a", "token": "a"}}},

@@ -42,7 +42,8 @@ struct RuntimesGoldenTests {
             MemberSecurity.self,
             """
             {"clients": "clearText", "servesPeers": true, "clientFiles": {"issued": {"trust": "a"}},
-            "peerFiles": {"issued": {"trust": "a"}}, "takesAnyPeerName": true}
+            "peerFiles": {"issued": {"trust": "a"}}, "takesAnyPeerName": true,
+            "otherPeerFiles": [{"issued": {"trust": "a"}}]}
             """)
         let memberCertificatesMark = try golden(
             MemberCertificates.Mark.self, #"{"authority": "a", "trust": "a", "endsAt": 1, "extraNames": ["a"]}"#)
@@ -62,7 +63,8 @@ struct RuntimesGoldenTests {
             """
             {"name": "a", "namespace": "a", "uid": "a", "clusterID": "a", "token": "a", "term": 1, "wantsClients": true,
             "adoptedPeerURLs": ["a"], "restoreLabel": "a", "completedRestores": ["a"], "dataDirectory": "a", "host": "a",
-            "usesHosts": true, "pods": \(podConfiguration), "ports": {"client": 1, "peer": 1}, "engine": \(engineChoice)}
+            "usesHosts": true,
+            "admitsOwnNamespace": true, "pods": \(podConfiguration), "ports": {"client": 1, "peer": 1}, "engine": \(engineChoice)}
             """)
         let initialMember = try golden(InitialMember.self, #"{"name": "a", "peerURL": "a"}"#)
         let memberTuning = try golden(
@@ -116,7 +118,8 @@ struct RuntimesGoldenTests {
             "ending": \(memberEnding), "tuning": \(memberTuning), "engine": "Native", "lastTuning": \(memberTuning),
             "lastEngine": \(engineChoice), "installed": \(installedProgram), "origin": \(restoredData),
             "security": \(memberSecurity), "certificates": \(memberCertificatesMark), "isUnseen": true, "isTakenOver": true,
-            "isPodOutdated": true, "isOrphaned": true, "clients": ["a"], "space": \(memberSpace), "completedRestores": ["a"]}
+            "isPodOutdated": true, "isOrphaned": true,
+            "combinesPeerCAs": true, "clients": ["a"], "space": \(memberSpace), "completedRestores": ["a"]}
             """)
         try golden([DataState].self, #"["empty", "present", "lost"]"#)
         try golden([StartOptions.ClusterState].self, #"["new", "existing"]"#)
