@@ -100,6 +100,15 @@ struct CommitReportWaitTests {
         #expect(try self.points() == [0: 1, 90: 9])
     }
 
+    @Test("Delayed entries are archived at once if the member's WAL goes on after a gap")
+    func gapDuringTheWait() throws {
+        try self.cutPower()
+        try self.round(at: 60, nil)
+        try self.log.append(WALSnapshot(index: 9, term: 1))
+        let progress = try self.archiver.round(following: "/m/wal", now: self.advance(to: 70))
+        #expect(progress.position.index == 2)
+    }
+
     @Test("A second outage does not use up the wait")
     func secondOutage() throws {
         try self.cutPower()

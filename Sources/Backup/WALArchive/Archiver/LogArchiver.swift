@@ -197,11 +197,12 @@ public final class LogArchiver {
         guard let archive = self.archive else { preconditionFailure("attached above") }
         if !self.delayed.isEmpty {
             // They are marked with the time at which the delay ends, so they must include what was committed meanwhile. If
-            // the log can no longer be read, they are still archived, and a later round reports that.
+            // the log does not continue them, they are archived at once: the next round begins another archive.
             if self.delayed.reduce(0, { $0 + $1.data.count }) < Self.maxDelayedBytes {
                 self.delayed += (try? self.read(log, commit).committed) ?? []
             }
-            let progress = try self.append(self.delayed, to: archive, self.isLog(of: commit?.member) ? commit : nil, now)
+            let own = self.isLog(of: commit?.member) ? commit : nil
+            let progress = try self.append(self.delayed, to: archive, own, mayDelay: self.follower != nil, now)
             if !progress.isDelayed { self.delayed = [] }
             return progress
         }
@@ -240,14 +241,15 @@ public final class LogArchiver {
 
     /// - Parameter laterCommit: See ``RevisionBatch/laterCommit``.
     private func append(
-        _ entries: [RaftEntry], to archive: OpenArchive, _ commit: Commit?, laterCommit: Commit? = nil, _ now: Timestamp
+        _ entries: [RaftEntry], to archive: OpenArchive, _ commit: Commit?, laterCommit: Commit? = nil, mayDelay: Bool = true,
+        _ now: Timestamp
     ) throws -> Progress {
         // A slow read returns entries that were written after the round began.
         let readAt = max(now, self.clock?.now() ?? now)
         let highestCommit = max(self.entries.commit, commit?.index ?? 0)
         let beginsWindow = entries.last.map { archive.beginsWindow(through: $0.index, at: readAt) } ?? false
         let isDelayed =
-            self.clock != nil && !self.isFlushing
+            mayDelay && self.clock != nil && !self.isFlushing
             && self.reportWait.delaysEntries(beginsWindow: beginsWindow, report: laterCommit ?? commit, now: readAt)
         let committed = isDelayed ? [] : entries
         let closed: ArchivedSegment?
