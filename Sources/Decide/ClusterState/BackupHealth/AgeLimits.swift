@@ -82,6 +82,15 @@ package struct AgeLimits {
         return BackupAge(subject: .verification, time: time, limit: self.maxVerificationAge ?? Self.verification)
     }
 
+    /// For a store in which no verification is recorded. Nil if none is expected.
+    /// - Parameter cluster: As the store's cluster record has it.
+    package func firstVerification(of cluster: EtcdCluster) -> BackupAge? {
+        guard self.maxVerificationAge == nil, cluster.spec.backup?.verification != nil,
+            let created = cluster.metadata.creationTimestamp
+        else { return nil }
+        return BackupAge(subject: .firstVerification, time: created, limit: Self.verification)
+    }
+
     // MARK: A cluster
 
     /// - Parameters:

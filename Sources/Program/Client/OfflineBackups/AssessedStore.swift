@@ -1,8 +1,10 @@
 package import Backups
 internal import ClusterState
 internal import Codecs
+internal import Platform
 package import Recovery
 package import Resources
+internal import Runtimes
 
 /// The backups of one cluster in a store, as `quorate check STORE` and `quorate backups STORE` read them.
 package struct AssessedStore {
@@ -12,6 +14,14 @@ package struct AssessedStore {
     package let planner: RestorePlanner
     let verification: VerificationRecord?
     package let findings: [BackupFinding]
+
+    /// The newest cluster of this name that has a record here. Clusters in pods and external ones have none. Blocks.
+    func recordedCluster(in files: any BackupFiles) throws -> EtcdCluster? {
+        try RecordFile.all(in: files)
+            .compactMap { try? EtcdCluster(json: Array(ClusterRecord(file: $0.bytes).object.utf8)) }
+            .filter { $0.metadata.name == self.name }
+            .max { $0.metadata.creationTimestamp?.seconds ?? 0 < $1.metadata.creationTimestamp?.seconds ?? 0 }
+    }
 
     /// One for each cluster that has snapshots in the store. Blocks.
     package static func all(

@@ -63,7 +63,7 @@ package struct BackupCheck {
         self.add(subject, message, severity: severity)
     }
 
-    /// - Parameter age: Nil if no verification is recorded, which fails only if `--max-verification-age` asks for one.
+    /// - Parameter age: Nil if no verification is recorded or expected, which fails only if `--max-verification-age` asks for one.
     private mutating func addVerification(_ subject: String, _ age: BackupAge?) {
         if let age { return self.add(subject, age) }
         guard let limit = self.limits.maxVerificationAge, limit != .zero else { return }
@@ -150,8 +150,12 @@ package struct BackupCheck {
                     self.addUncheckedUsers(after: timeline.snapshots.last, store.title)
                 }
                 guard store.verification?.damage == nil else { continue }
-                let age = store.verification.flatMap { self.limits.verification(at: $0.time) }
-                self.addVerification(store.title, age)
+                if let verification = store.verification {
+                    self.addVerification(store.title, self.limits.verification(at: verification.time))
+                } else {
+                    let cluster = try? store.recordedCluster(in: OfflineStore(path, access.opener).files)
+                    self.addVerification(store.title, cluster.flatMap(self.limits.firstVerification))
+                }
             }
         } catch {
             let advice = access.alternatives(to: path, asksStore: false).map { ". \($0)" }.joined()
