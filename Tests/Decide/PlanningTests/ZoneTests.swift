@@ -47,6 +47,18 @@ struct ZoneTests {
         #expect(play.model.snapshots.map(\.name) == ["s"])
     }
 
+    @Test("The WAL archive gets its first snapshot although the schedule waits")
+    func base() {
+        var play = Play(replicas: 1) { spec in
+            spec.backup = BackupSpec()
+            spec.backup?.timeZone = "Nowhere/Town"
+        }
+        #expect(play.run { !$0.model.snapshots.isEmpty })
+        play.step(for: .seconds(120))
+        #expect(play.model.snapshots.count == 1 && play.status.backup.nextScheduledTime == nil)
+        #expect(play.status.backup.findings.contains { $0.reason == "UnknownTimeZone" && $0.severity == .critical })
+    }
+
     @Test("Once the machine knows them, the schedules run")
     func known() {
         var play = Self.play()

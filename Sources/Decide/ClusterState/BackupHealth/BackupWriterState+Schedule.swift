@@ -1,7 +1,7 @@
 internal import Platform
 internal import Resources
 
-/// Findings about backups that work, but do not keep up with the cluster. No condition displays them.
+/// Findings about backups that work, but do not keep up with the cluster. `BackupReady` does not display them.
 extension BackupWriterState {
     /// For how long after the first missed snapshot the removal of `spec.backup` is reported. It may have been intended.
     private static let removalNoticePeriod = Duration.seconds(7 * 86_400)
@@ -17,8 +17,8 @@ extension BackupWriterState {
         current.status = self.status
         let point = isStoreFailing ? nil : self.newestPoint(of: current)
         let verification = isStoreFailing || causes.contains(.backupVerified) ? nil : AgeLimits().verification(of: current)
-        return [self.suspension, self.unarchivedLastWrite, point?.finding(at: self.now), verification?.finding(at: self.now)]
-            .compactMap(\.self)
+        let ages = [point?.finding(at: self.now), verification?.finding(at: self.now)]
+        return ([self.suspension, self.waitingSchedule, self.unarchivedLastWrite] + ages).compactMap(\.self)
     }
 
     private func newestPoint(of cluster: EtcdCluster) -> BackupAge? {
@@ -36,6 +36,14 @@ extension BackupWriterState {
         return BackupFinding(
             backup.archive == nil ? .critical : .warning, "Suspended",
             "spec.backup.suspend is true, so \(effect). Set it to false.")
+    }
+
+    private var waitingSchedule: BackupFinding? {
+        guard let zone = self.unknownZone, !self.status.isDormant else { return nil }
+        return BackupFinding(
+            .critical, "UnknownTimeZone",
+            "This host does not have the time zone \(zone), so no scheduled snapshot or verification runs. Correct "
+                + "spec.backup.timeZone, or install tzdata.", condition: .schedulesReady)
     }
 
     private var removal: BackupFinding? {

@@ -23,6 +23,7 @@ package struct BackupWriterState {
     package var archiveDamage: Timeline.Gap?
     package var lacksBase = false
     package var hasUnsavedUsers = false
+    package var unknownZone: String?
     /// What is blocked because another site may be active too.
     package var splitBrain: [BlockedAction] = []
 

@@ -13,17 +13,20 @@ extension RuleContext {
         return nil
     }
 
+    /// The time zone of the backups' schedules, if there is a schedule and this machine does not know the zone.
+    package var unknownBackupZone: String? {
+        self.spec.backup.flatMap { self.unknown($0.timeZone, of: $0.schedule ?? $0.verification?.schedule) }
+    }
+
     /// The time zones of schedules that this machine does not know, with their fields.
     package var unknownZones: [String] {
-        let backup = self.spec.backup.map { ("spec.backup", $0.schedule ?? $0.verification?.schedule, $0.timeZone) }
-        let defragmentation = self.spec.maintenance.defragmentation.map {
-            ("spec.maintenance.defragmentation", $0.schedule, $0.timeZone)
-        }
-        return [backup, defragmentation].compactMap { rule in
-            guard let (field, schedule, zone) = rule, schedule != nil, let zone, self.input.zones[zone] == nil else {
-                return nil
-            }
-            return "\(field).timeZone (\(zone))"
-        }
+        let defragmentation = self.spec.maintenance.defragmentation.flatMap { self.unknown($0.timeZone, of: $0.schedule) }
+        return [("spec.backup", self.unknownBackupZone), ("spec.maintenance.defragmentation", defragmentation)]
+            .compactMap { field, zone in zone.map { "\(field).timeZone (\($0))" } }
+    }
+
+    private func unknown(_ zone: String?, of schedule: String?) -> String? {
+        guard schedule != nil, let zone, self.input.zones[zone] == nil else { return nil }
+        return zone
     }
 }

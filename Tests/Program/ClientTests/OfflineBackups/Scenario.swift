@@ -130,6 +130,7 @@ struct Scenario {
                 write(&$0, after: Self.day * 2)
             },
             Scenario("suspended", "Suspended", Self.failed, healthy) { $0.cluster.spec.backup?.suspend = true },
+            Scenario("zone", "UnknownTimeZone", Self.other, healthy) { $0.cluster.spec.backup?.timeZone = "Nowhere/Town" },
             Scenario("removed", "BackupsRemoved", Self.failed, healthy) { $0.cluster.spec.backup = nil },
             Scenario("refused", "SpecRefused", "EtcdSpecRefused", healthy) {
                 let note = SpecFileNote(file: "c.yaml", line: 1, problem: .init(reason: "SpecRejected", message: "a typo"))

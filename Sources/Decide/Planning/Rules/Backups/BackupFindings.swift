@@ -34,6 +34,7 @@ extension DecisionBuilder {
         writer.archiveDamage = self.archiveDamage
         writer.lacksBase = self.lacksBase
         writer.hasUnsavedUsers = self.hasUnsavedUsers
+        writer.unknownZone = self.unknownBackupZone
         writer.splitBrain = self.blocked.filter { $0.action == Self.splitBrainAction }
         return BackupVerdict.findings(in: writer.stores(self.catalog, divergences: self.divergences), writer: writer)
     }
