@@ -75,7 +75,8 @@ let sources: KeyValuePairs<String, [Module]> = [
         Module(
             "Client",
             "Backups ClusterState Codecs ControlPlane Drills EtcdWire KubernetesClient Network ObjectRecovery Platform",
-            "Recovery Resources WALArchive ArgumentParser AsyncHTTPClient NIOCore NIOHTTP1 NIOPosix NIOSSL UnixSignals"),
+            "Recovery Resources Runtimes WALArchive ArgumentParser AsyncHTTPClient NIOCore NIOHTTP1 NIOPosix NIOSSL",
+            "UnixSignals"),
         Module(
             "Services",
             "APIServer Agents Backups CMalloc Client ClusterState ControlPlane Controller Drills EtcdWire HTTPServer",

@@ -63,8 +63,8 @@ struct RuntimesGoldenTests {
             """
             {"name": "a", "namespace": "a", "uid": "a", "clusterID": "a", "token": "a", "term": 1, "wantsClients": true,
             "adoptedPeerURLs": ["a"], "restoreLabel": "a", "completedRestores": ["a"], "dataDirectory": "a", "host": "a",
-            "usesHosts": true,
-            "admitsOwnNamespace": true, "pods": \(podConfiguration), "ports": {"client": 1, "peer": 1}, "engine": \(engineChoice)}
+            "usesHosts": true, "admitsOwnNamespace": true, "pods": \(podConfiguration), "ports": {"client": 1, "peer": 1},
+            "engine": \(engineChoice)}
             """)
         let initialMember = try golden(InitialMember.self, #"{"name": "a", "peerURL": "a"}"#)
         let memberTuning = try golden(

@@ -35,7 +35,8 @@ extension BackupRules {
         }
         guard let rules = self.zone(backup.timeZone, of: "spec.backup", toDo: "Snapshot") else {
             self.state.backup.nextScheduledTime = nil
-            return nil
+            // Only the schedule needs the zone. The WAL archive must not be left without its snapshot.
+            return self.needsSnapshot ? self.requestDueSnapshot(nil, .utc) : nil
         }
         return self.requestDueSnapshot(backup.suspend ? nil : backup.schedule, rules)
     }
