@@ -26,7 +26,9 @@ package struct StoreDirectory: Sendable, Hashable {
     }
 
     private static func isReadOnly(_ path: String) -> Bool {
-        unsafe access(path, W_OK) != 0 && [EACCES, EPERM, EROFS].contains(errno)
+        // `access` ignores capabilities, with which the service of `protect` reaches a store below root's directories.
+        guard unsafe access(path, F_OK) == 0 else { return false }
+        return unsafe access(path, W_OK) != 0 && [EACCES, EPERM, EROFS].contains(errno)
     }
 
     func absence(on disk: any Disk, isReadOnly: (String) -> Bool) throws(DiskError) -> String? {

@@ -18,6 +18,8 @@ package struct ClusterMemory: Sendable, Hashable {
     package var archiveProblemReason: String?
     /// The name of the newest whole snapshot at the time when each damaged file of the store was found, by the file's name.
     package var snapshotAtDamage: [String: String] = [:]
+    /// The name of the newest snapshot when etcd members with authentication last had a NOSPACE alarm.
+    package var snapshotAtSpaceAlarm: String?
     /// Nil if no snapshot has been pending since the WAL to replay was last seen to be short.
     package var checkpointAttempts: CheckpointAttempts?
     /// The last failure of each action, by ``Action/retryID``.

@@ -36,6 +36,16 @@ struct ChangedUsersTests {
         #expect(!play.snapshots.contains { $0.labels.isCheckpoint })
     }
 
+    @Test("In a cluster that is older than such snapshots, they push no scheduled one out", arguments: [true, false])
+    func retention(isOld: Bool) {
+        var play = Self.play()
+        if isOld { play.cluster.status.defaults = [] }
+        play.users = Self.users("root", revision: 5)
+        play.run(for: .seconds(300))
+        let kept = Retention(keepLast: 1).verdicts(on: play.snapshots).filter(\.isKept)
+        #expect(play.snapshots.count > 1 && kept.count == (isOld ? 2 : 1))
+    }
+
     @Test("Users that change all the time cost few snapshots")
     func backoff() {
         var play = Self.play()

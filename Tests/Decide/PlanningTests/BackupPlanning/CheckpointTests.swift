@@ -1,4 +1,5 @@
 import Backups
+import EtcdWire
 import Platform
 import Resources
 import Testing
@@ -38,6 +39,20 @@ import Testing
         #expect(play.checkpoints.count == 1)
         play.step(for: .seconds(120))
         #expect(play.checkpoints.count == 1 && play.status.blocked.isEmpty)
+    }
+
+    @Test("One follows a NOSPACE alarm of etcd members with authentication", arguments: [true, false], [true, false])
+    func afterSpaceAlarm(isEtcd: Bool, hasUsers: Bool) {
+        var play = Self.play()
+        var input = play.input
+        input.cluster.spec.engine.type = isEtcd ? .etcd : .native
+        input.observed.isAuthEnabled = hasUsers
+        input.observed.alarms = [AlarmMember(memberID: play.voters[0].id, alarm: .noSpace)]
+        let decision = decide(input)
+        #expect(decision.snapshots.isEmpty)
+        play.memory.snapshotAtSpaceAlarm = decision.memory.snapshotAtSpaceAlarm
+        play.step(for: .seconds(300))
+        #expect(play.checkpoints.count == (isEtcd && hasUsers ? 1 : 0))
     }
 
     @Test("At any write rate there is at most one a minute, and they displace no other snapshot")

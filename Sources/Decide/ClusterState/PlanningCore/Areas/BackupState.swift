@@ -12,6 +12,7 @@ package struct BackupState: AreaState {
     package var archiveProblemReason: String?
     package var checkpointAttempts: CheckpointAttempts?
     package var snapshotAtDamage: [String: String]
+    package var snapshotAtSpaceAlarm: String?
     var snapshotWrites: [EtcdSnapshot]
 
     package init(_ all: PlanningState) {
@@ -20,6 +21,7 @@ package struct BackupState: AreaState {
         self.archiveProblemReason = all.memory.archiveProblemReason
         self.checkpointAttempts = all.memory.checkpointAttempts
         self.snapshotAtDamage = all.memory.snapshotAtDamage
+        self.snapshotAtSpaceAlarm = all.memory.snapshotAtSpaceAlarm
         self.snapshotWrites = all.snapshotWrites
     }
 
@@ -29,6 +31,7 @@ package struct BackupState: AreaState {
         all.memory.archiveProblemReason = self.archiveProblemReason
         all.memory.checkpointAttempts = self.checkpointAttempts
         all.memory.snapshotAtDamage = self.snapshotAtDamage
+        all.memory.snapshotAtSpaceAlarm = self.snapshotAtSpaceAlarm
         all.snapshotWrites = self.snapshotWrites
     }
 

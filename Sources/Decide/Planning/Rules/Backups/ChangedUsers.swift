@@ -23,4 +23,13 @@ extension RuleContext {
         guard let age = ages.min() else { return true }
         return age >= .seconds(min(3600, 15 << min(ages.count - 1, 8)))
     }
+
+    /// Whether a cluster that is older than the defaults needs a snapshot that its spec did not use to cause: for its users, or
+    /// for the default WAL archive. Like those of the default schedule, it must push none of the others out of retention.
+    var needsSnapshotForDefaults: Bool {
+        guard !self.status.applies(.walExpiry), let backup = self.spec.backup, backup.archive != nil,
+            self.input.observed.snapshots?.snapshots.isEmpty == false
+        else { return false }
+        return self.needsSnapshotOfUsers || backup.statedArchive == nil && self.lacksBase
+    }
 }

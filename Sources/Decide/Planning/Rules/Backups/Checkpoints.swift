@@ -8,12 +8,17 @@ extension BackupRules {
     /// Ends the backoff once a snapshot is seen to have shortened the WAL to replay. Until then, the archiver may still be
     /// measuring from the previous snapshot.
     package mutating func followCheckpoints() {
+        if self.hasSpaceAlarm, self.mode.runsMembers, self.spec.engine.kind == .etcd, self.input.observed.isAuthEnabled == true,
+            self.spec.backup?.archive != nil, let newest = self.input.observed.snapshots?.snapshots.last
+        {
+            self.state.snapshotAtSpaceAlarm = newest.name
+        }
         if self.memory.checkpointAttempts?.specGeneration != self.cluster.metadata.generation {
             self.state.checkpointAttempts?.count = 0
         }
         if !self.openSnapshots.isEmpty {
             self.recordCheckpointAttempts(adding: 0)
-        } else if let (bytes, limit) = self.walToReplay, bytes <= limit, !self.needsSnapshotAfterMismatch {
+        } else if let (bytes, limit) = self.walToReplay, bytes <= limit, self.replayDoubt == nil {
             self.state.checkpointAttempts = nil
         }
     }
@@ -30,7 +35,7 @@ extension BackupRules {
         }
         if let attempts = self.memory.checkpointAttempts, self.now < attempts.next {
             // One observation may come too early to show the effect.
-            if attempts.count > 1, !self.needsSnapshotAfterMismatch {
+            if attempts.count > 1, self.replayDoubt == nil {
                 self.block(
                     "Checkpoint", "\(attempts.count) attempts did not make the WAL to replay shorter than the database",
                     until: "one does; the next attempt is at \(attempts.next)", isTransient: true)
@@ -47,9 +52,20 @@ extension BackupRules {
         return self.wait("A checkpoint is due: \(reason).", for: .milliseconds(10))
     }
 
-    /// A snapshot after a mismatch is a checkpoint, so that a fault which recurs does not displace scheduled snapshots.
-    private var checkpointReason: String? {
+    private var hasSpaceAlarm: Bool { self.input.observed.alarms?.contains { $0.alarm == .noSpace } == true }
+
+    /// Why the WAL since the newest snapshot may not give the cluster's data. The next snapshot is a checkpoint, so that a fault
+    /// which recurs does not displace scheduled snapshots.
+    private var replayDoubt: String? {
         if self.needsSnapshotAfterMismatch { return "replaying the WAL did not give the cluster's data" }
+        guard let name = self.memory.snapshotAtSpaceAlarm, name == self.input.observed.snapshots?.snapshots.last?.name,
+            self.input.observed.alarms != nil, !self.hasSpaceAlarm
+        else { return nil }
+        return "during a NOSPACE alarm, etcd applies deletions without permission, which a restore rejects"
+    }
+
+    private var checkpointReason: String? {
+        if let doubt = self.replayDoubt { return doubt }
         guard let (bytes, limit) = self.walToReplay, bytes > limit else { return nil }
         return "a restore would replay \(bytes >> 20) MiB of WAL"
     }

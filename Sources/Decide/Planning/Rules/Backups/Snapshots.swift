@@ -127,6 +127,7 @@ extension BackupRules {
         // Snapshots that the spec does not ask for must not push the others out of retention.
         let isUnasked = self.spec.backup.map { $0.hasDefaultSchedule || $0.suspend || $0.hasWeeklySnapshots } ?? false
         labels.isByDefaultSchedule = pending.isScheduled && !pending.isCheckpoint && isUnasked
+        if pending.isScheduled, !pending.isCheckpoint, self.needsSnapshotForDefaults { labels.isByDefaultSchedule = true }
         let action = Action.takeSnapshot(name: pending.metadata.name, labels: labels, endpoint: endpoint)
         if let failure = self.memory.failures[action.retryID], failure.isFinal(at: self.now) {
             pending.status.phase = .failed
