@@ -1,6 +1,7 @@
 internal import ClusterState
 package import Controller
 internal import Logging
+internal import Platform
 package import Resources
 package import StateStore
 

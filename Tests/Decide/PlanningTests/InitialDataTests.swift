@@ -62,8 +62,9 @@ struct InitialDataTests {
         #expect(play.run { $0.isSettled })
         Self.write(upTo: 10, snapshot: "backups", &play)
         if isAdopted {
-            play.cluster.status.adoption = AdoptionStatus(source: AdoptSpec())
-            play.cluster.status.adoption?.completedAt = play.input.now
+            var adoption = AdoptionStatus(source: AdoptSpec())
+            adoption.completedAt = play.input.now
+            play.cluster.status.adoption = adoption
         }
         Self.request(RestoreSource(from: "backups"), in: &play)
         var wasAdopted: Bool?

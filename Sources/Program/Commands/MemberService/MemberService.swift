@@ -3,13 +3,13 @@ internal import Glibc
 internal import HTTPServer
 internal import Logging
 internal import Member
-package import MemberCore
+internal import MemberCore
 internal import Platform
 internal import Services
 internal import UnixSignals
 
 /// Runs a native member until SIGTERM or SIGINT, or until it cannot go on.
-package func runMember(_ settings: MemberSettings) async throws {
+func runMember(_ settings: MemberSettings) async throws {
     OpenFiles.raiseLimit()
     let log = MemberLog(settings.configuration.logLevel)
     for remark in settings.remarks { log.write(.warning, remark) }

@@ -1,5 +1,5 @@
 package import Platform
-package import Resources
+internal import Resources
 
 /// The machine's time zones: the files of its zone database, which the package `tzdata` brings.
 package struct Zones: Sendable {

@@ -1,5 +1,6 @@
 internal import Agents
 internal import Network
+internal import Platform
 internal import Resources
 internal import Runtimes
 internal import StateStore
