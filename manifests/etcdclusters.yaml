@@ -1398,7 +1398,7 @@ spec:
                     description: The IANA time zone of the schedule. The default is UTC.
                   suspend:
                     type: boolean
-                    description: While true, no scheduled snapshots are taken.
+                    description: While true, no scheduled snapshots are taken. The WAL archive continues, with the snapshots that it needs.
                     default: false
                   archive:
                     type: object
@@ -2278,6 +2278,8 @@ spec:
                   - TLS
                   - KeepRemoved
                   - Encryption
+                  - WALExpiry
+                  - NetworkPolicy
                 description: The defaults for new clusters that apply to this one. A restored cluster keeps those of its ancestor.
               holdsKubernetesData:
                 type: boolean
