@@ -268,6 +268,29 @@ import Testing
         #expect(try directory.lastEntry(in: directory.endsCatalog()) == (isArchivedAgain ? 5 : 11))
     }
 
+    @Test("What a writer has marked in time is sent, although its successor has archived it again")
+    func timelyWriter() throws {
+        var random = SeededRandom(seed: 2)
+        var log = try SteadyLog("/member/wal", on: self.disk)
+        var settings = ArchiveMirror.Settings()
+        settings.encoding = Encoding(compresses: true, recipients: [])
+        let (first, second) = (self.controller("/first", settings: settings), self.controller("/second", settings: settings))
+        let start = Timestamp(seconds: 1_800_000_000)
+        try log.write(5, using: &random)
+        first.turn(following: log.path, start)
+        try log.write(5, using: &random)
+        _ = try first.archiver.round(following: log.path, now: start + .seconds(10))
+        first.archiver.close()
+        second.turn(following: log.path, start + .seconds(30))
+        #expect(first.told == 5 && second.told == 10)
+
+        let again = self.controller("/first", settings: settings)
+        try log.write(1, using: &random)
+        for seconds in [90, 100] { again.turn(following: log.path, start + .seconds(seconds)) }
+        let directory = again.mirror.bucket.directory(ArchiveLocation(clusterID: SteadyLog.clusterID, base: 0))
+        #expect(try again.failure == nil && directory.proof(of: 10)?.time == start + .seconds(10))
+    }
+
     /// The controller that closed the last segment died before it sent any of the next.
     @Test func aClosedSegmentIsFollowedByTheSameNextOne() throws {
         var random = SeededRandom(seed: 3)

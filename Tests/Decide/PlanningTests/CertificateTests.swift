@@ -231,6 +231,9 @@ struct CertificateTests {
         var play = Self.settled { $0.tls = TLSSpec() }
         let signer = try #require(play.status.tls?.authorities.first)
         play.cluster.metadata.annotations[ReleaseRequest.annotation] = play.cluster.metadata.uid
+        var unread = play.input
+        unread.observed.authorities = nil
+        #expect(decide(unread).action == nil)
         #expect(play.step().action?.name == "IssueCertificates")
         #expect(play.model.nodes.map { $0.certificates?.ends.seconds } == Array(repeating: signer.ends.seconds, count: 3))
         #expect(decide(play.input).action == .forget)

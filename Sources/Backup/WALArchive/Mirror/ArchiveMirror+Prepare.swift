@@ -22,7 +22,7 @@ extension ArchiveMirror {
                 let found = try archive.lookUnlessDamaged(now)
                 var standing = try found.map(archive.reconcile) ?? .differs
                 if standing == .continues, try self.isOvertaken(location, by: there.filter { !here.contains($0) }) {
-                    standing = .isBehind
+                    standing = .differs
                 }
                 if standing == .continues {
                     seen[location] = archive
@@ -58,7 +58,7 @@ extension ArchiveMirror {
         }
     }
 
-    /// Whether another writer has archived again all that only the spool has of an archive.
+    /// Whether another writer has archived again all that only the spool has of an archive, before the spool marked its end.
     ///
     /// A writer that was suspended reads on before it notices its successor, and marks those entries with that late time. In the
     /// store, its marks would hide the successor's; see `ArchiveOverlap`.
@@ -69,7 +69,11 @@ extension ArchiveMirror {
         let later = others.filter { $0.clusterID == location.clusterID && $0.base > location.base }
         guard let next = later.min(by: { $0.base < $1.base }) else { return false }
         let (spooled, sent) = (try end(of: self.spool.directory(location)), try end(of: self.bucket.directory(location)))
-        return try next.base <= sent && sent < spooled && spooled <= end(of: self.bucket.directory(next))
+        guard next.base <= sent, sent < spooled, try spooled <= end(of: self.bucket.directory(next)),
+            let own = try self.spool.directory(location).proof(of: spooled),
+            let successors = try self.bucket.directory(next).proof(of: sent + 1)
+        else { return false }
+        return own.time > successors.time
     }
 
     private func hidden(_ location: ArchiveLocation) -> String { "\(self.spool.path)/.\(location.name).new" }

@@ -45,7 +45,7 @@ package enum ReleaseView {
         }
         if let signer = cluster.status.tls?.authorities.last(where: { $0.signsSince != nil }) {
             lines.append("  - give clients certificates from a CA of your own, which you add to the members' trusted CA file.")
-            lines.append("    The members' issued certificates are renewed now, to last until \(signer.ends)")
+            lines.append("    The issued certificates of reachable members are renewed now, to last until \(signer.ends)")
         }
         if let ends = cluster.status.tls?.certificateExpiry {
             lines.append("  - renew other certificates: at present, the first expires at \(ends), in \(Human.age(ends - now))")

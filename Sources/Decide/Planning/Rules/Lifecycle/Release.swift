@@ -29,6 +29,10 @@ extension MembershipRules {
             self.block("Release", failure, until: "the host's processes can be listed")
             return nil
         }
+        if self.issuesCertificates, self.input.observed.authorities == nil {
+            self.block("Release", "its CAs cannot be read to renew the members' certificates", until: "they can be read")
+            return nil
+        }
         if let action = self.lastingCertificates {
             return self.act(action, why: "Nobody renews the members' certificates after the release.")
         }
