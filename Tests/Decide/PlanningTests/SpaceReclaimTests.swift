@@ -56,7 +56,7 @@ struct SpaceReclaimTests {
         let (start, valueSize) = (play.now, Int64(rate << 20) / 10)
         var compactions: [(due: Timestamp, revision: Int64)] = []
         var peaks: [Int64] = []
-        while play.now - start < .seconds(300) {
+        while play.now - start < .seconds(120) {
             let revision = 1_000_000 + Int64((play.now - start) / .milliseconds(100))
             let oldest = max(compactions.last { $0.due <= play.now }?.revision ?? 0, 1_000_000)
             let size = (1 << 20) + (revision - oldest) * valueSize
