@@ -102,7 +102,7 @@ struct RetentionChangeTests {
     @Test("A step of the clock neither ends nor extends the grace period", arguments: [400, -400])
     func clockStep(days: Int) async throws {
         try await Self.withFourSnapshots { world in
-            world.stored.cluster.spec.backup?.suspend = true
+            world.stored.cluster.spec.backup?.schedule = nil
             try await Self.keep(1, in: world)
             world.stepClock(by: .seconds(days * 86_400))
             try await world.pass(hours: 12)
