@@ -5,7 +5,8 @@ extension EtcdSnapshot: ShownResource {
             .word(snapshot.spec.clusterRef)
         },
         Row("Phase", "Its phase.", printed: PrinterColumn("string", ".status.phase")) { snapshot, _ in
-            .word(snapshot.status.phase.rawValue, snapshot.status.phase.tone)
+            snapshot.status.reason == EtcdSnapshotStatus.snapshotMissing
+                ? .word("Missing", .bad) : .word(snapshot.status.phase.rawValue, snapshot.status.phase.tone)
         },
         Row(
             "Revision", "The revision that it holds.", printed: PrinterColumn("integer", ".status.artifact.revision")

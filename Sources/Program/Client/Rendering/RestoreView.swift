@@ -120,6 +120,10 @@ package enum RestoreView {
             return report.revision > 0 && report.startRevision == report.revision ? "nothing" : "any later writes"
         }
         let seen = lost.count == 1 ? "revision \(lost.lowerBound)" : "revisions \(lost.lowerBound) to \(lost.upperBound)"
+        // A point before an earlier restore also loses writes that have lower revisions.
+        if report.revision > 0, lost.lowerBound - 1 > report.revision {
+            return "all writes after revision \(report.revision), including \(seen)"
+        }
         return "\(seen), and any later writes"
     }
 

@@ -49,6 +49,7 @@ package enum AdoptionApproval {
         throw CommandError(
             .unsafe,
             "nothing was changed: \(member.name) still has connections from \(member.clients.joined(separator: ", ")). Give "
-                + "those clients the new endpoints (quorate endpoints \(name)), or add --force if they have them.")
+                + "those clients the new endpoints (quorate endpoints \(name)), or add --force if they have them. "
+                + "If they have just disconnected, try again in a few seconds.")
     }
 }

@@ -103,9 +103,12 @@ package struct LostCluster: Sendable {
                 $0.name == cluster.name && $0.record.uid != cluster.record.uid && $0.rank >= cluster.rank
             }
             if let rival, cluster.obstacle == nil {
+                let choice = "--clusters \(cluster.record.uid)"
                 cluster.obstacle =
-                    "there is another cluster of this name, \(rival.path). To take over this one: --clusters "
-                    + "\(cluster.record.uid)"
+                    cluster.rank == 0 && rival.rank > 0
+                    ? "this is an earlier cluster of that name, which \(rival.path) has replaced. Only if you want its older "
+                        + "data instead, give \(choice)"
+                    : "there is another cluster of this name, \(rival.path). To take over this one: \(choice)"
             }
             return cluster
         }

@@ -66,6 +66,7 @@ struct MissingSnapshotTests {
         input.observed.snapshots?.snapshots = []
         let stalled = try #require(Self.update(input))
         #expect(stalled.readiness.reason == "SnapshotMissing" && stalled.status.message.contains("gate.snapshot"))
+        #expect(EtcdSnapshot.rows.first { $0.name == "Phase" }?.value(stalled, input.now) == .word("Missing", .bad))
         input.requests = Requests(of: input.cluster, snapshots: [stalled], restores: [EtcdRestore]())
         #expect(Self.update(input) == nil)
         input.observed.snapshots = whole

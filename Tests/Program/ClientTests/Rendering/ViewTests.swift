@@ -326,6 +326,14 @@ struct ViewTests {
             ])
     }
 
+    @Test("A point before an earlier restore loses more than the newest revisions")
+    func reportAcrossRestore() {
+        var restore = Samples.restore()
+        restore.status.report?.revision = 18
+        let lost = "Lost           all writes after revision 18, including revisions 41901 to 42000"
+        #expect(RestoreView.report(restore, now: Samples.now).contains(lost))
+    }
+
     @Test("Only a restore without a revision bump reports no loss", arguments: [0, 1000] as [Int64])
     func switchoverReport(bump: Int64) {
         var restore = Samples.restore()

@@ -126,6 +126,7 @@ struct RecoverStoreTests {
         try self.put(Array(owners.utf8), in: store, as: ".owners.json")
         var takeover = self.takeover([.directory(store)])
         #expect(try await takeover.find().filter { $0.obstacle == nil }.map(\.record.uid) == ["u2"])
+        #expect(try await takeover.find().compactMap(\.obstacle).map { $0.contains("its older data") } == [true])
         takeover.names = ["u1"]
         #expect(try await takeover.find().filter { $0.obstacle == nil }.map(\.record.uid) == ["u1"])
     }
