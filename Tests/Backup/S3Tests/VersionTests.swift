@@ -128,7 +128,7 @@ struct VersionTests {
         self.bucket.write(".owners.json", "{}", at: 1)
         #expect(try self.bucket.files().earlierBackups(in: "") == nil)
         self.bucket.write(".owners.json", nil, at: 100)
-        #expect(try self.bucket.files().earlierBackups(in: "") == EarlierBackups(id: "v14", uri: nil))
+        #expect(try self.bucket.files().earlierBackups(in: "") == EarlierBackups(id: "v16", uri: nil))
         let view = S3FilesAsOf(try self.bucket.files(), asOf: Timestamp(seconds: 40))
         #expect(trouble { () throws(BackupError) in _ = try view.list("") }?.message.contains("s3:ListBucketVersions") == true)
     }
