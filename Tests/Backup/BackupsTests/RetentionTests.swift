@@ -62,7 +62,9 @@ import Testing
             return snapshot
         }
         let verdicts = retention.verdicts(on: snapshots)
-        var forecast = RetentionForecast(retention, next: Timestamp(seconds: 7 * 86_400)) { $0 + .seconds(86_400) }
+        var forecast = RetentionForecast(retention, next: Timestamp(seconds: 7 * 86_400)) {
+            Timestamp(seconds: ($0.seconds / 86_400 + 1) * 86_400)
+        }
         let ends = forecast.ends(of: verdicts)
         #expect(verdicts[0].isKept && ends[0] == nil)
         #expect(ends[5] == Timestamp(seconds: 8 * 86_400))
