@@ -96,7 +96,10 @@ struct HostRestoreTests {
 
     /// Lets a writer find the restored cluster with a quorum.
     private func completeRestore(to id: String) throws {
-        let text = String(decoding: try #require(try self.files.readIfPresent(".owners.json", limit: 1 << 20)), as: UTF8.self)
+        let stored = try #require(try self.files.readIfPresent(".owners.json", limit: 1 << 20))
+        // The original cluster and its lease become unknown fields, which are ignored.
+        let text = String(decoding: stored, as: UTF8.self)
+            .replacing(#""current""#, with: #""formerCurrent""#).replacing(#""lease""#, with: #""formerLease""#)
         let current = #""current": {"clusterID": "\#(id)"}, "lease": {"cluster": "cp", "uid": "u", "term": 0, "holder": "u"}, "#
         let completed = text.replacing("pending", with: "completed").replacing(#""restores""#, with: current + #""restores""#)
         try self.files.put(".owners.json", Array(completed.utf8), if: .always)
