@@ -220,7 +220,7 @@ struct InitialDataTests {
         let cause = state == 0 ? "has already run" : "left over"
         #expect(play.events.contains { $0.reason == "RecoveryRefused" && $0.message.contains(cause) })
 
-        source.requestID = "again"
+        source.requestID = play.cluster.metadata.uid
         Self.request(source, in: &play)
         #expect(play.run { $0.isSettled && $0.requests.restores.isEmpty })
         #expect(play.model.agreements.last?.revision == 10)

@@ -131,7 +131,8 @@ struct RestoreCommandTests {
             #expect(await Recorder().run(["restore", "orders", "--to-time", "2m"], at: address) == .unsafe)
             let plan = "orders-\(Samples.now.namePart)"
             let both = Recorder()
-            #expect(await both.run(["restore", "orders", plan, "--to-time", "2m", "--approve"], at: address) == .usage)
+            #expect(
+                await both.run(["restore", "orders", "--plan", plan, "--to-time", "2m", "--approve"], at: address) == .usage)
             #expect(both.notes.contains("quorate restore orders --approve --plan \(plan)"), "\(both.notes)")
             let done = Recorder()
             #expect(await done.run(["restore", "orders", "--to-time", "120s", "--approve"], at: address) == .done)
