@@ -109,6 +109,17 @@ struct CommitReportWaitTests {
         #expect(progress.position.index == 2)
     }
 
+    @Test("The first mark of all has the whole WAL of a cluster that was not archived before")
+    func archiveIsTurnedOn() throws {
+        for index in 1...UInt64(7) {
+            let entry = RaftEntry(term: 1, index: index, data: [UInt8](repeating: 7, count: 2 << 20))
+            try self.log.append([entry], HardState(term: 1, vote: 7, commit: index))
+        }
+        try self.round(at: 0, nil)
+        for second in 2...6 { try self.round(at: second, self.report(7, at: 2)) }
+        #expect(try self.points() == [2: 7])
+    }
+
     @Test("A second outage does not use up the wait")
     func secondOutage() throws {
         try self.cutPower()

@@ -247,7 +247,9 @@ public final class LogArchiver {
         // A slow read returns entries that were written after the round began.
         let readAt = max(now, self.clock?.now() ?? now)
         let highestCommit = max(self.entries.commit, commit?.index ?? 0)
-        let beginsWindow = entries.last.map { archive.beginsWindow(through: $0.index, at: readAt) } ?? false
+        // A WAL that begins at entry 1 need not be new: the archive may have been turned on later.
+        let isOldLog = archive.position.index == 0 && self.follower?.isAtEnd == false
+        let beginsWindow = entries.last.map { isOldLog || archive.beginsWindow(through: $0.index, at: readAt) } ?? false
         let isDelayed =
             mayDelay && self.clock != nil && !self.isFlushing
             && self.reportWait.delaysEntries(beginsWindow: beginsWindow, report: laterCommit ?? commit, now: readAt)

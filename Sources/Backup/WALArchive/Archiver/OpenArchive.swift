@@ -149,7 +149,7 @@ final class OpenArchive {
             if last.index >= backlog.index { self.backlog = nil }
             if last.index <= backlog.index { return }
         }
-        if commit > last.index, isLate { self.backlog = TimeMark(index: commit, time: now) }
+        if commit > last.index, isLate || self.markedAt == nil { self.backlog = TimeMark(index: commit, time: now) }
         try self.mark(last.index, now)
     }
 

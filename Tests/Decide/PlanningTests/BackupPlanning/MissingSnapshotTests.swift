@@ -1,11 +1,11 @@
 import Backups
 import Platform
-import Resources
 import Testing
 
 @testable import ClusterState
 @testable import Planning
 @testable import PlanningTestSupport
+@testable import Resources
 
 @Suite("A request whose snapshot leaves the store without Quorate")
 struct MissingSnapshotTests {
