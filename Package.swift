@@ -88,7 +88,7 @@ let sources: KeyValuePairs<String, [Module]> = [
             "KubernetesClient KubernetesOperator KubernetesStorage Member MemberCore Network ObjectRecovery Planning Platform",
             "Recovery Resources Runtimes S3 Services Simulation StateStore WALArchive Workers ArgumentParser AsyncHTTPClient",
             "Logging NIOCore NIOHTTP1 NIOPosix UnixSignals"),
-        Module("quorate", "Commands"),
+        Module("quorate", "Commands EtcdWire Platform"),
     ],
 ]
 

@@ -45,7 +45,7 @@ import Testing
         old.spec.runtime.process.host = "192.0.2.10"
         new.spec.runtime.process.host = "192.0.2.10"
         #expect(refused() == ["spec.tls.client.caFile"])
-        new.spec.auth = AuthSpec(rootPasswordFile: "/root.txt")
+        new.spec.auth = AuthSpec(rootPasswordFile: "/admin.txt")
         #expect(refused() == ["spec.tls.peer.caFile"])
         new.spec.auth = nil
         new.spec.tls?.allowClearText = true

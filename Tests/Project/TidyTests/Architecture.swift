@@ -15,8 +15,8 @@ enum Architecture {
         "Controller": memberInternals, "Workers": memberInternals,
         // They use the protocols of EtcdWire/EtcdAPI, and Services supplies the connection.
         "StateStore": ["Network"], "Simulation": ["Network", "KubernetesClient"], "Drills": ["Network", "KubernetesClient"],
-        // They work without a controller.
-        "Commands/MemberService": ["StateStore", "Controller"], "Services/DisasterRecovery": ["Controller"],
+        // It works without a controller.
+        "Commands/MemberService": ["StateStore", "Controller"],
     ]
 
     /// What a module must not depend on, even through other modules.
@@ -31,6 +31,9 @@ enum Architecture {
         "Agents", "Backups/ExternalBackups", "Codecs", "KubernetesOperator", "Network/Certificates", "ObjectRecovery",
         "Runtimes", "StateStore", "Workers/Restores",
     ]
+
+    /// The modules that write to the terminal.
+    static let printing = ["ControlPlane", "Client", "Services", "Commands", "quorate"]
 
     /// Modules that come with the toolchain.
     static let toolchain: Set<String> = ["Swift", "Synchronization", "Glibc", "FoundationEssentials", "Dispatch"]

@@ -78,7 +78,8 @@ enum Rules {
                 message = "\(word.text) says nothing in a release build; precondition does"
             case "try" where text.follows(word, "!"): message = "try! stops with no word of why"
             case "fatalError" where text.follows(word, "()"): message = "fatalError with no message"
-            case "print" where text.follows(word, "(") && file.module != nil && file.layer != "Program":
+            case "print"
+            where text.follows(word, "(") && file.module != nil && !Architecture.printing.contains(where: file.isIn):
                 message = "print outside the command"
             default: message = nil
             }
