@@ -25,7 +25,6 @@ spec:
       recipients: [age1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq5cu47z]
       identitySecret: {name: orders-backup-identity, key: identity}    # only restores and verification need it
     sharedWith: [shop-staging]       # other namespaces that may restore these backups
-    schedule: "*/30 * * * *"
   runtime:
     kubernetes:                      # every field is optional
       image: registry.example.com/quorate:0.1.0    # default: the operator's; for the Etcd engine, an image with etcd

@@ -15,4 +15,3 @@ spec:
   backup:
     store:
       directory: {path: ./backups/spread}
-    schedule: "*/30 * * * *"
