@@ -259,7 +259,7 @@ let hotModules = names(
 let products: [Product] = [
     .executable(name: "quorate", targets: ["quorate"]),
     // For the package in Fuzz/.
-    .library(name: "QuorateMutations", targets: ["Platform", "Mutations"]),
+    .library(name: "QuorateMutations", targets: ["Mutations"]),
 ]
 
 // MARK: From the tables to the package

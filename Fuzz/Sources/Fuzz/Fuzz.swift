@@ -1,6 +1,5 @@
 internal import Glibc
 internal import Mutations
-internal import Platform
 
 /// `QUORATE_FUZZ` names the target: all of them are in one program, so that it is built once.
 private let target: FuzzTarget = {
@@ -17,14 +16,7 @@ private let target: FuzzTarget = {
 public func begin(_ count: UnsafeMutableRawPointer?, _ arguments: UnsafeMutableRawPointer?) -> CInt {
     guard let path = unsafe getenv("QUORATE_FUZZ_SEEDS").map({ unsafe String(cString: $0) }) else { return 0 }
     do {
-        let disk = RealDisk()
-        try disk.makeDirectory(path)
-        for (index, bytes) in try target.seeds().enumerated() {
-            let file = try disk.open("\(path)/seed-\(index)", .create)
-            try file.truncate(to: 0)
-            try file.write(bytes, at: 0)
-            try file.close()
-        }
+        try target.writeSeeds(to: path)
     } catch {
         fatalError("\(path): \(error)")
     }

@@ -1,6 +1,5 @@
 internal import Glibc
 internal import Mutations
-internal import Platform
 
 /// `Mutate COUNT [SEED] [TARGET…]`: damages what is read from disks, and prints a line of JSON for each target.
 func fail(_ message: String) -> Never {
@@ -16,14 +15,13 @@ func write(_ line: String, to descriptor: Int32) {
 
 func mutate(_ count: Int, seed: UInt64, targets: [String]) throws {
     let commit = unsafe getenv("QUORATE_COMMIT").map { unsafe String(cString: $0) } ?? ""
-    let date = SystemClock().now()
     var isClean = true
     for target in MutationTargets.all where targets.isEmpty || targets.contains(target.name) {
         let start = ContinuousClock.now
         let tally = try target.run((count * target.share + 999) / 1000, seed: seed)
         let seconds = (ContinuousClock.now - start) / .seconds(1)
         write(
-            #"{"date":"\#(date)","commit":"\#(commit)","target":"\#(tally.target)","mutations":\#(tally.mutations),"#
+            #"{"date":"\#(tally.date)","commit":"\#(commit)","target":"\#(tally.target)","mutations":\#(tally.mutations),"#
                 + #""seed":\#(seed),"same":\#(tally.same),"refused":\#(tally.refused),"unknowable":\#(tally.unknowable),"#
                 + #""torn":\#(tally.torn),"wrongAnswers":\#(tally.wrongAnswers),"silentlyCut":\#(tally.silentlyCut),"#
                 + #""unplaced":\#(tally.unplaced),"hangs":\#(tally.hangs),"traps":0,"seconds":\#(Int(seconds.rounded()))}"#,

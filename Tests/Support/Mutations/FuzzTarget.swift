@@ -94,6 +94,18 @@ public enum FuzzTarget: String, CaseIterable, Sendable {
         }
     }
 
+    /// Writes each of ``seeds()`` to a file in the directory, which is created if necessary.
+    public func writeSeeds(to directory: String) throws {
+        let disk = RealDisk()
+        try disk.makeDirectory(directory)
+        for (index, bytes) in try self.seeds().enumerated() {
+            let file = try disk.open("\(directory)/seed-\(index)", .create)
+            try file.truncate(to: 0)
+            try file.write(bytes, at: 0)
+            try file.close()
+        }
+    }
+
     private static func recordSeeds() throws -> [[UInt8]] {
         let made = try Fabricated(seed: 1, steps: 20, applied: 0)
         var seeds: [[UInt8]] = []

@@ -33,6 +33,8 @@ public protocol MutationTarget {
 public struct MutationTally: Sendable {
     public var target: String
     public var seed: UInt64
+    /// When the run began.
+    public let date = "\(SystemClock().now())"
     public var mutations = 0
     public var same = 0
     public var refused = 0
