@@ -26,7 +26,7 @@ let sources: KeyValuePairs<String, [Module]> = [
     ],
     "Backup": [
         Module("KubernetesStorage", "EtcdWire Platform"),
-        Module("Backups", "Codecs EtcdWire KubernetesStorage Platform Crypto CryptoExtras"),
+        Module("Backups", "CSodium Codecs EtcdWire KubernetesStorage Platform Crypto CryptoExtras"),
         Module("WALArchive", "Backups Codecs EtcdFiles EtcdWire KubernetesStorage Platform"),
         Module("S3", "Backups Network Platform WALArchive AsyncHTTPClient Crypto NIOCore NIOHTTP1 NIOPosix NIOSSL"),
         Module("Recovery", "Backups CSQLite Codecs EtcdFiles EtcdWire KubernetesStorage Platform Store WALArchive"),
@@ -221,6 +221,7 @@ let cTargets: [Target] = [
     .systemLibrary(name: "CLibYAML", path: "Sources/Base/CLibYAML", pkgConfig: "yaml-0.1", providers: [.apt(["libyaml-dev"])]),
     .systemLibrary(name: "CMalloc", path: "Sources/Base/CMalloc"),
     .systemLibrary(name: "CSQLite", path: "Sources/Base/CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
+    .systemLibrary(name: "CSodium", path: "Sources/Base/CSodium", pkgConfig: "libsodium", providers: [.apt(["libsodium-dev"])]),
     .systemLibrary(name: "CZlib", path: "Sources/Base/CZlib", providers: [.apt(["zlib1g-dev"])]),
     .systemLibrary(name: "CZstd", path: "Sources/Base/CZstd", pkgConfig: "libzstd", providers: [.apt(["libzstd-dev"])]),
 ]

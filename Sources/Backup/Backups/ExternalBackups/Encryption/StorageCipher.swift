@@ -7,21 +7,21 @@ package enum StorageCipher: String, Sendable, CaseIterable {
     case aescbc, aesgcm, secretbox
 
     /// In bytes.
-    var keySizes: [Int] { self == .secretbox ? [32] : [16, 24, 32] }
+    var keySizes: [Int] { self == .secretbox ? [XSalsa20Poly1305.keySize] : [16, 24, 32] }
 
     /// Whether any key could have produced a payload of this many bytes.
     func isPossible(size: Int) -> Bool {
         switch self {
         case .aescbc: size >= 32 && size % 16 == 0
         case .aesgcm: size >= 28
-        case .secretbox: size >= 40
+        case .secretbox: size >= XSalsa20Poly1305.overhead
         }
     }
 
     /// The counterpart of ``decrypt(_:secret:etcdKey:)``, with a random IV or nonce.
     func encrypt(_ plaintext: [UInt8], secret: [UInt8], etcdKey: [UInt8]) -> [UInt8]? {
         func random(_ count: Int) -> [UInt8] { (0..<count).map { _ in UInt8.random(in: .min ... .max) } }
-        if self == .secretbox { return XSalsa20Poly1305.seal(plaintext, key: secret, nonce: random(24)) }
+        if self == .secretbox { return XSalsa20Poly1305.seal(plaintext, key: secret, nonce: random(XSalsa20Poly1305.nonceSize)) }
         let key = SymmetricKey(data: secret)
         if self == .aesgcm {
             return (try? AES.GCM.seal(plaintext, using: key, authenticating: etcdKey).combined).map { Array($0) }
