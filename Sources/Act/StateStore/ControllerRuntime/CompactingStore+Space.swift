@@ -8,7 +8,7 @@ extension CompactingStore {
     package func tend() async {
         while !Task.isCancelled {
             await self.tendOnce()
-            await race({ await self.isFull.wait() }, { try? await self.clock.sleep(for: self.settings.interval) })
+            await self.isFull.wait(atMost: self.settings.interval, self.clock)
         }
     }
 

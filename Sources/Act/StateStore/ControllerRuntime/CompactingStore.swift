@@ -74,7 +74,7 @@ package final class CompactingStore: Sendable {
     let log: Logger
     let state: Mutex<State>
     /// Wakes ``tend()`` when much was written.
-    let isFull = Signal()
+    let isFull = Wakeup()
 
     package init(
         _ client: any StoreClient, prefix: String, settings: Settings = Settings(), clock: any WallClock, log: Logger,

@@ -251,14 +251,14 @@ package final class LeaderElection: Sendable {
     /// Returns when the key has changed, or should be read again.
     private func awaitChange(after revision: Int64) async {
         let request = WatchCreateRequest(key: Array(self.key.utf8), startRevision: revision + 1)
-        let changed = Signal()
+        let changed = Wakeup()
         let watch: @Sendable () async -> Void = {
             _ = try? await self.client.watch(request) { if !$0.events.isEmpty { changed.signal() } }
             // Read the key again, but not at once, since the next watch may end as fast.
             let delay = self.random.withLock { self.backoff.delay(after: 4, using: &$0) }
             try? await self.clock.sleep(for: delay)
         }
-        await race({ await race(watch, { await changed.wait() }) }, { try? await self.clock.sleep(for: self.ttl) })
+        await race(watch, { await changed.wait(atMost: self.ttl, self.clock) })
     }
 
     private func revoke(_ lease: Int64) async {
@@ -269,3 +269,6 @@ package final class LeaderElection: Sendable {
         }
     }
 }
+
+/// Runs work to its end even if the caller is cancelled.
+private func uncancelled(_ work: @escaping @Sendable () async -> Void) async { await Task { await work() }.value }

@@ -13,7 +13,7 @@ package final class WorkQueue: Sendable {
     private let clock: any WallClock
     private let state: Mutex<State>
     /// Signaled when there may be work to start.
-    private let changed = Signal()
+    private let changed = Wakeup()
 
     /// - Parameter seed: For the jitter of waits.
     package init(concurrency: Int = 4, backoff: Backoff = Backoff(), clock: any WallClock, seed: UInt64) {
@@ -67,7 +67,8 @@ package final class WorkQueue: Sendable {
                         self.state.withLock { $0.queue.complete(key, outcome, now: now) }
                         self.changed.signal()
                     }
-                case .wait(let limit): await self.wait(limit)
+                case .wait(let limit?): await self.changed.wait(atMost: limit, self.clock)
+                case .wait(nil): await self.changed.wait()
                 }
             }
         }
@@ -87,10 +88,5 @@ package final class WorkQueue: Sendable {
             if let key = state.queue.next(now: now) { return .run(key) }
             return .wait(state.queue.nextAlarm.map { $0 - now })
         }
-    }
-
-    private func wait(_ limit: Duration?) async {
-        guard let limit else { return await self.changed.wait() }
-        await race({ await self.changed.wait() }, { try? await self.clock.sleep(for: limit) })
     }
 }

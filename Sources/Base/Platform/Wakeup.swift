@@ -1,7 +1,7 @@
 internal import Synchronization
 
-/// Wakes one waiting task. One signal is kept while no one waits.
-final class Signal: Sendable {
+/// Lets one task sleep until there is work for it. A signal that arrives while it is awake ends its next wait.
+package final class Wakeup: Sendable {
     private enum State {
         case idle
         case signaled
@@ -10,7 +10,9 @@ final class Signal: Sendable {
 
     private let state = Mutex(State.idle)
 
-    func signal() {
+    package init() {}
+
+    package func signal() {
         let waiter = self.state.withLock { state -> CheckedContinuation<Void, Never>? in
             guard case .waiting(let continuation) = state else {
                 state = .signaled
@@ -23,7 +25,7 @@ final class Signal: Sendable {
     }
 
     /// Returns when it is signaled, or when the task is cancelled. Only one task may wait at a time.
-    func wait() async {
+    package func wait() async {
         await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
                 let resumesNow = self.state.withLock { state -> Bool in
@@ -44,5 +46,13 @@ final class Signal: Sendable {
             // This signal wakes the cancelled waiter. A later one checks whether it is cancelled itself.
             self.signal()
         }
+    }
+
+    /// Like ``wait()``, but returns after `limit` at the latest.
+    package func wait(atMost limit: Duration, _ clock: any WallClock) async {
+        // A wait that ends at once needs no timer.
+        let isSignaled = self.state.withLock { if case .signaled = $0 { true } else { false } }
+        if isSignaled { return await self.wait() }
+        await race({ await self.wait() }, { try? await clock.sleep(for: limit) })
     }
 }
