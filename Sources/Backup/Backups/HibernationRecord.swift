@@ -21,10 +21,7 @@ package struct HibernationRecord: Sendable, Hashable {
 
     /// Nil if the store has none. Blocks.
     package static func read(of cluster: String, in files: any BackupFiles) throws(BackupError) -> HibernationRecord? {
-        guard let bytes = try files.readIfPresent(self.fileName(cluster), limit: 1 << 16) else { return nil }
-        let path = "\(files.uri)/\(self.fileName(cluster))"
-        let reader = FieldReader(object: try SealedText.read(bytes, of: path), path: path)
-        try reader.kind(among: [self.kind])
+        guard let reader = try files.readRecord(self.fileName(cluster), kind: self.kind, limit: 1 << 16) else { return nil }
         guard let index = UInt64(try reader.text("raftIndex")) else { throw reader.error("raftIndex") }
         return HibernationRecord(
             clusterID: try reader.text("clusterID"), raftIndex: index, since: try reader.time("since"),
@@ -35,11 +32,11 @@ package struct HibernationRecord: Sendable, Hashable {
     package func write(of cluster: String, to files: any BackupFiles) throws(BackupError) {
         guard (try? Self.read(of: cluster, in: files)) != self else { return }
         var object: Mapping = [
-            "apiVersion": .string(FieldReader.apiVersion), "kind": .string(Self.kind), "clusterID": .string(self.clusterID),
-            "raftIndex": .string(String(self.raftIndex)), "since": .string(self.since.rfc3339),
+            "clusterID": .string(self.clusterID), "raftIndex": .string(String(self.raftIndex)),
+            "since": .string(self.since.rfc3339),
         ]
         if let keyHash { object["keyHash"] = .string(keyHash) }
-        try files.put(Self.fileName(cluster), SealedText.write(object), if: .always)
+        try files.putRecord(Self.fileName(cluster), kind: Self.kind, object)
     }
 
     /// Returns whether there was one. Blocks.

@@ -19,10 +19,7 @@ package struct HostFilesRecord: Sendable, Hashable {
 
     /// Empty if the store has none. Blocks.
     package init(of cluster: String, in files: any BackupFiles) throws(BackupError) {
-        guard let bytes = try files.readIfPresent(Self.fileName(cluster), limit: 1 << 20) else { return }
-        let path = "\(files.uri)/\(Self.fileName(cluster))"
-        let object = try SealedText.read(bytes, of: path)
-        try FieldReader(object: object, path: path).kind(among: [Self.kind])
+        guard let object = try files.readRecord(Self.fileName(cluster), kind: Self.kind, limit: 1 << 20)?.object else { return }
         self.isRequired = object["required"]?.bool ?? false
         self.failure = object["failure"]?.string
         self.missingKeys = object["missingKeys"]?.string
@@ -32,13 +29,11 @@ package struct HostFilesRecord: Sendable, Hashable {
     /// Writes it unless the store has the same already. Blocks.
     package func write(of cluster: String, to files: any BackupFiles) throws(BackupError) {
         guard (try? HostFilesRecord(of: cluster, in: files)) != self else { return }
-        var object: Mapping = [
-            "apiVersion": .string(FieldReader.apiVersion), "kind": .string(Self.kind), "required": .bool(self.isRequired),
-        ]
+        var object: Mapping = ["required": .bool(self.isRequired)]
         if let failure { object["failure"] = .string(failure) }
         if let missingKeys { object["missingKeys"] = .string(missingKeys) }
         if let kmsAdvice { object["kmsAdvice"] = .string(kmsAdvice) }
-        try files.put(Self.fileName(cluster), SealedText.write(object), if: .always)
+        try files.putRecord(Self.fileName(cluster), kind: Self.kind, object)
     }
 
     private static func fileName(_ cluster: String) -> String { ".hosts.\(FileName(cluster).leaf).json" }

@@ -1,42 +1,11 @@
 package import Platform
 
-/// A JSON object in a file, followed by the SHA-256 of all that comes before it in the same file, so that every change shows:
-/// manifests, and the record of removed ones.
-package enum SealedText {
-    /// What follows the last field of an object, whose text without its closing brace is `body`.
-    private static func seal(_ body: ArraySlice<UInt8>, isOneLine: Bool) -> [UInt8] {
-        Array((isOneLine ? ",\"checksum\":\"\(sha256(body))\"}\n" : ",\n  \"checksum\": \"\(sha256(body))\"\n}\n").utf8)
-    }
-
-    package static func write(_ object: Mapping, isOneLine: Bool = false) -> [UInt8] {
-        let body = Node.mapping(object).json(isPretty: !isOneLine).dropLast(isOneLine ? 1 : 3)
-        return body + self.seal(body, isOneLine: isOneLine)
-    }
-
-    package static func read(
-        _ bytes: [UInt8], of path: String, isOneLine: Bool = false, limits: Limits = Limits()
-    ) throws(BackupError) -> Node {
-        let body = bytes.dropLast(self.seal([], isOneLine: isOneLine).count)
-        guard bytes[body.count...].elementsEqual(self.seal(body, isOneLine: isOneLine)) else {
-            throw BackupError(
-                .damaged, "\(path): at byte \(body.count): the checksum at its end does not match its content")
-        }
-        do {
-            return try Node.read(json: bytes, limits: limits)
-        } catch {
-            throw BackupError(.damaged, "\(path): \(error)")
-        }
-    }
-}
-
 extension SnapshotManifest {
     private static let kind = "SnapshotManifest"
 
     /// The manifest's file.
     func encoded() -> [UInt8] {
         var object: Mapping = [
-            "apiVersion": .string(FieldReader.apiVersion),
-            "kind": .string(Self.kind),
             "name": .string(self.name),
             "cluster": .string(self.labels.cluster),
             "clusterID": .string(self.labels.clusterID),
@@ -74,15 +43,14 @@ extension SnapshotManifest {
         if let version = self.labels.etcdVersion { object["etcdVersion"] = .string(version) }
         if let isAuthEnabled = self.contents.isAuthEnabled { object["authEnabled"] = .bool(isAuthEnabled) }
         if let stored { object["stored"] = .mapping(stored.fields) }
-        return SealedText.write(object)
+        return SealedText.record(kind: Self.kind, object)
     }
 
     /// - Parameters:
     ///   - bytes: The manifest's file.
     ///   - uri: Where the snapshot is: beside the manifest, even if the directory was moved.
     init(decoding bytes: [UInt8], of path: String, uri: String) throws(BackupError) {
-        let reader = FieldReader(object: try SealedText.read(bytes, of: path), path: path)
-        try reader.kind(among: [Self.kind])
+        let reader = try SealedText.fields(kind: Self.kind, in: bytes, of: path)
         self.init(
             name: try reader.text("name"), uri: uri,
             labels: SnapshotLabels(

@@ -70,8 +70,7 @@ package struct RetentionRecord: Sendable, Hashable {
     }
 
     init(decoding bytes: [UInt8], of path: String) throws(BackupError) {
-        let reader = FieldReader(object: try SealedText.read(bytes, of: path), path: path)
-        try reader.kind(among: [Self.kind])
+        let reader = try SealedText.fields(kind: Self.kind, in: bytes, of: path)
         self.policy = RetentionPolicy(
             rules: try reader.rules("rules"), hasArchive: reader.object["archive"]?.bool ?? true,
             schedule: reader.object["schedule"]?.string)
@@ -92,10 +91,7 @@ package struct RetentionRecord: Sendable, Hashable {
     }
 
     func encoded() -> [UInt8] {
-        var object: Mapping = [
-            "apiVersion": .string(FieldReader.apiVersion), "kind": .string(Self.kind), "rules": self.policy.rules.node,
-            "archive": .bool(self.policy.hasArchive),
-        ]
+        var object: Mapping = ["rules": self.policy.rules.node, "archive": .bool(self.policy.hasArchive)]
         if let schedule = self.policy.schedule { object["schedule"] = .string(schedule) }
         if self.policy.isScheduleDisabled { object["scheduleDisabled"] = .bool(true) }
         if let source = self.policy.restoredFrom { object["restoredFrom"] = .string(source) }
@@ -111,7 +107,7 @@ package struct RetentionRecord: Sendable, Hashable {
                 "causes": .sequence(change.causes.map(\.rawValue).sorted().map { .string($0) }),
             ])
         }
-        return SealedText.write(object)
+        return SealedText.record(kind: Self.kind, object)
     }
 }
 

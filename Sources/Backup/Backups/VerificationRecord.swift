@@ -25,11 +25,7 @@ package struct VerificationRecord: Sendable, Hashable {
 
     /// Nil if the store has none. Blocks.
     package init?(of cluster: String, in files: any BackupFiles) throws(BackupError) {
-        let name = Self.fileName(cluster)
-        guard let bytes = try files.readIfPresent(name, limit: 1 << 20) else { return nil }
-        let path = "\(files.uri)/\(name)"
-        let reader = FieldReader(object: try SealedText.read(bytes, of: path), path: path)
-        try reader.kind(among: [Self.kind])
+        guard let reader = try files.readRecord(Self.fileName(cluster), kind: Self.kind, limit: 1 << 20) else { return nil }
         self.init(snapshot: try reader.text("snapshot"), time: try reader.time("time"), damage: reader.object["damage"]?.string)
         self.results = reader.object["results"]
         self.writer = reader.object["writer"]?.string
@@ -37,14 +33,11 @@ package struct VerificationRecord: Sendable, Hashable {
 
     /// Blocks.
     package func write(of cluster: String, to files: any BackupFiles) throws(BackupError) {
-        var object: Mapping = [
-            "apiVersion": .string(FieldReader.apiVersion), "kind": .string(Self.kind), "snapshot": .string(self.snapshot),
-            "time": .string(self.time.exact),
-        ]
+        var object: Mapping = ["snapshot": .string(self.snapshot), "time": .string(self.time.exact)]
         if let damage { object["damage"] = .string(damage) }
         if let results { object["results"] = results }
         if let writer { object["writer"] = .string(writer) }
-        try files.put(Self.fileName(cluster), SealedText.write(object), if: .always)
+        try files.putRecord(Self.fileName(cluster), kind: Self.kind, object)
     }
 
     private static func fileName(_ cluster: String) -> String { ".verification.\(FileName(cluster).leaf).json" }

@@ -37,11 +37,7 @@ enum SiteRecordFile {
             return stored
         }
         try authorize()
-        let object: Mapping = [
-            "apiVersion": .string(FieldReader.apiVersion), "kind": .string(self.kind), "namespace": .string(cluster.namespace),
-            "site": record.node,
-        ]
-        try files.put(name, SealedText.write(object), if: .always)
+        try files.putRecord(name, kind: self.kind, ["namespace": .string(cluster.namespace), "site": record.node])
         return record
     }
 }

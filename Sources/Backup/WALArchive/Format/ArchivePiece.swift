@@ -77,9 +77,8 @@ extension ArchivePiece {
     /// the manifest. The line has their sizes and their hash.
     public func encoded() -> [UInt8] {
         let body = self.log + self.times + self.manifest
+        let kind = self.omitsRest ? Self.closingKind : self.decodedLogSize == nil ? Self.kind : Self.encodedKind
         var head: Mapping = [
-            "apiVersion": .string(FieldReader.apiVersion),
-            "kind": .string(self.omitsRest ? Self.closingKind : self.decodedLogSize == nil ? Self.kind : Self.encodedKind),
             "segment": .string(self.segment),
             "number": .int(self.number),
             "writer": .string(self.writer),
@@ -92,7 +91,7 @@ extension ArchivePiece {
             "sha256": .string(sha256(body)),
         ]
         if let decodedLogSize { head["decodedLogBytes"] = .int(decodedLogSize) }
-        return SealedText.write(head, isOneLine: true) + body
+        return SealedText.record(kind: kind, head, isOneLine: true) + body
     }
 
     /// - Parameter path: Where the bytes are from, for errors.

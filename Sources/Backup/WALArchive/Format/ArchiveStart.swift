@@ -18,19 +18,17 @@ struct ArchiveStart: Sendable, Hashable {
 
 extension ArchiveStart {
     func encoded() -> [UInt8] {
-        SealedText.write([
-            "apiVersion": .string(FieldReader.apiVersion),
-            "kind": .string(Self.kind),
+        let fields: Mapping = [
             "first": .string(self.first),
             "afterIndex": .int(self.after.index),
             "afterTerm": .int(self.after.term),
             "previous": .string(self.previous),
-        ])
+        ]
+        return SealedText.record(kind: Self.kind, fields)
     }
 
     init(decoding bytes: [UInt8], of path: String) throws(BackupError) {
-        let reader = FieldReader(object: try SealedText.read(bytes, of: path), path: path)
-        try reader.kind(among: [Self.kind])
+        let reader = try SealedText.fields(kind: Self.kind, in: bytes, of: path)
         self.init(
             first: try reader.text("first"),
             after: LogPosition(index: try reader.integer("afterIndex"), term: try reader.integer("afterTerm")),

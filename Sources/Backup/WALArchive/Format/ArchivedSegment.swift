@@ -42,9 +42,7 @@ extension ArchivedSegment {
 
     /// The manifest's file.
     func encoded() -> [UInt8] {
-        SealedText.write([
-            "apiVersion": .string(FieldReader.apiVersion),
-            "kind": .string(Self.kind),
+        let fields: Mapping = [
             "name": .string(self.name),
             "cluster": .string(self.cluster),
             "clusterID": .string(self.clusterID),
@@ -57,12 +55,12 @@ extension ArchivedSegment {
             "sizeBytes": .int(self.sizeBytes),
             "sha256": .string(self.sha256),
             "previous": .string(self.previous),
-        ])
+        ]
+        return SealedText.record(kind: Self.kind, fields)
     }
 
     init(decoding bytes: [UInt8], of path: String) throws(BackupError) {
-        let reader = FieldReader(object: try SealedText.read(bytes, of: path), path: path)
-        try reader.kind(among: [Self.kind])
+        let reader = try SealedText.fields(kind: Self.kind, in: bytes, of: path)
         self.init(
             name: try reader.text("name"), cluster: try reader.text("cluster"), clusterID: try reader.text("clusterID"),
             after: LogPosition(index: try reader.integer("afterIndex"), term: try reader.integer("afterTerm")),
