@@ -2,6 +2,9 @@ package import Platform
 package import Runtimes
 
 /// Hands each call to the runtime of the cluster's ``RuntimeKind``.
+///
+/// It chooses for each call, because a spec may name another runtime until the cluster has members, and because previews,
+/// drills and recovery serve clusters of every kind.
 package struct ChosenRuntime: Runtime {
     private let processes: any Runtime
     private let hosts: any Runtime
