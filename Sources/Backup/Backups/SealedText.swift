@@ -49,7 +49,7 @@ extension SealedText {
 
 extension BackupFiles {
     /// The fields of a record; nil if the file is missing. Blocks.
-    /// - Throws: ``BackupError/Code/damaged`` unless the file is a record of this kind, or the store's error if it is unreadable.
+    /// - Throws: ``BackupError/Code/damaged`` unless it is a record of this kind, or the store's error if it is unreadable.
     func readRecord(_ name: String, kind: String, limit: Int) throws(BackupError) -> FieldReader? {
         guard let bytes = try self.readIfPresent(name, limit: limit) else { return nil }
         return try SealedText.fields(kind: kind, in: bytes, of: "\(self.uri)/\(name)")

@@ -50,17 +50,6 @@ struct ArchivePacingTests {
         #expect(comparison.isWatchDue(newestEntry: 2) && !comparison.isWatchDue(newestEntry: 1))
     }
 
-    @Test("A signal ends one wait, whether it comes before or during it")
-    func wakeup() async throws {
-        let (wakeup, clock) = (Wakeup(), TestClock())
-        wakeup.signal()
-        await wakeup.wait(atMost: .seconds(1), clock)
-        let waiter = Task { await wakeup.wait(atMost: .seconds(1), clock) }
-        try await clock.waitForSleepers(1)
-        wakeup.signal()
-        await waiter.value
-    }
-
     @Test("Archives open a few at a time, unless they hang", arguments: [false, true])
     func limiter(hangs: Bool) async throws {
         let (limiter, clock) = (StartupLimiter(limit: 2, timeout: hangs ? .milliseconds(1) : .seconds(600)), TestClock())

@@ -21,7 +21,9 @@ package enum StorageCipher: String, Sendable, CaseIterable {
     /// The counterpart of ``decrypt(_:secret:etcdKey:)``, with a random IV or nonce.
     func encrypt(_ plaintext: [UInt8], secret: [UInt8], etcdKey: [UInt8]) -> [UInt8]? {
         func random(_ count: Int) -> [UInt8] { (0..<count).map { _ in UInt8.random(in: .min ... .max) } }
-        if self == .secretbox { return XSalsa20Poly1305.seal(plaintext, key: secret, nonce: random(XSalsa20Poly1305.nonceSize)) }
+        if self == .secretbox {
+            return XSalsa20Poly1305.seal(plaintext, key: secret, nonce: random(XSalsa20Poly1305.nonceSize))
+        }
         let key = SymmetricKey(data: secret)
         if self == .aesgcm {
             return (try? AES.GCM.seal(plaintext, using: key, authenticating: etcdKey).combined).map { Array($0) }
