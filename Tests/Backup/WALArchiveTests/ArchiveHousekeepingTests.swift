@@ -23,7 +23,6 @@ private final class Workers: Sendable {
     let holds = BackupStoreHolds()
     let follower: LogArchiveFollower
     private let clock = TestClock(now: Timestamp(seconds: 1_795_000_000))
-    private let sender: ArchiveSender
     private let housekeeper: HousekeepingWorker
     private let source: LogArchives.Source
     private let last = Mutex<UInt64>(0)
@@ -42,8 +41,8 @@ private final class Workers: Sendable {
             endpoints: [], maxLag: .seconds(5), writer: StoreWriter(cluster: "default/orders", uid: "u1"))
         let disk = BackupDisk(self.disk, stores: self.bucket, scratch: "/scratch")
         self.source = source
-        self.follower = LogArchiveFollower(source, disk: disk, on: WorkerThread(named: "archives"))
-        self.sender = ArchiveSender(source.route, in: self.bucket, disk: disk, on: WorkerThread(named: "send"))
+        let sender = ArchiveSender(source.route, in: self.bucket, disk: disk, on: WorkerThread(named: "send"))
+        self.follower = LogArchiveFollower(source, sender: sender, disk: disk, on: WorkerThread(named: "archives"))
         self.housekeeper = HousekeepingWorker(
             source.route, in: self.bucket, holds: self.holds, disk: disk, on: WorkerThread(named: "retain"))
         try self.files.recordOwner()
@@ -52,7 +51,7 @@ private final class Workers: Sendable {
             "/m/wal", metadata: WALMetadata(nodeID: 7, clusterID: 0xabc).encoded(), disk: self.disk, configuration: .small
         )
         .close()
-        _ = await self.sender.turn(with: self.follower, self.clock)
+        _ = await self.follower.sync(self.clock)
         _ = await self.follower.round(now: self.clock.now())
         for _ in 0..<12 { try await self.write() }
         guard !isBucket else { return }
@@ -73,7 +72,7 @@ private final class Workers: Sendable {
         self.clock.advance(by: .seconds(600))
         self.bucket.memory.advance(by: .seconds(600))
         _ = await self.follower.round(now: self.clock.now())
-        _ = await self.sender.turn(with: self.follower, self.clock)
+        _ = await self.follower.sync(self.clock)
     }
 
     /// One turn of housekeeping, when the oldest kept snapshot ends with entry 3.

@@ -21,7 +21,7 @@ private final class ArchivingHost {
     let files: any BackupFiles
     var source: LogArchives.Source
     private let log: WriteAheadLog
-    private var workers: (follower: LogArchiveFollower, sender: ArchiveSender)?
+    private var follower: LogArchiveFollower?
     private(set) var last: UInt64 = 0
 
     init(isBucket: Bool) throws {
@@ -37,15 +37,13 @@ private final class ArchivingHost {
             configuration: WALConfiguration(preallocates: false))
     }
 
-    var observation: ArchiveObservation? { get async { await self.workers?.follower.observation } }
+    var observation: ArchiveObservation? { get async { await self.follower?.observation } }
 
     func restart() async {
-        await self.workers?.follower.close()
+        await self.follower?.close()
         let disk = BackupDisk(self.disk, stores: self.bucket, scratch: "/scratch")
-        self.workers = (
-            LogArchiveFollower(self.source, disk: disk, on: WorkerThread(named: "archives")),
-            ArchiveSender(self.source.route, in: self.bucket, disk: disk, on: WorkerThread(named: "send"))
-        )
+        let sender = ArchiveSender(self.source.route, in: self.bucket, disk: disk, on: WorkerThread(named: "send"))
+        self.follower = LogArchiveFollower(self.source, sender: sender, disk: disk, on: WorkerThread(named: "archives"))
     }
 
     func commit() throws {
@@ -56,22 +54,22 @@ private final class ArchivingHost {
 
     /// Takes a turn every four seconds.
     func run(seconds: Int, isWriting: Bool = true) async throws {
-        if self.workers == nil { await self.restart() }
-        guard let (follower, sender) = self.workers else { return }
+        if self.follower == nil { await self.restart() }
+        guard let follower else { return }
         for _ in 0..<seconds / 4 {
             if isWriting { try self.commit() }
             self.clock.advance(by: .seconds(4))
             self.source.commit = .init(index: self.last, at: self.clock.now())
             _ = await follower.redirect(to: self.source)
             _ = await follower.round(now: self.clock.now())
-            _ = await sender.turn(with: follower, self.clock)
+            _ = await follower.sync(self.clock)
         }
     }
 
     /// As before the spool is deleted.
     func flush() async -> Bool {
-        guard let (follower, sender) = self.workers else { return false }
-        await sender.finish(with: follower, self.clock)
+        guard let follower else { return false }
+        await follower.flush(self.clock)
         return await !follower.awaitsUpload
     }
 

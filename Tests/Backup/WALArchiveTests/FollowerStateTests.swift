@@ -66,7 +66,7 @@ struct FollowerStateTests {
     @Test("An upload prunes the spool, and only a conflict closes the archiver")
     func uploads() {
         var upload = UploadState(store: "/store", spool: "/spool")
-        upload.skipPreparation()
+        _ = upload.prepared(.success(nil), hasSpool: true, at: self.now)
         let results: [Result<ArchiveSender.Delivery, ArchiveError>] = [
             .success(.init(end: ArchiveEnd(location: self.location, index: 9), safe: (self.location, through: 4))),
             .failure(ArchiveError("down")), .failure(ArchiveError("another writer", isConflict: true)),

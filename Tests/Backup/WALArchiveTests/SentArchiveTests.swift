@@ -28,7 +28,6 @@ private final class Machine {
     private let bucket: OneBucket
     private let log: WriteAheadLog
     private(set) var follower: LogArchiveFollower
-    private var sender: ArchiveSender
     private(set) var last: UInt64 = 0
 
     init(_ bucket: OneBucket, _ clock: TestClock = TestClock(now: Timestamp(seconds: 1_795_000_000))) throws {
@@ -38,15 +37,15 @@ private final class Machine {
         self.log = try WriteAheadLog.create(
             "/m/member/wal", metadata: WALMetadata(nodeID: 7, clusterID: 0xabc).encoded(), disk: self.disk,
             configuration: .small)
-        (self.follower, self.sender) = Self.controller(bucket, self.disk, Self.source(nil))
+        self.follower = Self.controller(bucket, self.disk, Self.source(nil))
     }
 
     private static func controller(
         _ bucket: OneBucket, _ disk: SimulatedDisk, _ source: LogArchives.Source
-    ) -> (LogArchiveFollower, ArchiveSender) {
+    ) -> LogArchiveFollower {
         let everywhere = BackupDisk(disk, stores: bucket, scratch: "/scratch")
         let sender = ArchiveSender(source.route, in: bucket, disk: everywhere, on: WorkerThread(named: "archives.send"))
-        return (LogArchiveFollower(source, disk: everywhere, on: WorkerThread(named: "archives")), sender)
+        return LogArchiveFollower(source, sender: sender, disk: everywhere, on: WorkerThread(named: "archives"))
     }
 
     static func source(_ commit: LogArchiver.Commit?) -> LogArchives.Source {
@@ -59,7 +58,7 @@ private final class Machine {
     /// Another controller goes on with what is on this machine.
     func restart() async {
         await self.follower.close()
-        (self.follower, self.sender) = Self.controller(self.bucket, self.disk, Self.source(nil))
+        self.follower = Self.controller(self.bucket, self.disk, Self.source(nil))
     }
 
     func write(through index: UInt64) throws {
@@ -81,10 +80,10 @@ private final class Machine {
 
     /// - Returns: What was done to the archive here.
     @discardableResult
-    func send() async -> String? { await self.sender.turn(with: self.follower, self.clock) }
+    func send() async -> String? { await self.follower.sync(self.clock) }
 
     /// Sends the rest, as before the end of the program.
-    func finish() async { await self.sender.finish(with: self.follower, self.clock) }
+    func finish() async { await self.follower.flush(self.clock) }
 
     /// Has the archive begin, and all that there is sent.
     func begin() async {

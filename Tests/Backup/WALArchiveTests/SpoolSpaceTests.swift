@@ -37,7 +37,7 @@ private final class SpoolHost {
     private let log: WriteAheadLog
     private let limit: Int64
     private let reserve: FreeSpaceReserve
-    private var workers: (follower: LogArchiveFollower, sender: ArchiveSender)?
+    private var follower: LogArchiveFollower?
     private(set) var last: UInt64 = 0
 
     /// - Parameter volumeSize: The size from which the reserve is computed; nil if it is unknown.
@@ -64,11 +64,10 @@ private final class SpoolHost {
     private var disk: BackupDisk { BackupDisk(self.volumes, stores: self.bucket, scratch: "/m/scratch") }
 
     func restart() async {
-        await self.workers?.follower.close()
-        self.workers = (
-            LogArchiveFollower(self.source, disk: self.disk, on: WorkerThread(named: "archives"), reserve: self.reserve),
-            ArchiveSender(self.source.route, in: self.bucket, disk: self.disk, on: WorkerThread(named: "send"))
-        )
+        await self.follower?.close()
+        let sender = ArchiveSender(self.source.route, in: self.bucket, disk: self.disk, on: WorkerThread(named: "send"))
+        self.follower = LogArchiveFollower(
+            self.source, sender: sender, disk: self.disk, on: WorkerThread(named: "archives"), reserve: self.reserve)
     }
 
     /// Commits entries ten minutes apart, so that each closes a segment.
@@ -85,12 +84,12 @@ private final class SpoolHost {
     /// Runs rounds of the archiver, each followed by a turn of the sender.
     @discardableResult
     func turn(times: Int = 1) async -> ArchiveObservation? {
-        guard let (follower, sender) = self.workers else { return nil }
+        guard let follower else { return nil }
         for _ in 0..<times {
             self.clock.advance(by: .seconds(4))
             _ = await follower.redirect(to: self.source)
             _ = await follower.round(now: self.clock.now())
-            _ = await sender.turn(with: follower, self.clock)
+            _ = await follower.sync(self.clock)
         }
         return await follower.observation
     }

@@ -4,7 +4,7 @@ internal import Platform
 internal import Synchronization
 
 /// Uploads the archives of one cluster to its backup store and reads them back, on a thread that may block for as long as a
-/// network takes.
+/// network takes. The ``LogArchiveFollower`` says what to upload, and acts on the results.
 actor ArchiveSender {
     /// What came of one call of the mirror.
     struct Delivery: Sendable {
@@ -53,120 +53,23 @@ actor ArchiveSender {
     /// Returns once nothing is under way on this thread that was begun before.
     func settle() {}
 
-    /// Does what there is to do now.
-    /// - Returns: What a person may want to know of it; nil where that is nothing.
-    nonisolated func turn(with follower: LogArchiveFollower, _ clock: any WallClock) async -> String? {
-        guard let errand = await follower.errand(now: clock.now()) else { return nil }
-        var news = [await self.carryOut(errand, with: follower, clock)]
-        if await self.findsTailInDoubt(for: follower, clock) {
-            news.append("the end of the WAL archive in \(self.route.store.path) has changed, and is compared with the spool")
-        }
-        return news.allSatisfy { $0 == nil } ? nil : news.compactMap(\.self).joined(separator: "; ")
-    }
+    // MARK: Finding the position
 
-    /// Sleeps until the next turn may have work.
-    nonisolated func waitForWork(from follower: LogArchiveFollower, _ clock: any WallClock) async {
-        if let end = await follower.steadyEnd, let delay = await self.timeUntilDue(end, clock) {
-            await follower.uploadDue.wait(atMost: max(delay, .milliseconds(100)), clock)
-        } else {
-            try? await clock.sleep(for: await follower.sendingPause)
-        }
-    }
-
-    private func timeUntilDue(_ end: Spooled, _ clock: any WallClock) -> Duration? {
-        self.mirror?.timeUntilDue(end, now: clock.now()).map { min($0, self.readBackDue - clock.uptime()) }
-    }
-
-    /// Reads the store back if that is due, and tells the follower the result.
-    /// - Returns: Whether the open segment must be compared with the spool.
-    private nonisolated func findsTailInDoubt(
-        for follower: LogArchiveFollower, _ clock: any WallClock, isLast: Bool = false
-    ) async -> Bool {
-        let entry = await follower.newestSnapshotEntry
-        guard let result = await self.confirm(after: entry, at: clock.uptime(), isLast: isLast) else { return false }
-        await follower.receive(result, at: clock.now())
-        return (try? result.get())?.findings.isTailInDoubt == true
-    }
-
-    private func confirm(after snapshotEntry: UInt64?, at uptime: Duration, isLast: Bool) -> Result<Confirmation, ArchiveError>?
-    {
-        guard let mirror, let archive = mirror.liveArchive, isLast || uptime >= self.readBackDue else { return nil }
-        let isLate = uptime - self.readBackDue >= ArchiveReadBack.interval
-        self.readBackDue = (isLate ? uptime : self.readBackDue) + ArchiveReadBack.interval
-        do {
-            let findings = try self.readBack.run(on: archive, after: snapshotEntry ?? 0)
-            // A new mirror reads the open segment again, and uploads what the store lacks of it.
-            if findings.isTailInDoubt { self.mirror = nil }
-            // Housekeeping, which would upload it again, has stopped.
-            if isLast, findings.lostSegment != nil, let closed = archive.closed {
-                _ = try archive.check(try archive.files.files.list(archive.folder), through: closed, needed: 0)
-            }
-            let bytes = snapshotEntry.map { (entry: $0, bytes: self.readBack.storedBytes(in: archive, after: $0)) }
-            return .success(Confirmation(findings: findings, stored: bytes))
-        } catch {
-            return .failure(ArchiveError(wrapping: error))
-        }
-    }
-
-    /// Sends all that the bucket lacks, whether it is due or not, and tries again until it is there. Ends once the follower is
-    /// closed.
-    nonisolated func finish(with follower: LogArchiveFollower, _ clock: any WallClock) async {
-        await self.sendRest(of: follower, clock)
-        // The spool may be deleted next, and is the only copy of a piece that the store has lost.
-        if await self.findsTailInDoubt(for: follower, clock, isLast: true) { await self.sendRest(of: follower, clock) }
-    }
-
-    private nonisolated func sendRest(of follower: LogArchiveFollower, _ clock: any WallClock) async {
-        var isNewest = false
-        if await follower.needsRound { await follower.catchUp(clock) }
-        while let errand = await follower.errand(now: clock.now(), isLast: true) {
-            _ = await self.carryOut(errand, with: follower, clock, isLast: true)
-            if await follower.isPaused, await follower.isSent {
-                // The upload has made room for entries that only the member has.
-                await follower.catchUp(clock)
-                if await follower.isSent { try? await clock.sleep(for: .milliseconds(250)) }
-            } else if await follower.isSent {
-                if isNewest { return }
-                // A member's log may have grown, and may be out of reach by now.
-                await follower.catchUp(clock)
-                isNewest = true
-                if await follower.isSent { return }
-            } else if await follower.needsRound {
-                await follower.catchUp(clock)
-            } else {
-                try? await clock.sleep(for: min(max(await follower.retryDelay / 4, .milliseconds(250)), .seconds(4)))
-            }
-        }
-    }
-
-    /// - Parameter isLast: See ``ArchiveMirror/send(_:isLast:now:)``.
-    private nonisolated func carryOut(
-        _ errand: LogArchiveFollower.BucketTask, with follower: LogArchiveFollower, _ clock: any WallClock, isLast: Bool = false
-    ) async -> String? {
-        switch errand {
-        case .send(let spooled):
-            // A paused archiver waits for this upload, so nothing is held back.
-            let isPaused = await follower.isPaused
-            let result = await self.send(spooled, isLast: isLast || isPaused, now: clock.now())
-            await follower.receive(result, at: clock.now())
-            let news = (try? result.get())?.news ?? []
-            return news.isEmpty ? nil : news.joined(separator: "; ")
-        case .prepare(let clusterID, let canGoOn):
-            let limiter = isLast ? nil : self.limiter
-            let isAnswered = canGoOn || limiter != nil ? await self.isAnswered(clock) : false
-            if canGoOn, !isAnswered {
-                await follower.goOn()
-                return nil
-            }
-            guard isLast || !Task.isCancelled else { return nil }
-            // A store that does not respond would only keep the others waiting.
-            let result =
-                if isAnswered, let limiter { await limiter.run { await self.prepare(clusterID, now: clock.now()) } } else {
-                    await self.prepare(clusterID, now: clock.now())
-                }
-            await follower.prepare(with: result, canGoOn: canGoOn, at: clock.now())
-            return (try? result.get()) ?? nil
-        }
+    /// Makes the spool continue what the store has; see ``ArchiveMirror/prepare(_:now:)``.
+    /// - Parameters:
+    ///   - hasSpool: Whether the spool has an archive of this cluster. It stays as it is if the store does not respond.
+    ///   - isLast: Whether this is the final flush, which waits for no other cluster.
+    /// - Returns: What was done to the spool, if anything; nil if the task was cancelled before it began.
+    nonisolated func prepare(
+        _ clusterID: UInt64, hasSpool: Bool, isLast: Bool, _ clock: any WallClock
+    ) async -> Result<String?, ArchiveError>? {
+        let limiter = isLast ? nil : self.limiter
+        let isAnswered = hasSpool || limiter != nil ? await self.isAnswered(clock) : false
+        if hasSpool, !isAnswered { return .success(nil) }
+        guard !Task.isCancelled else { return nil }
+        // A store that does not respond would only keep the others waiting.
+        guard isAnswered, let limiter else { return await self.prepare(clusterID, now: clock.now()) }
+        return .some(await limiter.run { await self.prepare(clusterID, now: clock.now()) })
     }
 
     private nonisolated func isAnswered(_ clock: any WallClock) async -> Bool {
@@ -190,7 +93,10 @@ actor ArchiveSender {
         return Result { () throws(ArchiveError) in try self.opened().prepare(clusterID, now: now) }
     }
 
-    private func send(_ spooled: Spooled, isLast: Bool, now: Timestamp) -> Result<Delivery, ArchiveError> {
+    // MARK: Uploading what follows
+
+    /// See ``ArchiveMirror/upload(_:isLast:now:)``.
+    func upload(_ spooled: Spooled, isLast: Bool, now: Timestamp) -> Result<Delivery, ArchiveError> {
         do throws(ArchiveError) {
             let mirror = try self.opened()
             defer {
@@ -206,6 +112,32 @@ actor ArchiveSender {
             // What it has seen meanwhile may be an empty mount point, and not the store.
             if error.isRefused { self.mirror = nil }
             return .failure(error)
+        }
+    }
+
+    /// How long neither an upload nor a read-back is due; nil if that is not known.
+    func timeUntilDue(_ end: Spooled, _ clock: any WallClock) -> Duration? {
+        self.mirror?.timeUntilDue(end, now: clock.now()).map { min($0, self.readBackDue - clock.uptime()) }
+    }
+
+    /// Reads the store back, and forgets the position if the store has lost a piece before it.
+    /// - Returns: Nil if that is not due, or the position is not known.
+    func confirm(after snapshotEntry: UInt64?, at uptime: Duration, isLast: Bool) -> Result<Confirmation, ArchiveError>? {
+        guard let mirror, let archive = mirror.liveArchive, isLast || uptime >= self.readBackDue else { return nil }
+        let isLate = uptime - self.readBackDue >= ArchiveReadBack.interval
+        self.readBackDue = (isLate ? uptime : self.readBackDue) + ArchiveReadBack.interval
+        do {
+            let findings = try self.readBack.run(on: archive, after: snapshotEntry ?? 0)
+            // A new mirror reads the open segment again, and uploads what the store lacks of it.
+            if findings.isTailInDoubt { self.mirror = nil }
+            // Housekeeping, which would upload it again, has stopped.
+            if isLast, findings.lostSegment != nil, let closed = archive.closed {
+                _ = try archive.check(try archive.files.files.list(archive.folder), through: closed, needed: 0)
+            }
+            let bytes = snapshotEntry.map { (entry: $0, bytes: self.readBack.storedBytes(in: archive, after: $0)) }
+            return .success(Confirmation(findings: findings, stored: bytes))
+        } catch {
+            return .failure(ArchiveError(wrapping: error))
         }
     }
 

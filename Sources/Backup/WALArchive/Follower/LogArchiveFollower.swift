@@ -3,11 +3,12 @@ internal import EtcdWire
 internal import Platform
 internal import Synchronization
 
-/// Runs one cluster's archiver on a thread that may block.
+/// Runs one cluster's archiver on a thread that may block, and has an ``ArchiveSender`` upload its spool on another.
 ///
 /// It does the I/O and passes the results between five state machines: ``SpoolState``, ``UploadState``, ``WatchComparison``,
 /// ``ExternalReadState`` and ``HousekeepingState``.
 actor LogArchiveFollower {
+    let sender: ArchiveSender
     private let thread: WorkerThread
     private let archiver: LogArchiver
     private let disk: any Disk
@@ -41,7 +42,7 @@ actor LogArchiveFollower {
     private let polledCommit = Mutex<LogArchiver.Commit?>(nil)
     /// The state after the last ``step(_:)``. Read by other threads.
     private let published = Mutex<(archive: ArchiveObservation, maxLag: Duration)?>(nil)
-    let uploadDue = Wakeup()
+    private let uploadDue = Wakeup()
     let housekeepingDue = Wakeup()
     let watchDue = Wakeup()
 
@@ -65,9 +66,10 @@ actor LogArchiveFollower {
     nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe self.thread.asUnownedSerialExecutor() }
 
     init(
-        _ source: LogArchives.Source, disk: any Disk, on thread: WorkerThread, clock: (any WallClock)? = nil,
-        connector: (any EtcdConnector)? = nil, reserve: FreeSpaceReserve = .standard
+        _ source: LogArchives.Source, sender: ArchiveSender, disk: any Disk, on thread: WorkerThread,
+        clock: (any WallClock)? = nil, connector: (any EtcdConnector)? = nil, reserve: FreeSpaceReserve = .standard
     ) {
+        self.sender = sender
         self.volumeReserve = reserve
         self.connector = connector
         self.thread = thread
@@ -83,7 +85,7 @@ actor LogArchiveFollower {
     var observation: ArchiveObservation? {
         guard var seen = self.upload.status.observation(of: self.spool.observation, maxLag: self.source.maxLag, now: self.now)
         else { return nil }
-        seen.bytesSinceSnapshot = self.newestSnapshotEntry.map(self.growth.bytes)
+        seen.bytesSinceSnapshot = self.source.newestSnapshotEntry.map(self.growth.bytes)
         if let end = self.durableEnd, let local = self.spool.observation, end.position == local.position,
             String(end.location.clusterID, radix: 16) == local.clusterID
         {
@@ -99,8 +101,6 @@ actor LogArchiveFollower {
         self.housekeeping.add(to: &seen, of: self.upload.stored?.location, now: self.now)
         return seen
     }
-
-    var newestSnapshotEntry: UInt64? { self.source.newestSnapshotEntry }
 
     func close() {
         self.isClosed = true
@@ -181,9 +181,6 @@ actor LogArchiveFollower {
             location: end?.location, segment: end?.segment, isSent: end.map(self.upload.hasUploaded) ?? false,
             mayWait: self.isSteady)
     }
-
-    /// The end of the spool, if the uploader may sleep until that is due or ``uploadDue`` is signalled.
-    var steadyEnd: Spooled? { self.isSteady && self.retryDelay == .zero ? self.archiver.spooled : nil }
 
     private func wakeHousekeeping() {
         let trigger = self.housekeepingTask.map { end, kept in
@@ -285,7 +282,7 @@ actor LogArchiveFollower {
         self.compare(progress)
         let location = self.spool.spooled?.location
         self.writing.withLock { $0 = location }
-        self.growth.add(progress.entries, of: progress.clusterID, forgettingThrough: self.newestSnapshotEntry ?? 0)
+        self.growth.add(progress.entries, of: progress.clusterID, forgettingThrough: self.source.newestSnapshotEntry ?? 0)
         self.hasDelayedEntries = progress.isDelayed || self.hasDelayedEntries && !progress.isAtEndOfLog
         // After downtime or a stall, entries are as old as that. The pause between two rounds is not counted.
         let isLate = self.now - progress.caughtUpAt > max(self.source.maxLag, self.pause * 2)
@@ -301,7 +298,8 @@ actor LogArchiveFollower {
     }
 
     /// Copies the rest of the member's WAL. The rounds are counted, because a member that runs may never stop writing.
-    nonisolated func catchUp(_ clock: any WallClock) async {
+    /// It leaves the thread between two of them, so that ``close()`` need not wait for all.
+    @concurrent private nonisolated func catchUp(_ clock: any WallClock) async {
         for _ in 0..<64 {
             await self.flushRound(clock)
             guard await self.spool.mayHaveMoreRecords else { return }
@@ -402,7 +400,7 @@ actor LogArchiveFollower {
     // MARK: Spool space
 
     /// Whether the archive is behind because the spool had no room.
-    var isPaused: Bool { self.spool.pause.isActive }
+    private var isPaused: Bool { self.spool.pause.isActive }
 
     /// How far the spool is durable, whether or not the last round succeeded.
     private var durableEnd: Spooled? { self.archiver.durableEnd(at: self.now) ?? self.spool.closedEnd }
@@ -471,68 +469,109 @@ actor LogArchiveFollower {
 
     func takeLostSegment() -> UInt64? { self.upload.takeLostSegment() }
 
-    // MARK: The bucket
+    // MARK: Uploading
 
-    /// The next step in sending the archive to its bucket.
-    enum BucketTask: Sendable {
-        case send(Spooled)
-        /// To make the archive here continue what the bucket has of a cluster's log. The archiver waits for it.
-        /// - Parameter canGoOn: Whether the archiver could go on without: there is an archive of that log here.
-        case prepare(UInt64, canGoOn: Bool)
+    /// Finds the store's position if that is not known, or else uploads what follows it, and then reads the store back if that
+    /// is due. Rounds continue while it waits for the sender.
+    /// - Returns: A message for the log; nil if there is none.
+    func sync(_ clock: any WallClock) async -> String? {
+        guard var news = await self.send(isLast: false, clock) else { return nil }
+        if await self.findsTailInDoubt(isLast: false, clock) {
+            news.append("the end of the WAL archive in \(self.source.store.path) has changed, and is compared with the spool")
+        }
+        return news.isEmpty ? nil : news.joined(separator: "; ")
     }
 
-    /// - Parameter isLast: Whether what is here is sent even where no round succeeds any more.
-    /// - Returns: Nil where there is nothing.
-    func errand(now: Timestamp, isLast: Bool = false) -> BucketTask? {
-        guard !self.isClosed else { return nil }
-        guard self.upload.phase == .preparing else {
-            return (self.durableEnd ?? (isLast ? self.spool.spooled : nil)).map { .send($0) }
+    /// Sleeps until the next ``sync(_:)`` may have work.
+    func waitForSync(_ clock: any WallClock) async {
+        if self.isSteady, self.upload.status.retryDelay == .zero, let end = self.archiver.spooled,
+            let delay = await self.sender.timeUntilDue(end, clock)
+        {
+            await self.uploadDue.wait(atMost: max(delay, .milliseconds(100)), clock)
+        } else {
+            try? await clock.sleep(for: self.syncPause)
         }
+    }
+
+    /// Uploads all that the store lacks, due or not, and tries again until it is there or the follower is closed.
+    func flush(_ clock: any WallClock) async {
+        await self.sendRest(clock)
+        // The spool may be deleted next, and is the only copy of a piece that the store has lost.
+        if await self.findsTailInDoubt(isLast: true, clock) { await self.sendRest(clock) }
+    }
+
+    private func sendRest(_ clock: any WallClock) async {
+        var isNewest = false
+        if self.needsRound { await self.catchUp(clock) }
+        while await self.send(isLast: true, clock) != nil {
+            if self.isPaused, self.isSent {
+                // The upload has made room for entries that only the member has.
+                await self.catchUp(clock)
+                if self.isSent { try? await clock.sleep(for: .milliseconds(250)) }
+            } else if self.isSent {
+                if isNewest { return }
+                // A member's log may have grown, and may be out of reach by now.
+                await self.catchUp(clock)
+                isNewest = true
+                if self.isSent { return }
+            } else if self.needsRound {
+                await self.catchUp(clock)
+            } else {
+                try? await clock.sleep(for: min(max(self.upload.status.retryDelay / 4, .milliseconds(250)), .seconds(4)))
+            }
+        }
+    }
+
+    /// - Parameter isLast: Whether to upload also what is not due, and even if no round succeeds any more.
+    /// - Returns: Messages for the log; nil if there is nothing to upload.
+    private func send(isLast: Bool, _ clock: any WallClock) async -> [String]? {
+        guard !self.isClosed else { return nil }
+        guard self.upload.phase == .uploading else { return await self.prepare(isLast: isLast, clock) }
+        guard let end = self.durableEnd ?? (isLast ? self.spool.spooled : nil) else { return nil }
+        // A paused archiver waits for this upload, so nothing is held back.
+        let result = await self.sender.upload(end, isLast: isLast || self.isPaused, now: clock.now())
+        if !self.isClosed {
+            self.now = clock.now()
+            let source = self.source
+            switch self.upload.uploaded(result, at: self.now, isDamaged: source.isDamaged) {
+            case .prune(let location, let index)?: self.prune(location, through: index)
+            case .closeArchiver?: self.closeArchiver()
+            case nil: break
+            }
+        }
+        return (try? result.get())?.news ?? []
+    }
+
+    /// Makes the spool continue what the store has. No round runs until then.
+    private func prepare(isLast: Bool, _ clock: any WallClock) async -> [String]? {
         // Without a log there is nothing to archive yet.
         guard let clusterID = self.sourceClusterID else { return nil }
+        let hasSpool: Bool
         do throws(BackupError) {
-            let here = try ArchiveRoot(self.source.root, disk: self.disk).locations()
-            return .prepare(clusterID, canGoOn: here.contains { $0.clusterID == clusterID })
+            hasSpool = try ArchiveRoot(self.source.root, disk: self.disk).locations().contains { $0.clusterID == clusterID }
         } catch {
-            self.upload.status.receive(ArchiveError(error.message), at: now)
+            self.upload.status.receive(ArchiveError(error.message), at: clock.now())
             return nil
         }
-    }
-
-    /// Whether the bucket has all that is here.
-    var isSent: Bool { self.upload.phase == .uploading && self.spool.observation != nil && self.unsent == nil }
-
-    /// Whether the archiver may go on, and has nothing to send yet.
-    var needsRound: Bool { self.upload.phase == .uploading && self.spool.spooled == nil && self.spool.closedEnd == nil }
-
-    /// What only this machine has of the log, for a person to read; nil where that is nothing.
-    var unsent: String? { self.upload.status.unsent(of: self.spool.observation) }
-
-    /// Lets the archiver go on though the bucket does not answer.
-    func goOn() { self.upload.skipPreparation() }
-
-    /// - Parameter result: What was done to the archive here.
-    func prepare(with result: Result<String?, ArchiveError>, canGoOn: Bool, at now: Timestamp) {
-        guard !self.isClosed else { return }
-        self.now = now
-        // After a change, the archiver may not see the entries of the watched revisions again.
-        if self.upload.prepared(result, hasSpool: canGoOn, at: now) { self.comparison.reset() }
-    }
-
-    func receive(_ result: Result<ArchiveSender.Delivery, ArchiveError>, at now: Timestamp) {
-        guard !self.isClosed else { return }
-        self.now = now
-        let source = self.source
-        switch self.upload.uploaded(result, at: now, isDamaged: source.isDamaged) {
-        case .prune(let location, let index)?: self.prune(location, through: index)
-        case .closeArchiver?: self.closeArchiver()
-        case nil: break
+        guard let result = await self.sender.prepare(clusterID, hasSpool: hasSpool, isLast: isLast, clock) else { return nil }
+        if !self.isClosed {
+            self.now = clock.now()
+            // After a change, the archiver may not see the entries of the watched revisions again.
+            if self.upload.prepared(result, hasSpool: hasSpool, at: self.now) { self.comparison.reset() }
         }
+        guard case .success(let change?) = result else { return [] }
+        return [change]
     }
 
-    func receive(_ result: Result<ArchiveSender.Confirmation, ArchiveError>, at now: Timestamp) {
-        self.upload.readBack(result.map(\.findings), at: now)
-        if case .success(let confirmation) = result { self.growth.stored = confirmation.stored }
+    /// Reads the store back if that is due.
+    /// - Returns: Whether the open segment must be compared with the spool.
+    private func findsTailInDoubt(isLast: Bool, _ clock: any WallClock) async -> Bool {
+        let entry = self.source.newestSnapshotEntry
+        guard let result = await self.sender.confirm(after: entry, at: clock.uptime(), isLast: isLast) else { return false }
+        self.upload.readBack(result.map(\.findings), at: clock.now())
+        guard case .success(let confirmation) = result else { return false }
+        self.growth.stored = confirmation.stored
+        return confirmation.findings.isTailInDoubt
     }
 
     private func prune(_ location: ArchiveLocation, through index: UInt64) {
@@ -544,16 +583,15 @@ actor LogArchiveFollower {
         }
     }
 
-    /// How long to wait before the bucket is asked again.
-    var sendingPause: Duration { max(self.pause, self.retryDelay) }
+    /// Whether the store has all that is here.
+    var isSent: Bool { self.upload.phase == .uploading && self.spool.observation != nil && self.unsent == nil }
 
-    /// Zero unless the last call failed.
-    var retryDelay: Duration { self.upload.status.retryDelay }
-}
+    /// Whether the archiver may go on, and has nothing to send yet.
+    private var needsRound: Bool { self.upload.phase == .uploading && self.spool.spooled == nil && self.spool.closedEnd == nil }
 
-extension LogArchives.Source {
-    /// Whether verification found a segment damaged in the store.
-    fileprivate func isDamaged(_ segment: String, of location: ArchiveLocation) -> Bool {
-        self.damagedSegments.contains("\(self.store.path)/\(SentArchive.folder(of: location))\(segment)")
-    }
+    /// What only this machine has of the log, for a person to read; nil where that is nothing.
+    var unsent: String? { self.upload.status.unsent(of: self.spool.observation) }
+
+    /// How long to wait before the store is asked again.
+    var syncPause: Duration { max(self.pause, self.upload.status.retryDelay) }
 }

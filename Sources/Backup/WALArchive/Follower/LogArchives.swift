@@ -52,8 +52,8 @@ public final class LogArchives: Sendable {
         /// Separate from `latest`, so that a pending read never makes a turn skip its redirection.
         let redirection = LatestObservation()
         var tasks: [Task<Void, Never>]
-        /// The uploader, and which of the tasks runs it.
-        var sending: (sender: ArchiveSender, task: Task<Void, Never>)
+        /// Which of the tasks uploads.
+        var sending: Task<Void, Never>
         /// Logs a message after the cluster's namespace and name.
         var log: @Sendable (String) -> Void
     }
@@ -111,6 +111,11 @@ public final class LogArchives: Sendable {
             self.maxLag = maxLag
             self.kept = kept
             self.writer = writer
+        }
+
+        /// Whether verification found a segment damaged in the store.
+        func isDamaged(_ segment: String, of location: ArchiveLocation) -> Bool {
+            self.damagedSegments.contains("\(self.store.path)/\(SentArchive.folder(of: location))\(segment)")
         }
 
         /// What is archived, and how it gets where: when that changes, it is begun anew.
@@ -191,12 +196,12 @@ public final class LogArchives: Sendable {
     private func sendRest(of following: Following, within limit: Duration) async {
         for task in following.tasks { task.cancel() }
         let clock = self.clock
-        let (follower, (sender, task)) = (following.follower, following.sending)
+        let (follower, task) = (following.follower, following.sending)
         // Whoever ends was cancelled, as a rule, and could wait for nothing itself.
         await Task {
             await Platform.within(limit, clock) {
                 await task.value
-                await sender.finish(with: follower, clock)
+                await follower.flush(clock)
             }
             if let warning = await follower.flushWarning { following.log(warning) }
         }.value
@@ -207,7 +212,7 @@ public final class LogArchives: Sendable {
         await within(BackupThreads.responseTimeout, self.clock) { [follower = following.follower] in await follower.close() }
         Task {
             for task in following.tasks { await task.value }
-            await following.sending.sender.settle()
+            await following.follower.sender.settle()
             await following.follower.close()
             self.threads.withLock { [root = following.route.root] threads in
                 threads[root]?.users -= 1
@@ -265,12 +270,11 @@ public final class LogArchives: Sendable {
             route.storeID.set(source.storeID)
             if let following = state.followed[key] { return following }
             let threads = self.retainThreads(of: source.root)
-            let follower = LogArchiveFollower(
-                source, disk: self.disk, on: threads.writing, clock: self.clock,
-                connector: connector)
             let sender = ArchiveSender(
                 route, in: self.buckets, disk: self.disk, on: threads.sending,
                 limiter: self.limiters.preparation)
+            let follower = LogArchiveFollower(
+                source, sender: sender, disk: self.disk, on: threads.writing, clock: self.clock, connector: connector)
             // One that was let go may still be changing what is here.
             let settled = Task { await sender.settle() }
             let worker = HousekeepingWorker(
@@ -280,7 +284,7 @@ public final class LogArchives: Sendable {
             let tell: @Sendable (String) -> Void = { [log = self.tell] in log("\(cluster): \($0)") }
             let sending = Task { [clock, tell] in
                 await settled.value
-                await Self.send(follower, sender, clock, tell)
+                await Self.send(follower, clock, tell)
             }
             let tasks = [
                 sending,
@@ -291,8 +295,7 @@ public final class LogArchives: Sendable {
                 Task { [clock] in await Self.listen(follower, connector, clock) },
                 Task { [clock, tell, limiters] in await Self.housekeep(follower, worker, limiters.housekeeping, clock, tell) },
             ]
-            state.followed[key] = Following(
-                route: route, follower: follower, tasks: tasks, sending: (sender, sending), log: tell)
+            state.followed[key] = Following(route: route, follower: follower, tasks: tasks, sending: sending, log: tell)
             return state.followed[key]
         }
         guard let following else { return nil }
@@ -322,12 +325,11 @@ public final class LogArchives: Sendable {
     }
 
     private static func send(
-        _ follower: LogArchiveFollower, _ sender: ArchiveSender, _ clock: any WallClock,
-        _ tell: @escaping @Sendable (String) -> Void
+        _ follower: LogArchiveFollower, _ clock: any WallClock, _ tell: @escaping @Sendable (String) -> Void
     ) async {
         while !Task.isCancelled {
-            if let news = await sender.turn(with: follower, clock) { tell(news) }
-            await sender.waitForWork(from: follower, clock)
+            if let news = await follower.sync(clock) { tell(news) }
+            await follower.waitForSync(clock)
         }
     }
 

@@ -34,8 +34,6 @@ struct UploadState {
         self.stored = nil
     }
 
-    mutating func skipPreparation() { self.phase = .uploading }
-
     /// - Parameter result: What was done to the spool; nil if nothing was.
     /// - Returns: Whether the spool was changed.
     mutating func prepared(_ result: Result<String?, ArchiveError>, hasSpool: Bool, at now: Timestamp) -> Bool {
