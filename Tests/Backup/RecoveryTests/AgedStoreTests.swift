@@ -118,13 +118,13 @@ private final class AgedStore {
     }
 
     /// Starts a controller that has no spool, and uploads one new entry.
-    func restartAndUpload() throws -> (mirror: ArchiveMirror, sent: ArchiveMirror.Sent?) {
+    func restartAndUpload() throws -> (mirror: HousekeptMirror, sent: ArchiveMirror.Sent?) {
         let (files, disk) = self.connect()
-        let mirror = ArchiveMirror(spool: "/spool", files: files, cluster: "orders", disk: disk)
+        let mirror = HousekeptMirror(spool: "/spool", files: files, cluster: "orders", disk: disk)
         _ = try mirror.prepare(SteadyLog.clusterID, now: self.now)
         let archiver = LogArchiver(root: "/spool", cluster: "orders", disk: self.disk)
         try self.write(with: archiver)
-        return (mirror, try mirror.upload(try #require(archiver.spooled), isLast: false, now: self.now))
+        return (mirror, try mirror.uploader.upload(try #require(archiver.spooled), isLast: false, now: self.now))
     }
 }
 

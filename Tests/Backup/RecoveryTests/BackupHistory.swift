@@ -37,7 +37,7 @@ final class BackupHistory {
     private let reader: any Disk
     private let path: String
     private var archiver: LogArchiver
-    private var mirror: ArchiveMirror?
+    private var mirror: HousekeptMirror?
     /// Those that the spec changes between; empty for a history without such changes.
     private let encodings: [Encoding]
     private let identities: [AgeIdentity]
@@ -83,7 +83,7 @@ final class BackupHistory {
             let reader = BackupDisk(self.disk, stores: OnlyStore(only: files), scratch: "/scratch", keeps: .zero)
             var sending = ArchiveMirror.Settings()
             (sending.lag, sending.removesPiecesAfter) = (.zero, .zero)
-            self.mirror = ArchiveMirror(spool: "/spool", files: files, cluster: "c", disk: reader, settings: sending)
+            self.mirror = HousekeptMirror(spool: "/spool", files: files, cluster: "c", disk: reader, settings: sending)
             (self.files, self.reader, self.path) = (files, reader, "s3://bucket")
         } else {
             self.mirror = nil
@@ -139,7 +139,7 @@ final class BackupHistory {
     /// Writes enough to close several segments, and prunes from the spool what was uploaded.
     func writeAndPruneSpool() throws {
         for _ in 0..<24 { try self.write() }
-        while let (location, index) = self.mirror?.safe {
+        while let (location, index) = self.mirror?.uploader.safe {
             try self.archiver.pruneSpool(location, through: index)
             guard index == .max else { return }
             try self.write()
@@ -214,7 +214,7 @@ final class BackupHistory {
         let files = self.files as? PiecedFiles ?? PiecedFiles(self.files)
         self.mirror =
             isMirrored
-            ? ArchiveMirror(spool: self.spool, files: files, cluster: "c", disk: self.reader, settings: sending) : nil
+            ? HousekeptMirror(spool: self.spool, files: files, cluster: "c", disk: self.reader, settings: sending) : nil
         guard let member = self.member else { return }
         _ = try self.mirror?.prepare(member.clusterID, now: self.now)
         // An idle round, so that some archives have no entries.

@@ -264,7 +264,7 @@ import Testing
         try log.write(1, using: &random)
         for seconds in [90, 100] { again.turn(following: log.path, start + .seconds(seconds)) }
         #expect(again.failure == nil && again.told == UInt64(log.entries.count))
-        let directory = again.mirror.bucket.directory(ArchiveLocation(clusterID: SteadyLog.clusterID, base: 0))
+        let directory = again.mirror.uploader.bucket.directory(ArchiveLocation(clusterID: SteadyLog.clusterID, base: 0))
         #expect(try directory.lastEntry(in: directory.endsCatalog()) == (isArchivedAgain ? 5 : 11))
     }
 
@@ -287,7 +287,7 @@ import Testing
         let again = self.controller("/first", settings: settings)
         try log.write(1, using: &random)
         for seconds in [90, 100] { again.turn(following: log.path, start + .seconds(seconds)) }
-        let directory = again.mirror.bucket.directory(ArchiveLocation(clusterID: SteadyLog.clusterID, base: 0))
+        let directory = again.mirror.uploader.bucket.directory(ArchiveLocation(clusterID: SteadyLog.clusterID, base: 0))
         #expect(try again.failure == nil && directory.proof(of: 10)?.time == start + .seconds(10))
     }
 

@@ -127,7 +127,7 @@ final class Controller {
     let disk: SimulatedDisk
     let spool: String
     let archiver: LogArchiver
-    let mirror: ArchiveMirror
+    let mirror: HousekeptMirror
     private var mustPrepare: Bool
     /// The last entry that it was told to be in the bucket.
     private(set) var told: UInt64 = 0
@@ -145,7 +145,7 @@ final class Controller {
         (archiving.segmentBytes, archiving.segmentAge) = (segmentBytes, .seconds(100_000))
         self.archiver = LogArchiver(root: spool, cluster: "orders", disk: disk, settings: archiving)
         let files = PiecedFiles(line)
-        self.mirror = ArchiveMirror(
+        self.mirror = HousekeptMirror(
             spool: spool, files: files, cluster: "orders",
             disk: BackupDisk(disk, stores: OnlyStore(only: files), scratch: "\(spool)-scratch"), settings: settings)
     }
@@ -166,7 +166,7 @@ final class Controller {
         }
         do throws(ArchiveError) {
             _ = try self.archiver.round(following: log, commit: commit, now: now)
-            if let safe = self.mirror.safe { try self.archiver.pruneSpool(safe.0, through: safe.through) }
+            if let safe = self.mirror.uploader.safe { try self.archiver.pruneSpool(safe.0, through: safe.through) }
         } catch {
             self.failure = error.message
         }

@@ -30,7 +30,14 @@ final class ArchiveHousekeeper {
         var start: LogPosition?
         /// The last entry of the oldest kept snapshot, and when the archive first saw it.
         var mark: TimeMark?
-        var loss: ArchiveMirror.Loss?
+        var loss: Loss?
+    }
+
+    /// Closed segments that are gone from the store, and from the spool too.
+    struct Loss: Sendable, Hashable {
+        /// A sentence without its full stop.
+        var message: String
+        var foundAt: Timestamp
     }
 
     private static let remedy = "exempt it from lifecycle rules that delete objects or move them to cold storage"
@@ -176,7 +183,7 @@ final class ArchiveHousekeeper {
         let message =
             "\(archive.uri("")) has lost the WAL up to entry \(next.after.index) or parts of it (\(found.lost) "
             + "closed segments), which this host no longer has either; \(Self.remedy)"
-        if self.findings?.loss?.message != message { self.findings?.loss = ArchiveMirror.Loss(message: message, foundAt: now) }
+        if self.findings?.loss?.message != message { self.findings?.loss = Loss(message: message, foundAt: now) }
         self.advanceStart(to: next.after)
     }
 
@@ -194,15 +201,12 @@ final class ArchiveHousekeeper {
     private func spentPieces(
         among files: [BackupFile], _ mirror: Mirror, _ closedSince: inout [String: Timestamp], _ now: Timestamp
     ) -> [String] {
-        let suffix = "\(ArchivePiece.folderSuffix)/"
         let modified = Dictionary(files.map { ($0.name, $0.modified) }) { $1 }
         // The store's clock is at least at the time of its newest file.
         let newest = modified.values.max() ?? now
         var spent: [String] = []
         for file in files {
-            let folder = FileName(file.name).folder
-            guard folder.hasSuffix(suffix) else { continue }
-            let segment = String(folder.dropLast(suffix.count))
+            guard let segment = ArchiveReadBack.segment(ofPiece: file.name) else { continue }
             guard modified[segment] != nil, let closed = modified[ArchivedSegment.manifestName(of: segment)] else { continue }
             let since = min(self.closedSince[segment] ?? now, now - (newest - closed))
             closedSince[segment] = since

@@ -52,18 +52,6 @@ public final class ArchiveMirror {
         }
     }
 
-    /// Closed segments that are gone from the bucket, and from this machine too.
-    public struct Loss: Sendable, Hashable {
-        /// A sentence without its full stop.
-        public var message: String
-        public var foundAt: Timestamp
-
-        public init(message: String, foundAt: Timestamp) {
-            self.message = message
-            self.foundAt = foundAt
-        }
-    }
-
     /// How many bytes of closed segments one call sends. More may wait when a bucket is new, or was away for long.
     private static let budget: Int64 = 64 << 20
     /// After so long without a piece the bucket is looked at before the next: others may have written since, and removed it.
@@ -88,11 +76,6 @@ public final class ArchiveMirror {
     private var waitsSince: Timestamp?
     /// Whether the last upload sent closed segments, of which more may be waiting.
     private var mayHaveBacklog = false
-    /// For ``send(_:isLast:now:)`` and ``retain(_:)``.
-    private lazy var housekeeper = self.makeHousekeeper()
-
-    /// What was last found to be gone from the archive that is written.
-    public var loss: Loss? { self.housekeeper.findings?.loss }
 
     /// - Parameters:
     ///   - spool: The directory that holds the cluster's archives on this machine.
@@ -111,41 +94,10 @@ public final class ArchiveMirror {
     /// The archives in the bucket.
     var bucket: ArchiveRoot { ArchiveRoot(of: self.files, disk: self.disk).readingPieces }
 
-    private func makeHousekeeper() -> ArchiveHousekeeper {
-        ArchiveHousekeeper(
-            .init(spool: self.spool, files: self.files, settings: self.settings), cluster: self.cluster, disk: self.disk)
-    }
-
-    // MARK: Uploading and housekeeping on one thread
-
-    /// Uploads what is due, and then does the periodic check of the bucket if that is due. ``LogArchives`` runs the two on
-    /// separate threads instead.
-    /// - Parameter isLast: Whether what is not due yet is sent too.
-    /// - Returns: What the bucket has now; nil before all is there that was there when it was first asked.
-    /// - Throws: An error that ``ArchiveError/isConflict`` where the bucket has something that the spool has not; see
-    ///   ``prepare(_:now:)``.
-    public func send(_ spooled: Spooled, isLast: Bool = false, now: Timestamp) throws(ArchiveError) -> Sent? {
-        defer { _ = self.takeUploaded() }
-        guard var sent = try self.upload(spooled, isLast: isLast, now: now), let end else { return nil }
-        // The entries have arrived, and the next call checks again.
-        try? self.housekeeper.check(end, kept: self.housekeeper.retained, now: now)
-        if let start = self.housekeeper.findings?.start, start.index > sent.base.index { sent.base = start }
-        return sent
-    }
-
-    /// Removes from the bucket what no kept snapshot needs, as ``LogArchiver/retain(_:)`` does from a directory.
-    /// - Returns: The last entry of the oldest kept snapshot of the cluster, and when it is first proven to have been there;
-    ///   nil while that is not known.
-    public func retain(_ kept: KeptSnapshots) throws(ArchiveError) -> TimeMark? {
-        guard let end else { return nil }
-        try self.housekeeper.retain(kept, end)
-        return self.housekeeper.findings?.mark
-    }
-
     /// What a person may want to know of the calls since this was asked last: sentences without their full stops.
     public func takeNews() -> [String] {
         let archives = self.archives.sorted { $0.key.name < $1.key.name }
-        return archives.flatMap { ArchiveHousekeeper.news(of: $0.value) } + self.housekeeper.takeNews()
+        return archives.flatMap { ArchiveHousekeeper.news(of: $0.value) }
     }
 
     // MARK: Uploading
@@ -166,8 +118,11 @@ public final class ArchiveMirror {
     }
 
     /// Sends what is due, closed segments first, oldest first. Returns at once where nothing is. Where much waits, a call sends
-    /// a part of it. It reads only the end of an archive. For the parameters and the result, see
-    /// ``send(_:isLast:now:)``.
+    /// a part of it. It reads only the end of an archive.
+    /// - Parameter isLast: Whether what is not due yet is sent too.
+    /// - Returns: What the bucket has now; nil before all is there that was there when it was first asked.
+    /// - Throws: An error that ``ArchiveError/isConflict`` where the bucket has something that the spool has not; see
+    ///   ``prepare(_:now:)``.
     func upload(_ spooled: Spooled, isLast: Bool, now: Timestamp) throws(ArchiveError) -> Sent? {
         try ArchiveError.wrapping {
             if self.live != spooled.location {
@@ -311,7 +266,6 @@ public final class ArchiveMirror {
         self.live = nil
         self.sent = nil
         self.waitsSince = nil
-        self.housekeeper = self.makeHousekeeper()
     }
 
     // MARK: Pruning the spool

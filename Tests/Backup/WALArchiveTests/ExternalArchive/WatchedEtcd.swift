@@ -82,7 +82,7 @@ final class WatchedEtcd {
             }
             progress = try archiver.append(batch, now: clock.now())
         }
-        if let spooled = archiver.spooled { _ = try self.mirror?.send(spooled, isLast: true, now: clock.now()) }
+        if let spooled = archiver.spooled { _ = try self.mirror?.upload(spooled, isLast: true, now: clock.now()) }
     }
 
     /// Everything in the archive, which must not use a spool.
