@@ -29,7 +29,7 @@ enum APITables {
             switch row.value(object, now).value {
             case .word(let text): .string(text)
             case .text(let text): .string(text.flatMap { $0.isEmpty ? nil : $0 } ?? "-")
-            case .bytes(let count): .string(count.flatMap(bytes) ?? "-")
+            case .bytes(let count): .string(count.flatMap { $0 > 0 ? Human.bytes($0) : nil } ?? "-")
             case .age(let time): age(time, now)
             }
         }
@@ -46,14 +46,4 @@ func age(_ time: Timestamp?, _ now: Timestamp) -> Node {
     case ..<172_800: .string("\(seconds / 3600)h")
     default: .string("\(seconds / 86_400)d")
     }
-}
-
-/// Bytes in binary units, rounded down to one decimal; nil when there are none.
-private func bytes(_ count: Int64) -> String? {
-    guard count > 0 else { return nil }
-    var (tenths, unit) = (count.multipliedReportingOverflow(by: 10).overflow ? Int64.max : count * 10, 0)
-    let units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"]
-    while tenths >= 10_240, unit < units.count - 1 { (tenths, unit) = (tenths / 1024, unit + 1) }
-    let isWhole = tenths >= 100 || tenths % 10 == 0
-    return isWhole ? "\(tenths / 10) \(units[unit])" : "\(tenths / 10).\(tenths % 10) \(units[unit])"
 }

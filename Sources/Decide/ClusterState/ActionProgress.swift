@@ -30,7 +30,7 @@ package struct ActionProgress: Sendable, Hashable {
             return "\(self.phase): \(self.quantity(self.done))"
         }
         let share = Double(self.done) / Double(total)
-        let done = self.unit == .bytes ? Self.amount(self.done) : "\(self.done)"
+        let done = self.unit == .bytes ? Human.bytes(self.done) : "\(self.done)"
         let text = "\(self.phase): \(Int(share * 100)) % (\(done) of \(self.quantity(total)))"
         let isUnderWay = self.done > 0 && self.done != total && elapsed != .zero
         guard isUnderWay else { return text }
@@ -48,18 +48,7 @@ package struct ActionProgress: Sendable, Hashable {
     }
 
     private func quantity(_ count: Int64) -> String {
-        self.unit == .bytes ? Self.amount(count) : "\(count) \(self.unit.rawValue)"
-    }
-
-    private static func amount(_ bytes: Int64) -> String {
-        var (value, unit) = (Double(max(0, bytes)), 0)
-        let units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"]
-        while value >= 1024, unit < units.count - 1 {
-            value /= 1024
-            unit += 1
-        }
-        let tenths = Int64(value * 10)
-        return unit == 0 || tenths >= 100 ? "\(tenths / 10) \(units[unit])" : "\(tenths / 10).\(tenths % 10) \(units[unit])"
+        self.unit == .bytes ? Human.bytes(max(0, count)) : "\(count) \(self.unit.rawValue)"
     }
 
     private static func span(_ seconds: Double) -> String {

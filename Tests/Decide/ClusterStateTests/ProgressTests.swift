@@ -9,16 +9,16 @@ struct ProgressTests {
     @Test(
         "A share and the time left, where there is a total; never an invented one",
         arguments: [
-            (1 << 30, 4 << 30, 10, "streaming: 25 % (1.0 GiB of 4.0 GiB), 102 MiB/s, about 30 s left"),
-            (1 << 20, 1 << 30, 1, "streaming: 0 % (1.0 MiB of 1.0 GiB), 1.0 MiB/s, about 17 min left"),
-            (1 << 30, 1 << 30, 10, "streaming: 100 % (1.0 GiB of 1.0 GiB)"),
-            (0, 2_048, 10, "streaming: 0 % (0 B of 2.0 KiB)"),
-            (1_500, nil, 10, "streaming: 1.4 KiB"),
+            (1 << 30, 4 << 30, 10, "streaming: 25 % (1 GiB of 4 GiB), 102 MiB/s, about 30 s left"),
+            (1 << 20, 1 << 30, 1, "streaming: 0 % (1 MiB of 1 GiB), 1 MiB/s, about 17 min left"),
+            (1 << 30, 1 << 30, 10, "streaming: 100 % (1 GiB of 1 GiB)"),
+            (0, 2_048, 10, "streaming: 0 % (0 B of 2 KiB)"),
+            (1_500, nil, 10, "streaming: 1.5 KiB"),
             // More came than the member had when it was asked: the expectation is worth nothing any more.
-            (4_096, 2_048, 10, "streaming: 4.0 KiB"),
+            (4_096, 2_048, 10, "streaming: 4 KiB"),
             (5, 0, 10, "streaming: 5 B"),
-            (20 << 40, 25 << 40, 3_600, "streaming: 80 % (20 TiB of 25 TiB), 5.6 GiB/s, about 15 min left"),
-            (1, .max, 3_600, "streaming: 0 % (1 B of 8.0 EiB)"),
+            (20 << 40, 25 << 40, 3_600, "streaming: 80 % (20 TiB of 25 TiB), 5.7 GiB/s, about 15 min left"),
+            (1, .max, 3_600, "streaming: 0 % (1 B of 8 EiB)"),
         ] as [(Int64, Int64?, Int64, String)])
     func message(done: Int64, total: Int64?, seconds: Int64, expected: String) {
         let progress = ActionProgress(phase: "streaming", done: done, total: total)

@@ -1,4 +1,5 @@
 package import ObjectRecovery
+internal import Platform
 
 /// What the subcommands of `objects` print.
 package struct ObjectsView {

@@ -1,3 +1,4 @@
+internal import Platform
 package import Resources
 
 /// What an order to restart members will do, and how far it is.

@@ -1,5 +1,3 @@
-package import Platform
-
 /// Numbers as people read them.
 package enum Human {
     /// A span of time in one or two units, as `kubectl` writes ages: `45s`, `5m12s`, `3h`, `12d`.
@@ -23,7 +21,7 @@ package enum Human {
     }
 
     /// A time with its age, or `-`.
-    static func time(_ time: Timestamp?, at now: Timestamp) -> String {
+    package static func time(_ time: Timestamp?, at now: Timestamp) -> String {
         time.map { "\($0) (\(Self.age(now - $0)) ago)" } ?? "-"
     }
 
@@ -40,6 +38,11 @@ package enum Human {
         let tenths = (value * 10).rounded() / 10
         let whole = tenths >= 10 || tenths == tenths.rounded()
         return "\(whole ? String(Int64(value.rounded())) : String(tenths)) \(units[unit])"
+    }
+
+    /// A measured number of bytes, which may be any value.
+    package static func bytes(_ count: Double) -> String {
+        Self.bytes(Int64(exactly: count.rounded()) ?? (count < 0 ? Int64.min : Int64.max))
     }
 
     /// `1 member`, `3 members`.
