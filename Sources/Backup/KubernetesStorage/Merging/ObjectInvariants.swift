@@ -82,15 +82,10 @@ enum ObjectInvariants {
         return reasons
     }
 
-    private static let units: [Substring: Double] = [
-        "n": 1e-9, "u": 1e-6, "m": 1e-3, "k": 1e3, "M": 1e6, "G": 1e9, "T": 1e12, "P": 1e15, "E": 1e18,
-        "Ki": 0x1p10, "Mi": 0x1p20, "Gi": 0x1p30, "Ti": 0x1p40, "Pi": 0x1p50, "Ei": 0x1p60,
-    ]
-
     private static func quantity(_ node: Node?) -> Double? {
         guard let text = node?.string else { return node?.int.map { Double($0) } }
-        let digits = text.prefix { !$0.isLetter }
-        guard let unit = Self.units[text[digits.endIndex...]] else { return Double(text) }
-        return Double(digits).map { $0 * unit }
+        // Kubernetes also takes plain numbers such as `1e-3` and `.5`.
+        guard let billionths = Quantity(text)?.billionths else { return Double(text) }
+        return Double(billionths) / Double(Quantity.one)
     }
 }

@@ -116,42 +116,31 @@ extension Format where Value == Int64 {
 
 private let quantityForm = "must be a number of bytes such as 2Gi, 100Mi or 1G"
 
-private let quantityUnits: [(name: String, bytes: Int128)] = [
-    ("Ei", 1 << 60), ("Pi", 1 << 50), ("Ti", 1 << 40), ("Gi", 1 << 30), ("Mi", 1 << 20), ("Ki", 1 << 10),
-    ("E", 1_000_000_000_000_000_000), ("P", 1_000_000_000_000_000), ("T", 1_000_000_000_000), ("G", 1_000_000_000),
-    ("M", 1_000_000), ("k", 1_000), ("", 1),
-]
-
 /// The number of bytes in a Kubernetes quantity, such as `2Gi`.
 package func parseQuantity(_ text: String) throws(AmountError) -> Int64 {
-    let bytes = Array(text.utf8)
-    let number = bytes.prefix { (0x30...0x39).contains($0) || $0 == 0x2E }
-    let unit = String(decoding: bytes.dropFirst(number.count), as: UTF8.self)
-    let parts = number.split(separator: 0x2E, omittingEmptySubsequences: false)
-    guard (1...2).contains(parts.count), parts.allSatisfy({ !$0.isEmpty }) else { throw AmountError(message: quantityForm) }
-    guard let factor = quantityUnits.first(where: { $0.name == unit })?.bytes else {
-        let hint = nearest(unit, in: quantityUnits.dropLast().map(\.name)).map { "; did you mean \($0)?" } ?? ""
-        throw AmountError(message: "\(quantityForm): there is no unit \(quoted(unit))\(hint)")
+    guard let quantity = Quantity(text) else { throw AmountError(message: quantityForm) }
+    let units = Quantity.byteUnits.map(\.name)
+    guard units.contains(quantity.unit) else {
+        let hint = nearest(quantity.unit, in: units.filter { !$0.isEmpty }).map { "; did you mean \($0)?" } ?? ""
+        throw AmountError(message: "\(quantityForm): there is no unit \(quoted(quantity.unit))\(hint)")
     }
-    let digits = String(decoding: parts.joined(), as: UTF8.self)
-    let fraction = parts.count == 2 ? parts[1].count : 0
-    // 15 digits before and 9 after the point: nothing below can pass 128 bits.
-    guard fraction <= 9, digits.utf8.count <= 28, let value = Int128(digits) else {
+    // With at most nine digits after the point, the billionths are exact.
+    guard quantity.fraction.count <= 9, quantity.whole.count + quantity.fraction.count <= 28 else {
         throw AmountError(message: "has too many digits")
     }
-    let (scaled, overflow) = value.multipliedReportingOverflow(by: factor)
-    let divisor = (0..<fraction).reduce(Int128(1)) { power, _ in power * 10 }
-    guard !overflow, let result = Int64(exactly: scaled / divisor) else { throw AmountError(message: "is too large") }
-    guard scaled % divisor == 0 else { throw AmountError(message: "is not a whole number of bytes") }
-    return result
+    guard let billionths = quantity.billionths, let bytes = Int64(exactly: billionths / Quantity.one) else {
+        throw AmountError(message: "is too large")
+    }
+    guard billionths % Quantity.one == 0 else { throw AmountError(message: "is not a whole number of bytes") }
+    return bytes
 }
 
 /// In the largest power of 1024 that holds it exactly.
 private func quantityNode(_ bytes: Int64) -> Node {
-    guard bytes > 0, let unit = quantityUnits.prefix(6).first(where: { Int128(bytes) % $0.bytes == 0 }) else {
+    guard bytes > 0, let unit = Quantity.binaryUnits.first(where: { Int128(bytes) % $0.factor == 0 }) else {
         return .int(bytes)
     }
-    return .string("\(Int128(bytes) / unit.bytes)\(unit.name)")
+    return .string("\(Int128(bytes) / unit.factor)\(unit.name)")
 }
 
 /// A number of bytes as a Kubernetes quantity.

@@ -144,38 +144,16 @@ package enum PodSchema {
     }
 }
 
-/// An amount as Kubernetes writes it, in billionths: `500m` of a processor, `10Gi`.
+/// A container's request or limit, in billionths: `500m` of a processor, `10Gi`.
 package struct ResourceAmount: Comparable, Sendable {
     static let pattern = "^[0-9]+([.][0-9]+)?(n|u|m|k|Ki|M|Mi|G|Gi|T|Ti|P|Pi|E|Ei|[eE][0-9]{1,2})?$"
 
     package let billionths: Int128
 
-    private static let units: [String: Int128] = [
-        "n": 1, "u": 1000, "m": 1_000_000, "": 1_000_000_000, "k": 1_000_000_000_000, "M": 1_000_000_000_000_000,
-        "G": 1_000_000_000_000_000_000, "T": 1_000_000_000_000_000_000_000, "P": 1_000_000_000_000_000_000_000_000,
-        "E": 1_000_000_000_000_000_000_000_000_000, "Ki": 1_000_000_000 << 10, "Mi": 1_000_000_000 << 20,
-        "Gi": 1_000_000_000 << 30, "Ti": 1_000_000_000 << 40, "Pi": 1_000_000_000 << 50, "Ei": 1_000_000_000 << 60,
-    ]
-
     /// Nil where it is none, or too large for any machine.
     package init?(_ text: String) {
-        let bytes = Array(text.utf8)
-        let number = bytes.prefix { (0x30...0x39).contains($0) || $0 == 0x2E }
-        let unit = String(decoding: bytes.dropFirst(number.count), as: UTF8.self)
-        let parts = number.split(separator: 0x2E, omittingEmptySubsequences: false)
-        guard (1...2).contains(parts.count), parts.allSatisfy({ (1...18).contains($0.count) }) else { return nil }
-        var factor = Self.units[unit]
-        if factor == nil, unit.first == "e" || unit.first == "E", isDigits(unit.dropFirst()), let power = Int(unit.dropFirst()),
-            power <= 18
-        {
-            factor = (0..<power).reduce(Int128(1_000_000_000)) { power, _ in power * 10 }
-        }
-        guard let factor, let digits = Int128(String(decoding: parts.joined(), as: UTF8.self)) else { return nil }
-        let (scaled, isTooLarge) = digits.multipliedReportingOverflow(by: factor)
-        guard !isTooLarge else { return nil }
-        let divisor = parts.count == 2 ? (0..<parts[1].count).reduce(Int128(1)) { power, _ in power * 10 } : 1
-        // Rounded up, as Kubernetes does.
-        self.billionths = scaled / divisor + (scaled % divisor == 0 ? 0 : 1)
+        guard let quantity = Quantity(text), quantity.whole.count <= 18, let billionths = quantity.billionths else { return nil }
+        self.billionths = billionths
     }
 
     package static func < (left: ResourceAmount, right: ResourceAmount) -> Bool { left.billionths < right.billionths }

@@ -18,15 +18,8 @@ package struct PersistentVolumeClaim: Sendable {
     /// A quantity as Kubernetes writes it: `10Gi`, `10737418240`, `1500M`
     package static func bytes(_ quantity: Node) -> Int64? {
         if let number = quantity.int { return Int64(exactly: number) }
-        guard let text = quantity.string else { return nil }
-        let digits = text.prefix { $0.isASCII && ($0.isNumber || $0 == ".") }
-        let powers: [Substring: Double] = [
-            "": 1, "k": 1e3, "M": 1e6, "G": 1e9, "T": 1e12, "P": 1e15, "Ki": 0x1p10, "Mi": 0x1p20, "Gi": 0x1p30, "Ti": 0x1p40,
-            "Pi": 0x1p50,
-        ]
-        guard let power = powers[text.dropFirst(digits.count)] else { return nil }
-        if power == 1, let number = Int64(digits) { return number }
-        return Double(digits).flatMap { Int64(exactly: ($0 * power).rounded(.down)) }
+        guard let text = quantity.string, let billionths = Quantity(text)?.billionths else { return nil }
+        return Int64(exactly: billionths / Quantity.one)
     }
 }
 
