@@ -1,9 +1,4 @@
-internal import Platform
-
-/// A reason why a text is no amount.
-package struct AmountError: Error, Hashable {
-    var message: String
-}
+package import Platform
 
 extension Format where Value == Duration {
     /// `100ms`, `1h30m`, `7d`.
@@ -12,7 +7,7 @@ extension Format where Value == Duration {
         return Format(schema: schema) { node, reading in
             guard let text = node.string else { return reading.refuse(node, "must be a duration such as 100ms, 1h30m or 7d") }
             do throws(AmountError) {
-                let value = try parseDuration(text)
+                let value = try DurationSyntax.spec.parse(text)
                 if wholeMilliseconds, value.nanoseconds % 1_000_000 != 0 {
                     return reading.refuse(node, "must be whole milliseconds")
                 }
@@ -29,43 +24,10 @@ extension Format where Value == Duration {
     }
 }
 
-private let durationUnits: [(name: String, nanoseconds: Int64)] = [
-    ("h", 3_600_000_000_000), ("m", 60_000_000_000), ("s", 1_000_000_000), ("ms", 1_000_000), ("us", 1_000), ("ns", 1),
-]
-
-/// A day is read, but not written: etcd and other Go programs have no such unit.
-private let dayUnit = (name: "d", nanoseconds: Int64(86_400_000_000_000))
-
-func parseDuration(_ text: String) throws(AmountError) -> Duration {
-    let form = "must be a duration such as 100ms, 1h30m or 7d"
-    var rest = Array(text.utf8)[...]
-    guard !rest.isEmpty else { throw AmountError(message: form) }
-    var total: Int64 = 0
-    while !rest.isEmpty {
-        let digits = rest.prefix { (0x30...0x39).contains($0) }
-        rest.removeFirst(digits.count)
-        let unit = rest.prefix { (0x61...0x7A).contains($0 | 0x20) }
-        rest.removeFirst(unit.count)
-        if rest.first == 0x2E { throw AmountError(message: "\(form), in whole numbers") }
-        guard !digits.isEmpty else { throw AmountError(message: form) }
-        let name = String(decoding: unit, as: UTF8.self)
-        guard !name.isEmpty else { throw AmountError(message: "\(form): the unit is missing") }
-        guard let factor = (durationUnits + [dayUnit]).first(where: { $0.name == name })?.nanoseconds else {
-            throw AmountError(message: "\(form): there is no unit \(quoted(name))")
-        }
-        let count = Int64(String(decoding: digits, as: UTF8.self))
-        let (part, isTooLong) = (count ?? .max).multipliedReportingOverflow(by: factor)
-        let (sum, isTooLongInAll) = total.addingReportingOverflow(part)
-        guard count != nil, !isTooLong, !isTooLongInAll else { throw AmountError(message: "is too long") }
-        total = sum
-    }
-    return .nanoseconds(total)
-}
-
 extension Duration {
     /// Reads a duration as specs and command lines have it: `500ms`, `1h30m`, `7d`.
     package init?(text: String) {
-        guard let duration = try? parseDuration(text) else { return nil }
+        guard let duration = try? DurationSyntax.spec.parse(text) else { return nil }
         self = duration
     }
 
@@ -74,7 +36,7 @@ extension Duration {
         var rest = self.nanoseconds
         guard rest > 0 else { return "0s" }
         var text = ""
-        for unit in durationUnits {
+        for unit in DurationSyntax.commonUnits {
             let (count, remainder) = rest.quotientAndRemainder(dividingBy: unit.nanoseconds)
             if count > 0 { text += "\(count)\(unit.name)" }
             rest = remainder
