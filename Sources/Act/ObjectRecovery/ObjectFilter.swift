@@ -1,4 +1,5 @@
 internal import KubernetesStorage
+internal import Platform
 internal import Recovery
 
 /// The objects that a request selects by type, namespace, label or Helm release, and those that it excludes.
