@@ -67,25 +67,17 @@ struct FieldSet: Hashable, Sendable {
 extension FieldSet {
     /// What is no such form counts as nothing.
     init(fieldsV1 node: Node) {
-        let entries = node.mapping?.entries ?? []
-        self.isMember = entries.isEmpty
-        for entry in entries {
-            guard let key = Self.key(of: entry.key) else {
-                if entry.key == "." { self.isMember = true }
-                continue
-            }
-            let set = FieldSet(fieldsV1: entry.value)
-            if !set.isEmpty { self.fields[key] = set }
-        }
+        for path in FieldsV1.paths(in: node, step: Self.key) { self.insert(path[...]) }
     }
 
-    var fieldsV1: Node {
-        var mapping: Mapping = [:]
-        if self.isMember, !self.fields.isEmpty { mapping["."] = .mapping([:]) }
-        for (key, set) in self.fields.sorted(by: { $0.key < $1.key }) {
-            mapping[key.hasPrefix("[=") ? "v:\(key.dropFirst(2).dropLast())" : "f:\(key)"] = set.fieldsV1
-        }
-        return .mapping(mapping)
+    var fieldsV1: Node { FieldsV1.tree(of: self.paths.map { $0.map(Self.element) }) }
+
+    private mutating func insert(_ path: ArraySlice<String>) {
+        if let key = path.first { self.fields[key, default: FieldSet()].insert(path.dropFirst()) } else { self.isMember = true }
+    }
+
+    private static func element(of key: String) -> String {
+        key.hasPrefix("[=") ? "v:\(key.dropFirst(2).dropLast())" : "f:\(key)"
     }
 
     private static func key(of element: String) -> String? {

@@ -19,24 +19,23 @@ struct ManagedFields {
             self.manager == other.manager && self.operation == other.operation && self.subresource == other.subresource
                 && (self.operation == "Apply" || self.node["apiVersion"] == other.node["apiVersion"])
         }
-
-        fileprivate mutating func read(_ tree: Node, at steps: [String]) {
-            self.reach.insert(steps)
-            if !steps.isEmpty, tree.entries.isEmpty || tree["."] != nil { self.fields.insert(steps) }
-            for child in tree.entries where child.key != "." {
-                // The same identity has several spellings in JSON.
-                let step = FieldPath.identity(in: child.key).map { FieldPath.step(child.key.prefix(2), identity: $0) }
-                self.read(child.value, at: steps + [step ?? child.key])
-            }
-        }
     }
 
     let entries: [Entry]
 
     init(_ object: Node) {
         self.entries = (object["metadata"]?["managedFields"]?.sequence ?? []).map { node in
-            var entry = Entry(node: node)
-            entry.read(node["fieldsV1"] ?? .null, at: [])
+            let paths = FieldsV1.paths(in: node["fieldsV1"] ?? .null) { key in
+                // The same identity has several spellings in JSON.
+                FieldPath.identity(in: key).map { FieldPath.step(key.prefix(2), identity: $0) } ?? key
+            }
+            var entry = Entry(node: node, fields: Set(paths.filter { !$0.isEmpty }))
+            for path in paths {
+                // An ancestor that is there already has brought its own.
+                for length in (0...path.count).reversed() {
+                    guard entry.reach.insert(Array(path.prefix(length))).inserted else { break }
+                }
+            }
             if entry.subresource == "scale", entry.fields.isEmpty { entry.reach.insert(["f:spec", "f:replicas"]) }
             return entry
         }
@@ -86,19 +85,13 @@ struct ManagedFields {
                 nodes.append(entry.node)
             } else if !fields.isEmpty {
                 var node = entry.node
-                node[path: ["fieldsV1"]] = Self.tree(fields.map { $0[...] })
+                node[path: ["fieldsV1"]] = FieldsV1.tree(of: Array(fields))
                 nodes.append(node)
             }
         }
         // Even without fields, the entry shows who wrote this version. The API server drops it with the next write.
-        writer.node[path: ["fieldsV1"]] = Self.tree(own.map { $0[...] })
+        writer.node[path: ["fieldsV1"]] = FieldsV1.tree(of: Array(own))
         return .sequence(nodes + [writer.node])
-    }
-
-    private static func tree(_ paths: [ArraySlice<String>]) -> Node {
-        guard paths.contains(where: { !$0.isEmpty }) else { return .mapping([:]) }
-        let groups = Dictionary(grouping: paths) { $0.first ?? "." }
-        return .mapping(Mapping(groups.map { ($0.key, Self.tree($0.value.map { $0.dropFirst() })) }))
     }
 
     private struct Update {
