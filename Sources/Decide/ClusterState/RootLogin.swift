@@ -1,3 +1,5 @@
+internal import Platform
+
 /// How the controller comes in as etcd's user root, where the spec has `auth`.
 package struct RootObservation: Sendable, Hashable {
     package enum Login: Sendable, Hashable {
@@ -46,29 +48,21 @@ package struct RootPasswords: Sendable, CustomStringConvertible, CustomReflectab
     /// Makes a password of what a file or a Secret has.
     /// - Parameter place: Where it stands, for people.
     package static func read(_ bytes: [UInt8], from place: String) throws(ActionError) -> String {
-        var bytes = bytes.dropFirst(bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0)
+        func refusal(_ reason: String) -> ActionError {
+            ActionError(action: "Password", reason: "BadPassword", message: "\(place) \(reason)")
+        }
+        guard let text = String(saved: bytes) else { throw refusal(notSavedAsUTF8) }
+        var password = Array(text.utf8)
         // Blank lines at the end are dropped. Spaces, quotes and `#` in the first line are part of the password.
-        if let end = bytes.firstIndex(where: { $0 == 0x0A || $0 == 0x0D }),
-            bytes[end...].allSatisfy({ (1...0x20).contains($0) })
-        {
-            bytes = bytes[..<end]
+        if let end = password.firstIndex(where: { $0 == 0x0A || $0 == 0x0D }), password[end...].allSatisfy({ $0 <= 0x20 }) {
+            password.removeSubrange(end...)
         }
-        let refusal: String?
-        switch bytes.count {
-        case 0: refusal = "is empty"
-        case _ where bytes.starts(with: [0xFF, 0xFE]) || bytes.starts(with: [0xFE, 0xFF]):
-            refusal = "is UTF-16; save it as UTF-8"
+        guard !password.isEmpty else { throw refusal("is empty") }
         // bcrypt reads no further, and etcd refuses more.
-        case 73...: refusal = "has \(bytes.count) bytes, and a password can have at most 72"
-        default:
-            refusal =
-                bytes.contains { $0 < 0x20 }
-                ? "has more than one line, or control characters; it must hold only the password" : nil
+        guard password.count <= 72 else { throw refusal("has \(password.count) bytes, and a password can have at most 72") }
+        guard password.allSatisfy({ $0 >= 0x20 }) else {
+            throw refusal("has more than one line, or control characters; it must hold only the password")
         }
-        guard refusal == nil, let text = String(validating: bytes, as: UTF8.self) else {
-            throw ActionError(
-                action: "Password", reason: "BadPassword", message: "\(place) \(refusal ?? "is not UTF-8 text")")
-        }
-        return text
+        return String(decoding: password, as: UTF8.self)
     }
 }

@@ -7,8 +7,10 @@ struct CredentialFiles: Sendable {
 
     /// - Returns: The text without white space around it.
     func text(_ path: String) throws(KubernetesError) -> String {
-        let bytes = try self.bytes(path)
-        return String(decoding: bytes.dropFirst(bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0), as: UTF8.self).trimmed
+        guard let text = String(saved: try self.bytes(path)) else {
+            throw KubernetesError(.unauthorized, "\(path) \(notSavedAsUTF8)")
+        }
+        return trimmed(text)
     }
 
     func bytes(_ path: String) throws(KubernetesError) -> [UInt8] {
@@ -23,14 +25,6 @@ struct CredentialFiles: Sendable {
     }
 
     func has(_ path: String) -> Bool { (try? self.disk.stat(path)) != nil }
-}
-
-extension String {
-    var trimmed: String {
-        let text = self[...].drop(while: \.isWhitespace)
-        guard let last = text.lastIndex(where: { !$0.isWhitespace }) else { return "" }
-        return String(text[...last])
-    }
 }
 
 /// Who we are to an API server: from texts, files or a program.

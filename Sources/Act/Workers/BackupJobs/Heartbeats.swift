@@ -51,19 +51,17 @@ package struct Heartbeats: Sendable {
 
     /// Reads the URL, and checks that it may be requested. Blocks.
     private func url(_ spec: HeartbeatSpec, of cluster: EtcdCluster) throws -> String {
-        let (text, source): (String, String)
+        let (bytes, source): ([UInt8], String)
         if let name = spec.urlSecret.map({ SecretName(namespace: cluster.metadata.namespace, name: $0.name) }) {
             guard let secrets else { throw BackupError.noKubernetes(name) }
-            (text, source) = (try secrets.secret(name)["url"] ?? "", "the key url of \(name)")
+            (bytes, source) = (Array((try secrets.secret(name)["url"] ?? "").utf8), "the key url of \(name)")
         } else {
             guard self.allowedURLs == nil, let path = ClusterPaths(cluster).urlFile(of: spec) else {
                 throw BackupError(.refused, "on Kubernetes, a spec cannot name the operator's files: use urlSecret")
             }
-            (text, source) = (
-                String(decoding: try self.disk.bytes(of: path, limit: Int64(Self.maxURLSize) + 1), as: UTF8.self), path
-            )
+            (bytes, source) = (try self.disk.bytes(of: path, limit: Int64(Self.maxURLSize) + 1), path)
         }
-        let words = text.split { $0.isWhitespace || $0 == "\u{FEFF}" }
+        let words = String(saved: bytes)?.split(whereSeparator: \.isWhitespace) ?? []
         guard words.count == 1, let url = words.first.map(String.init), url.utf8.count < Self.maxURLSize,
             ["https://", "http://"].contains(where: url.hasPrefix), url.utf8.allSatisfy({ (0x21..<0x7F).contains($0) })
         else { throw BackupError(.refused, "\(source) must hold one http:// or https:// URL in ASCII, and nothing else") }

@@ -176,10 +176,7 @@ struct LocalFiles: Sendable {
     }
 
     func text(_ path: String) throws(CredentialsError) -> String {
-        let bytes = try self.bytes(path)
-        guard !bytes.starts(with: [0xFF, 0xFE]), !bytes.starts(with: [0xFE, 0xFF]) else {
-            throw CredentialsError("\(path): is UTF-16; save it as UTF-8")
-        }
-        return String(decoding: bytes, as: UTF8.self)
+        guard let text = String(saved: try self.bytes(path)) else { throw CredentialsError("\(path) \(notSavedAsUTF8)") }
+        return text
     }
 }

@@ -32,7 +32,7 @@ struct CredentialServices {
     /// Exchanges an OpenID Connect token, as IAM roles for service accounts (IRSA) provide. The file is rotated, so it is read
     /// each time.
     func assume(_ role: Role, withTokenIn file: String) throws(CredentialsError) -> Credentials {
-        let token = String(trimmed(try self.files.text(file)[...]))
+        let token = trimmed(try self.files.text(file))
         return try self.callSTS("AssumeRoleWithWebIdentity", role, token: token, signedBy: nil)
     }
 
@@ -92,7 +92,7 @@ struct CredentialServices {
         else { throw CredentialsError("the container credentials URI must use https, a loopback address, or AWS's agent") }
         var token = self.files.variable("AWS_CONTAINER_AUTHORIZATION_TOKEN")
         if let file = self.files.variable("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE") { token = try self.files.text(file) }
-        let headers = [("host", url.host)] + (token.map { [("authorization", String(trimmed($0[...])))] } ?? [])
+        let headers = [("host", url.host)] + (token.map { [("authorization", trimmed($0))] } ?? [])
         let service = "the container credentials endpoint \(url.host)"
         return try Credentials(json: try self.fetch("GET", uri, headers, from: service), tokenField: "Token", from: service)
     }

@@ -22,7 +22,8 @@ struct Credentials: Sendable, Hashable, CustomStringConvertible {
     /// - Parameter names: Of the key, the secret and the token.
     /// - Returns: Nil if the key or the secret is missing.
     init?(_ names: [String], in value: (String) -> String?) throws(CredentialsError) {
-        let values = names.map { String(trimmed((value($0) ?? "")[...])) }
+        // A Secret that was made from a file keeps the file's byte order mark.
+        let values = names.map { trimmed(Substring((value($0) ?? "").utf8.withoutByteOrderMark)) }
         guard !values[0].isEmpty, !values[1].isEmpty else { return nil }
         // The key and the token become headers, and an HTTP client would quote an invalid header in its error.
         for index in [0, 2] where !isHeaderValue(values[index]) {
@@ -46,12 +47,6 @@ struct CredentialsError: Error, Hashable, CustomStringConvertible {
         self.description = description
         self.isTransient = isTransient
     }
-}
-
-func trimmed(_ text: Substring) -> Substring {
-    var text = text.drop { $0.isWhitespace || $0 == "\u{FEFF}" }
-    while text.last?.isWhitespace == true { text.removeLast() }
-    return text
 }
 
 func isHeaderValue(_ text: String) -> Bool { text.utf8.allSatisfy { (0x20..<0x7F).contains($0) } }

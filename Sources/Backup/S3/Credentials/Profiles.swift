@@ -1,3 +1,5 @@
+internal import Platform
+
 /// The profiles of `~/.aws/config` and `~/.aws/credentials`: settings by profile name.
 struct Profiles: Sendable {
     private(set) var all: [String: [String: String]] = [:]
@@ -21,7 +23,7 @@ struct Profiles: Sendable {
             if let nestedIndent, indent > nestedIndent {
                 let parts = line.split(separator: "=", maxSplits: 1).map(trimmed)
                 if let services, parts.count == 2, parts[0] == "endpoint_url" {
-                    self.endpoints[services, default: [:]][nestedName] = String(Self.unquoted(parts[1]))
+                    self.endpoints[services, default: [:]][nestedName] = Self.unquoted(parts[1])
                 }
                 continue
             }
@@ -44,16 +46,16 @@ struct Profiles: Sendable {
                 nestedName = trimmed(line[..<separator]).lowercased()
             }
             guard let profile, !value.isEmpty else { continue }
-            self.all[profile]?[trimmed(line[..<separator]).lowercased()] = String(Self.unquoted(value))
+            self.all[profile]?[trimmed(line[..<separator]).lowercased()] = Self.unquoted(value)
         }
     }
 
-    private static func unquoted(_ value: Substring) -> Substring {
+    private static func unquoted(_ value: String) -> String {
         guard value.count >= 2, let quote = value.first, quote == "\"" || quote == "'", value.last == quote else {
             return value
         }
         let inner = value.dropFirst().dropLast()
-        return inner.contains(quote) ? value : inner
+        return inner.contains(quote) ? value : String(inner)
     }
 
     /// Splits the command line of `credential_process` at white space outside quotes.

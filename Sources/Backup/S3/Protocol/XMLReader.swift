@@ -1,3 +1,5 @@
+internal import Platform
+
 /// An element of an S3 response.
 struct XMLElement: Sendable, Hashable {
     /// Without a prefix.
@@ -30,7 +32,7 @@ struct XMLReader {
     /// The root of a whole document, or nil where it is none.
     static func read(_ bytes: [UInt8]) -> XMLElement? {
         var reader = XMLReader(bytes)
-        if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { reader.position = 3 }
+        reader.position = bytes.withoutByteOrderMark.startIndex
         guard reader.skipMisc(), reader.skip("<"), let root = reader.element(depth: 1), reader.skipMisc(), reader.rest.isEmpty
         else { return nil }
         return root

@@ -72,12 +72,9 @@ public struct AgeIdentity: Sendable, CustomStringConvertible, CustomReflectable 
         if ContentFormat(of: file) == .age || file.starts(with: "-----BEGIN AGE".utf8) {
             throw invalid("is protected by a passphrase; decrypt it first with age -d")
         }
-        guard !file.contains(0) else { throw invalid("is not UTF-8 text; save it as UTF-8") }
-        let text = file.dropFirst(file.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0)
+        guard let text = String(saved: file) else { throw invalid(notSavedAsUTF8) }
         var identities: [AgeIdentity] = []
-        for (index, raw) in String(decoding: text, as: UTF8.self).split(
-            omittingEmptySubsequences: false, whereSeparator: \.isNewline
-        ).enumerated() {
+        for (index, raw) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
             let line = String(raw.prefix { $0 != "#" }.filter { !$0.isWhitespace })
             if line.isEmpty { continue }
             guard let key = Bech32.decodeKey(line.lowercased(), prefix: "age-secret-key-") else {

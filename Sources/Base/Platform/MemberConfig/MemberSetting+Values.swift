@@ -36,12 +36,6 @@ func count(_ text: String, most: Int64) throws(MemberSetting.Expected) -> Int {
     Int(min(try number(text, 0...Int64.max), most))
 }
 
-func trimmed(_ text: some StringProtocol) -> String {
-    let start = text.drop { $0.isWhitespace }
-    guard let end = start.lastIndex(where: { !$0.isWhitespace }) else { return "" }
-    return String(start[...end])
-}
-
 /// What stands between commas, without the blanks around it. Nothing between two is left out.
 func items(_ text: String) -> [String] {
     text.split(separator: ",").map(trimmed).filter { !$0.isEmpty }
