@@ -9,7 +9,9 @@ struct Selector: Sendable {
 
     /// - Parameter hasField: Whether objects can be selected by a field.
     init(_ request: APIRequest, hasField: ([String]) -> Bool) throws(StatusError) {
-        func terms(_ name: String) -> [String] { SelectorRequirement.terms(of: request.query[name] ?? "").filter { !$0.isEmpty } }
+        func terms(_ name: String) -> [String] {
+            SelectorRequirement.terms(of: request.query[name] ?? "").filter { !$0.isEmpty }
+        }
         for term in terms("fieldSelector") {
             guard var requirement = SelectorRequirement(comparison: term), !requirement.key.isEmpty else {
                 throw .badRequest("fieldSelector: \(quoted(term)): write FIELD=VALUE or FIELD!=VALUE")
@@ -26,7 +28,8 @@ struct Selector: Sendable {
         }
         for term in terms("labelSelector") {
             guard let requirement = SelectorRequirement(label: term) else {
-                let help = "write KEY=VALUE, KEY!=VALUE, KEY in (VALUE,…), KEY notin (VALUE,…), KEY, !KEY, KEY>NUMBER or KEY<NUMBER"
+                let help =
+                    "write KEY=VALUE, KEY!=VALUE, KEY in (VALUE,…), KEY notin (VALUE,…), KEY, !KEY, KEY>NUMBER or KEY<NUMBER"
                 throw .badRequest("labelSelector: \(quoted(term)): \(help)")
             }
             self.labels.append(requirement)

@@ -27,7 +27,11 @@ package enum DurationSyntax: Sendable {
             return String(decoding: bytes, as: UTF8.self)
         }
         func takeDigits() -> String { take { (0x30...0x39).contains($0) } }
-        func skipInGo(_ mark: Unicode.Scalar) -> Bool { self == .go && rest.first == UInt8(ascii: mark) && rest.popFirst() != nil }
+        func skipInGo(_ mark: Unicode.Scalar) -> Bool {
+            guard self == .go, rest.first == UInt8(ascii: mark) else { return false }
+            rest.removeFirst()
+            return true
+        }
 
         let isNegative = !skipInGo("+") && skipInGo("-")
         if self == .go, rest.elementsEqual("0".utf8) { return .zero }

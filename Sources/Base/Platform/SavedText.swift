@@ -1,6 +1,6 @@
 extension String {
-    /// The text of a file that a person saved: UTF-8, with or without a byte order mark. Nothing is guessed or repaired, because
-    /// the file may hold a secret. A zero byte is refused, since only that gives away UTF-16 without a mark.
+    /// The text of a file that a person saved: UTF-8, with or without a byte order mark. Nothing is guessed or repaired,
+    /// because the file may hold a secret. A zero byte is refused: UTF-16 without a mark is otherwise valid UTF-8.
     package init?(saved bytes: [UInt8]) {
         guard !bytes.contains(0) else { return nil }
         self.init(validating: bytes.withoutByteOrderMark, as: UTF8.self)

@@ -1,5 +1,5 @@
-/// The tree in which an entry of `metadata.managedFields` lists its fields: `{"f:spec":{"f:replicas":{}}}`. A field is listed if
-/// it has no children, or has the child `.`.
+/// The tree in which an entry of `metadata.managedFields` lists its fields: `{"f:spec":{"f:replicas":{}}}`. A field is listed
+/// if it has no children, or has the child `.`.
 package enum FieldsV1 {
     /// The steps to each listed field. An empty tree lists its root.
     /// - Parameter step: Makes a step of a key. Nil leaves the key out, with everything below it.

@@ -44,7 +44,8 @@ package struct SelectorRequirement: Sendable {
         let (name, rest) = (term[..<sign], term[sign...].dropFirst())
         let values = [withoutSpaces(rest.hasPrefix("=") ? rest.dropFirst() : rest)]
         let isNegated = name.hasSuffix("!")
-        self.init(key: withoutSpaces(isNegated ? name.dropLast() : name), relation: isNegated ? .neither(values) : .either(values))
+        let key = withoutSpaces(isNegated ? name.dropLast() : name)
+        self.init(key: key, relation: isNegated ? .neither(values) : .either(values))
     }
 
     /// Reads a comparison, `KEY in (A,B)`, `KEY notin (A,B)`, `KEY>NUMBER`, `KEY<NUMBER`, `KEY` or `!KEY`.

@@ -24,8 +24,8 @@ func encodingError(_ bytes: [UInt8]) -> YAMLError? {
             switch scalar.value {
             case 0x20..<0x7F, 0x09, 0x0A, 0x0D, 0x85, 0xA0..<0xFFFE, 0x10000...: offset += UTF8.width(scalar)
             default:
-                return YAMLError(
-                    mark: Mark(offset: offset, in: bytes), message: "control character \(codePoint(scalar.value)) is not allowed")
+                let message = "control character \(codePoint(scalar.value)) is not allowed"
+                return YAMLError(mark: Mark(offset: offset, in: bytes), message: message)
             }
         }
     }

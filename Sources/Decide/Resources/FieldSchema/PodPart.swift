@@ -152,7 +152,9 @@ package struct ResourceAmount: Comparable, Sendable {
 
     /// Nil where it is none, or too large for any machine.
     package init?(_ text: String) {
-        guard let quantity = Quantity(text), quantity.whole.count <= 18, let billionths = quantity.billionths else { return nil }
+        guard let quantity = Quantity(text), quantity.whole.count <= 18, let billionths = quantity.billionths else {
+            return nil
+        }
         self.billionths = billionths
     }
 
