@@ -13,7 +13,7 @@ enum ResyncBenchmark: Benchmark {
     static let clusters = 200
 
     static func run(_ settings: Settings) async throws -> Table {
-        var runner = await Runner(executor: ModelHands())
+        var runner = await Runner(model: ModelHands())
         for index in 0..<self.clusters {
             guard await runner.settle("cluster-\(index)", replicas: 3) else { throw Failure("a cluster did not settle") }
         }
@@ -35,7 +35,7 @@ enum ResyncBenchmark: Benchmark {
 }
 
 /// Clusters as models: what is measured is the controller, not its members.
-private final class ModelHands: ActionExecutor {
+private final class ModelHands: ModelSupervisor {
     private let clusters = Mutex<[String: ModelCluster]>([:])
 
     func observe(_ cluster: EtcdCluster) async -> ObservedCluster {

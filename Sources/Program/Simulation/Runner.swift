@@ -16,33 +16,33 @@ package struct Runner {
     private var jobs = SimulatedJobs()
     /// The kinds of background jobs that make no progress, as on a backup store that hangs.
     var hungJobs: Set<JobKind> = []
-    private let executor: (any ActionExecutor)?
+    private let model: (any ModelSupervisor)?
     /// Controllers that died.
     package private(set) var crashes = 0
 
     /// Where relative paths of a spec start on the machine.
     static let baseDirectory = "/machine"
 
-    /// - Parameter executor: What the controller acts with; nil for the simulated machine.
+    /// - Parameter model: What the controller acts on; nil for the simulated machine.
     package init(
-        plan: FaultPlan = FaultPlan(), machine: MachineOptions = MachineOptions(), executor: (any ActionExecutor)? = nil
+        plan: FaultPlan = FaultPlan(), machine: MachineOptions = MachineOptions(), model: (any ModelSupervisor)? = nil
     ) async {
-        self.executor = executor
+        self.model = model
         self.clock = VirtualClock()
         self.world = World(clock: self.clock, plan: plan, machine: machine)
         self.objects = ObjectStore(SimulatedStore(self.world, isFaulty: false))
-        self.reconciler = await Self.controller(self.world, executor, self.jobs)
+        self.reconciler = await Self.controller(self.world, model, self.jobs)
     }
 
     private static func controller(
-        _ world: World, _ executor: (any ActionExecutor)?, _ jobs: SimulatedJobs
+        _ world: World, _ model: (any ModelSupervisor)?, _ jobs: SimulatedJobs
     ) async -> ClusterReconciler {
         let objects = ObjectStore(SimulatedStore(world))
         var log = Logger(label: "simulation") { _ in SwiftLogNoOpLogHandler() }
         log.logLevel = .critical
-        let simulated: any ActionExecutor = if let executor { executor } else { await SimulatedExecutor(world) }
+        let supervisors = if let model { SupervisorTable(model: model) } else { await SupervisorTable.simulated(in: world) }
         return ClusterReconciler(
-            objects: objects, executor: simulated, clock: world.clock, baseDirectory: self.baseDirectory,
+            objects: objects, supervisors: supervisors, clock: world.clock, baseDirectory: self.baseDirectory,
             requests: ClusterReconciler.listedRequests(objects), zones: { _ in .utc }, mayAct: { true }, log: log,
             jobExecutor: jobs)
     }
@@ -63,7 +63,7 @@ package struct Runner {
             self.crashes += 1
             self.world.revive()
             self.jobs = SimulatedJobs()
-            self.reconciler = await Self.controller(self.world, self.executor, self.jobs)
+            self.reconciler = await Self.controller(self.world, self.model, self.jobs)
             pause = .seconds(1)
         }
         await self.world.machine.pass(pause ?? .zero)

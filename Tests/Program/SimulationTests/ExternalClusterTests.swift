@@ -1,4 +1,5 @@
 import ClusterState
+import Controller
 import Platform
 import Resources
 import StateStore
@@ -82,17 +83,18 @@ struct ExternalClusterTests {
         #expect(cluster.troubles.first?.message.contains("set spec.external.clusterID") == true)
     }
 
-    @Test("The executor rejects what the spec has not opted in to")
-    func executor() async throws {
+    @Test("The supervisor rejects what the spec has not opted in to")
+    func supervisor() async throws {
         let runner = try await self.start()
         let cluster = try #require(await runner.cluster(Self.name))
-        let (executor, via) = (await SimulatedExecutor(runner.world), cluster.status.members.map(\.endpoint))
+        let supervisor = await SupervisorTable.simulated(in: runner.world).makeSupervisor(for: cluster)
+        let via = cluster.status.members.map(\.endpoint)
         let actions: [Action] = [
             .compact(revision: 1, via: via), .defragment(member: "etcd-1", endpoint: via[0]), .deleteData,
             .addLearner(member: "new", peerURL: "http://10.0.0.9:2380", via: via), .disarmNoSpace(members: [1], via: via),
         ]
         for action in actions {
-            let error = await #expect(throws: ActionError.self) { try await executor.perform(action, on: cluster) }
+            let error = await #expect(throws: ActionError.self) { try await supervisor.perform(action, on: cluster) { _ in } }
             #expect(error?.reason == "NotAllowed")
         }
     }

@@ -10,7 +10,7 @@ internal import Synchronization
 /// fence of its term.
 package final class ClusterController: Sendable {
     private let client: any StoreClient
-    private let executor: any ActionExecutor
+    private let supervisors: SupervisorTable
     private let clock: any WallClock
     private let baseDirectory: String
     private let zones: @Sendable (String) -> ZoneRules?
@@ -29,11 +29,11 @@ package final class ClusterController: Sendable {
     ///   - baseDirectory: See ``ClusterReconciler``.
     ///   - zones: The rules of a time zone, by IANA name.
     package init(
-        client: any StoreClient, executor: any ActionExecutor, clock: any WallClock, baseDirectory: String,
+        client: any StoreClient, supervisors: SupervisorTable, clock: any WallClock, baseDirectory: String,
         zones: @escaping @Sendable (String) -> ZoneRules?, metrics: ControllerMetrics, log: Logger
     ) {
         self.client = client
-        self.executor = executor
+        self.supervisors = supervisors
         self.clock = clock
         self.baseDirectory = baseDirectory
         self.zones = zones
@@ -68,7 +68,7 @@ package final class ClusterController: Sendable {
             queue.add(key)
         }
         let reconciler = ClusterReconciler(
-            objects: objects, executor: self.executor, clock: self.clock, baseDirectory: self.baseDirectory,
+            objects: objects, supervisors: self.supervisors, clock: self.clock, baseDirectory: self.baseDirectory,
             requests: copies.requests,
             zones: self.zones, mayAct: { [clock] in term.isHeld(now: clock.uptime()) }, log: self.log,
             onJobCompletion: { queue.add($0) })

@@ -57,11 +57,11 @@ package enum Controller {
         let everywhere = stores.disk(over: paced, scratch: "\(directory)/fetched")
         let archives = LogArchives(disk: everywhere, clock: clock, buckets: stores) { log.notice("\($0)") }
         let runtime = ChosenRuntime(processes: self.processes(disk, clock), hosts: hosts, pods: pods)
-        let (executor, observer) = self.executorAndObserver(
+        let (supervisors, observer) = self.supervisorsAndObserver(
             connector, runtime, everywhere, archives, authorities, options, quota: deployment?.diskQuota(on: disk),
             mounts: deployment?.mounts, state: memory.kubernetes)
         let controller = ClusterController(
-            client: memory.client, executor: executor, clock: clock, baseDirectory: options.baseDirectory,
+            client: memory.client, supervisors: supervisors.table, clock: clock, baseDirectory: options.baseDirectory,
             zones: { Zones(disk: disk).rules($0) }, metrics: metrics, log: log)
         let files = SpecFiles(
             options.specs.map { absolutePath($0) }, isRecursive: options.isRecursive,
@@ -80,7 +80,7 @@ package enum Controller {
                 store: StalenessReportingStore(memory.client), clock: clock, metrics: registry,
                 planner: Plans(
                     plans: plans, files: files, objects: ObjectReader(memory.client), archives: everywhere, drills: drills),
-                authorities: authorities, undeleter: executor, objects: executor, trends: controller.trends,
+                authorities: authorities, undeleter: supervisors, objects: supervisors, trends: controller.trends,
                 readiness: { memory.obstacles(to: controller).map(\.detail) },
                 listen: listener.address, security: listener.security, key: listener.key, version: Version.number,
                 joinCommand: self.joinCommand(options, machines), disk: members, logger: log,
@@ -168,13 +168,13 @@ package enum Controller {
         return ProcessRuntime(disk: disk, clock: clock, settings: members)
     }
 
-    private static func executorAndObserver(
+    private static func supervisorsAndObserver(
         _ connector: GRPCConnector, _ runtime: ChosenRuntime, _ disk: any Disk, _ archives: LogArchives,
         _ authorities: ClusterAuthorities, _ options: RunOptions, quota: DiskQuota?, mounts: Mounts?,
         state: KubernetesState?
-    ) -> (LiveExecutor, LiveObserver) {
+    ) -> (LiveSupervisors, LiveObserver) {
         let (stores, clock) = (BackupStoreCache.shared, SystemClock())
-        let executor = LiveExecutor(
+        let supervisors = LiveSupervisors(
             runtime: runtime, connector: connector, archives: archives, authorities: authorities, clock: clock, disk: disk,
             buckets: stores, metrics: HTTPMetricsReader()
         ).withBackgroundWork(
@@ -184,9 +184,9 @@ package enum Controller {
             runtime: runtime, connector: connector, archives: archives, authorities: authorities, clock: clock, disk: disk,
             buckets: stores)
         observer.http = HTTPMetricsReader()
-        observer.findCache = executor.planCache
+        observer.findCache = supervisors.planCache
         observer.permission = state?.permission
-        return (executor, observer)
+        return (supervisors, observer)
     }
 
     /// Makes what `quorate host token` prints.

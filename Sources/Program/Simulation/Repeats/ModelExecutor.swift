@@ -7,7 +7,7 @@ internal import Synchronization
 
 /// Carries out actions on a model cluster, and makes one kind of them fail or have no effect. Unlike the simulated machine, the
 /// model has certificates, users and foreign processes, so every kind of action can occur.
-final class ModelExecutor: ActionExecutor {
+final class ModelExecutor: ModelSupervisor {
     struct State {
         var model: ModelCluster
         var fault: (kind: ActionID.Kind, effect: RepeatSimulation.Fault)?

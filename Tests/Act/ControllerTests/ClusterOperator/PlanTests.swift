@@ -96,16 +96,16 @@ private struct Site {
         let objects = ObjectStore(self.store)
         _ = try await objects.create(cluster)
         let reconciler = ClusterReconciler(
-            objects: objects, executor: self.executor, clock: self.clock, baseDirectory: "/srv",
+            objects: objects, supervisors: self.executor.table, clock: self.clock, baseDirectory: "/srv",
             requests: ClusterReconciler.listedRequests(objects), zones: { _ in nil }, mayAct: { true },
             log: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         _ = try await reconciler.reconcile("default", "orders")
         return try await objects.get(EtcdCluster.self, key: cluster.storeKey)
     }
 
-    var executor: LiveExecutor {
+    var executor: LiveSupervisors {
         let store = self.snapshots
-        return LiveExecutor(
+        return LiveSupervisors(
             runtime: self.runtime, connector: FakeConnector { _ in [] }, store: { _ in store },
             archives: self.archives, clock: self.clock, disk: self.disk, boundsStoreWaits: false)
     }

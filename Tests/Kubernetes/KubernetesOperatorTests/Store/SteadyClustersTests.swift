@@ -18,7 +18,7 @@ import Testing
     @Test func anHourOfTwentyClustersCostsNothing() async throws {
         let desk = try await KubernetesDesk()
         let reconciler = ClusterReconciler(
-            objects: desk.objects, executor: ModelHands(desk.clock), clock: desk.clock, baseDirectory: "/data",
+            objects: desk.objects, supervisors: SupervisorTable(model: ModelHands(desk.clock)), clock: desk.clock, baseDirectory: "/data",
             requests: ClusterReconciler.listedRequests(desk.objects), zones: { _ in nil }, mayAct: { true },
             log: desk.log.logger)
         let names = (1...20).map { "orders\($0)" }
@@ -41,7 +41,7 @@ import Testing
 }
 
 /// Clusters that are models, by name.
-private final class ModelHands: ActionExecutor {
+private final class ModelHands: ModelSupervisor {
     private let models = Mutex<[String: ModelCluster]>([:])
     private let clock: TestClock
 

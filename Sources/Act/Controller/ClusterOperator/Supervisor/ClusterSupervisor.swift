@@ -1,127 +1,67 @@
-internal import Backups
-internal import EtcdWire
-internal import Resources
-internal import Runtimes
-internal import StateStore
-internal import Synchronization
-internal import WALArchive
+package import Backups
+package import ClusterState
+package import Resources
+package import StateStore
 internal import Workers
 
-/// Owns all that a controller holds for one cluster between its turns: credentials, caches, and the tasks of its workers and
-/// jobs. It ends with the cluster, or with the leadership term.
-final class ClusterSupervisor: Sendable {
-    /// What the supervisors of all clusters share.
-    struct Environment: Sendable {
-        let runtime: any Runtime
-        let connector: any EtcdConnector
-        let authorities: any CertificateAuthorities
-        var stores: StoreEnvironment
-        let scheduler: Scheduler
-        let metrics: (any MetricsReader)?
-        var archiver: any Archiver
-        var comparesData = false
-        /// Nil except in a running controller.
-        var service: ServiceSettings?
-    }
+/// Does all I/O on one cluster's members and backup stores, and owns the work that runs between its turns.
+///
+/// The reconciler calls the steps of a turn in the order of this list, and the turns of one cluster do not overlap. There are
+/// no default implementations, so a supervisor that wraps another cannot forget a step.
+package protocol ClusterSupervisor: Sendable {
+    /// Exchanges an external cluster's backup policy with its other hosts.
+    /// - Returns: The policy to store; nil if there is none.
+    func sharePolicy(of cluster: EtcdCluster) async -> BackupPolicyStatus?
 
-    /// See ``LiveExecutor/withBackgroundWork(on:allowedHeartbeats:_:)``.
-    struct ServiceSettings: Sendable {
-        let host: String
-        let allowedHeartbeats: [String]?
-        let requestHeartbeat: Heartbeats.Request
-    }
+    /// Renews what the stored object owns. These writes come before the observation, because they are what shows that another
+    /// controller has taken the cluster over.
+    func claim(_ cluster: EtcdCluster) async -> ClusterClaims
 
-    /// How long the end waits for the copies, and then for cancelled workers. A call to a hung file server may never return.
-    private static let gracePeriod = Duration.seconds(2)
+    /// Probes the members, and adds what the claims and the workers have published. It only reads.
+    func observe(_ cluster: EtcdCluster, _ claims: ClusterClaims) async -> ObservedCluster
 
-    /// The cluster's key in the state store.
-    let key: String
-    let uid: String
-    let runtime: any Runtime
-    let authorities: any CertificateAuthorities
-    let archiver: any Archiver
-    let workers: WorkerGroup
-    let members: MemberClient
-    let stores: StoreAccess
-    let observer: LiveObserver
-    let planCache: PlanCache
+    /// Runs the background work that cannot wait for a decision, as the stored object asks for it.
+    /// - Parameter mayAct: Whether this controller still leads. If not, the object may be outdated, and no worker is given it.
+    /// - Returns: The observation with the results of that work.
+    func catchUp(
+        with cluster: EtcdCluster, _ observed: ObservedCluster, among objects: ObjectReader, mayAct: () -> Bool
+    ) async -> ObservedCluster
 
-    let archive: ArchiveWorker
-    let copies: CopyWorkers
-    let replica: ReplicaKeeper
-    let sites: SiteWorker
-    let records: RecordKeeper
-    let life: LifeKeeper
-    let monitor: MemberMonitor
-    let hasher: SnapshotHasher
-    let comparesData: Bool
-    let restorer: Restorer
-    /// Both are nil outside a running controller.
-    let externalTasks: ExternalTasks?
-    let heartbeats: Heartbeats?
-    let state = Mutex(State())
+    /// How long the next turn can wait, because the cluster is idle and its members are polled; nil if no longer than usual.
+    func idlePause(after input: DecisionInput, _ decision: Decision) -> Duration?
 
-    init(_ cluster: EtcdCluster, _ environment: Environment, onStoreChange: @escaping @Sendable (BackupLocation) -> Void) {
-        let (runtime, authorities, service) = (environment.runtime, environment.authorities, environment.service)
-        let workers = WorkerGroup(environment.scheduler)
-        let members = MemberClient(connector: environment.connector)
-        let stores = StoreAccess(environment.stores, workers: workers, noteChange: onStoreChange)
-        self.key = cluster.storeKey
-        self.uid = cluster.metadata.uid
-        self.runtime = runtime
-        self.authorities = authorities
-        self.archiver = environment.archiver
-        self.workers = workers
-        self.members = members
-        self.stores = stores
-        self.planCache = PlanCache(workers: workers, disk: stores.disk)
-        self.archive = ArchiveWorker(archiver: environment.archiver, members: members, disk: stores.disk, quota: stores.quota)
-        self.copies = CopyWorkers(stores: stores)
-        self.replica = ReplicaKeeper(stores: stores)
-        self.sites = SiteWorker(stores: stores, runtime: runtime as? any RemoteRuntime)
-        self.records = RecordKeeper(runtime: runtime, authorities: authorities, stores: stores)
-        self.life = LifeKeeper(stores: stores)
-        self.monitor = MemberMonitor(
-            members: members, metrics: environment.metrics, workers: workers, comparesData: environment.comparesData,
-            refreshesSizes: service != nil, budget: stores.disk.ioBudget)
-        self.hasher = SnapshotHasher(members: members, stores: stores)
-        self.comparesData = environment.comparesData
-        self.restorer = Restorer(runtime: runtime, stores: stores, replica: self.replica.worker)
-        self.externalTasks = service.map { ExternalTasks(host: $0.host, stores: stores) }
-        self.heartbeats = service.map {
-            Heartbeats(
-                allowedURLs: $0.allowedHeartbeats, disk: stores.disk, secrets: stores.buckets, workers: workers,
-                request: $0.requestHeartbeat)
-        }
-        var observer = LiveObserver(
-            runtime: runtime, members: members, stores: stores, authorities: authorities, externalTasks: self.externalTasks)
-        observer.http = environment.metrics as? any HTTPProbe
-        self.observer = observer
-    }
+    /// Starts and cancels workers to match a decision.
+    /// - Parameter cluster: With the status that is stored.
+    /// - Returns: False if the election has had another result since the observation. The decision must not be acted on then.
+    @discardableResult
+    func supervise(_ work: BackgroundWork, for cluster: EtcdCluster, _ observed: ObservedCluster) async -> Bool
 
-    var security: SecurityActions {
-        SecurityActions(members: self.members, authorities: self.authorities, clock: self.stores.clock)
-    }
+    /// A short read that shows whether the backup store of a queued job responds; nil if the job needs none.
+    func storeProbe(for job: Action, on cluster: EtcdCluster) -> (@Sendable () async -> Void)?
 
-    var snapshots: SnapshotJobs {
-        SnapshotJobs(members: self.members, stores: self.stores, copies: self.copies, replica: self.replica.worker)
-    }
+    /// Throws if a job that is about to begin would remove backups that another cluster needs.
+    func check(_ job: Action, on cluster: EtcdCluster, among objects: ObjectReader) async throws
+
+    /// Carries out one action, and reports its progress where it can.
+    func perform(
+        _ action: Action, on cluster: EtcdCluster, progress: @escaping @Sendable (ActionProgress) -> Void
+    ) async throws -> Outcome
+
+    /// Called at any time, when this cluster or another has changed a backup store.
+    func invalidateListings(of store: BackupLocation)
 
     /// Cancels all work, and waits briefly for its end.
-    func end(_ ending: WorkEnding) async {
-        if ending != .handOver { self.workers.close() }
-        // The caller may be cancelled, and could wait for nothing itself.
-        await Task {
-            // Another cluster of this name may have the archiver, unless this supervisor has run any work.
-            if self.state.withLock({ $0.basis != nil }) {
-                let archive = await self.archiver.end(self.key, sendingFor: ending == .handOver ? .seconds(10) : .zero)
-                if let archive { await self.copies.flush(archive, within: Self.gracePeriod) }
-            }
-            self.workers.close()
-            await self.workers.wait(atMost: Self.gracePeriod)
-            if ending == .handOver { await self.externalTasks?.releaseLease() }
-        }.value
-    }
+    func end(_ ending: WorkEnding) async
+}
+
+/// What the renewal of a cluster's claims has read, so that the observation need not read it again.
+package struct ClusterClaims: Sendable {
+    /// Nil for an external cluster.
+    var processes: LiveObserver.ProcessListing?
+    /// Nil until an external cluster's first election, which decides in whose name the store is claimed.
+    var listing: RemoteListings.Listing?
+    /// Why the CAs do not match their Secret.
+    var authorityFailure: String?
 }
 
 /// What becomes of a cluster's WAL archive and writer lease when its supervisor ends.

@@ -43,11 +43,12 @@ struct Fleet {
         let client = CompactingStore(self.store, prefix: ObjectKey.root, clock: self.clock, log: log)
         self.objects = ObjectStore(client)
         for spec in specs { _ = try await self.objects.create(spec) }
-        let live = LiveExecutor(
+        let live = LiveSupervisors(
             runtime: FleetRuntime(clusters: self.clusters), connector: FleetConnector(clusters: self.clusters, image: image),
             archives: LogArchives(disk: RealDisk(), clock: self.clock), clock: self.clock, disk: RealDisk())
+        let supervisors = live.table { [clusters, clock] in FleetSupervisor(clusters: clusters, live: $0, clock: clock) }
         let controller = ClusterController(
-            client: client, executor: FleetHands(clusters: self.clusters, live: live, clock: self.clock), clock: self.clock,
+            client: client, supervisors: supervisors, clock: self.clock,
             baseDirectory: self.directory, zones: { _ in .utc }, metrics: ControllerMetrics(MetricsRegistry()),
             log: log)
         let election = PutRequest(key: Array(ObjectKey.election.utf8), value: [1])

@@ -1,7 +1,9 @@
+import Backups
 import EtcdWire
 import Platform
 import Resources
 import Runtimes
+import StateStore
 import Synchronization
 import TestSupport
 
@@ -114,21 +116,18 @@ struct FleetClusters: Sendable {
 }
 
 /// Looks at the fleet, and keeps its snapshots, as the controller does in production. What else is to be done does the model.
-struct FleetHands: ActionExecutor {
+struct FleetSupervisor: ClusterSupervisor {
     let clusters: FleetClusters
-    let live: LiveExecutor
+    let live: any ClusterSupervisor
     let clock: TestClock
 
-    var hooks: ReconcilerHooks { ReconcilerHooks(supervisors: self.live.supervisors) }
-
-    func observe(_ cluster: EtcdCluster) async -> ObservedCluster {
+    func observe(_ cluster: EtcdCluster, _ claims: ClusterClaims) async -> ObservedCluster {
         self.clusters[cluster.metadata.name]?.looked(at: self.clock.uptime())
-        return await self.live.observe(cluster)
+        return await self.live.observe(cluster, claims)
     }
 
-    func perform(_ action: Action, on cluster: EtcdCluster) async throws -> Outcome {
-        try await self.perform(action, on: cluster) { _ in }
-    }
+    /// The fleet's members are not polled.
+    func idlePause(after input: DecisionInput, _ decision: Decision) -> Duration? { nil }
 
     func perform(
         _ action: Action, on cluster: EtcdCluster, progress: @escaping @Sendable (ActionProgress) -> Void
@@ -142,4 +141,30 @@ struct FleetHands: ActionExecutor {
         }
         return try model.change { model throws(ActionError) in try model.perform(action, now: self.clock.now()) }
     }
+
+    // MARK: As in production
+
+    func sharePolicy(of cluster: EtcdCluster) async -> BackupPolicyStatus? { await self.live.sharePolicy(of: cluster) }
+    func claim(_ cluster: EtcdCluster) async -> ClusterClaims { await self.live.claim(cluster) }
+
+    func catchUp(
+        with cluster: EtcdCluster, _ observed: ObservedCluster, among objects: ObjectReader, mayAct: () -> Bool
+    ) async -> ObservedCluster {
+        await self.live.catchUp(with: cluster, observed, among: objects, mayAct: mayAct)
+    }
+
+    func supervise(_ work: BackgroundWork, for cluster: EtcdCluster, _ observed: ObservedCluster) async -> Bool {
+        await self.live.supervise(work, for: cluster, observed)
+    }
+
+    func storeProbe(for job: Action, on cluster: EtcdCluster) -> (@Sendable () async -> Void)? {
+        self.live.storeProbe(for: job, on: cluster)
+    }
+
+    func check(_ job: Action, on cluster: EtcdCluster, among objects: ObjectReader) async throws {
+        try await self.live.check(job, on: cluster, among: objects)
+    }
+
+    func invalidateListings(of store: BackupLocation) { self.live.invalidateListings(of: store) }
+    func end(_ ending: WorkEnding) async { await self.live.end(ending) }
 }

@@ -83,8 +83,7 @@ struct ReadOnlyObservationTests {
         let site = try await SupervisedWorld(.standby, isInline: true)
         let before = await site.executor.turn(site.cluster).site?.startedAt
         site.world.clock.advance(by: .seconds(60))
-        let supervisor = site.executor.supervisor(of: site.cluster)
-        let observed = await supervisor.beginTurn(site.cluster, mayAct: { false }, observe: site.executor.observe)
+        let observed = await site.executor.beginTurn(site.cluster, mayAct: false)
         #expect(before != nil && observed.site?.startedAt != site.world.clock.now())
     }
 
@@ -95,7 +94,7 @@ struct ReadOnlyObservationTests {
         let observed = await site.executor.beginTurn(site.cluster)
         try #require(observed.external?.election?.lease?.writer.isPassive == false)
 
-        let otherHost = LiveExecutor(site.executor.supervisors.environment)
+        let otherHost = LiveSupervisors(site.executor.environment)
         var other = site.cluster
         other.metadata.uid = "other"
         other.spec.backup?.replica = nil
@@ -106,7 +105,7 @@ struct ReadOnlyObservationTests {
         try #require(other.status.backup.writer?.isPassive == false)
         _ = site.changes.take()
         let work = BackgroundWork(site.cluster, ClusterPaths(site.cluster), observed)
-        #expect(await !site.executor.supervisor(of: site.cluster).run(work, for: site.cluster, observed))
+        #expect(await !site.executor.supervisor(of: site.cluster).supervise(work, for: site.cluster, observed))
         #expect(work.heartbeat != nil && site.changes.take() == [])
     }
 }

@@ -65,7 +65,7 @@ struct SupervisorLifetimeTests {
         let store = try await EmbeddedStore.open(directory: "/store", disk: SimulatedDisk(seed: 1))
         let objects = ObjectStore(store)
         let reconciler = ClusterReconciler(
-            objects: objects, executor: site.executor, clock: clock, baseDirectory: "/",
+            objects: objects, supervisors: site.executor.table, clock: clock, baseDirectory: "/",
             requests: ClusterReconciler.listedRequests(objects),
             zones: { _ in .utc }, mayAct: { true }, log: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         _ = try await objects.create(site.cluster)
@@ -75,7 +75,7 @@ struct SupervisorLifetimeTests {
             return gate.isReached ? () : nil
         }
         weak var workers: WorkerGroup?
-        workers = try #require(site.executor.supervisors.find(site.cluster)).workers
+        workers = try #require(site.executor.find(site.cluster)).workers
         let snapshots = try self.manifests(in: bucket)
 
         if ending == .deletion {
@@ -86,8 +86,8 @@ struct SupervisorLifetimeTests {
         } else {
             await reconciler.shutDown(.stop)
         }
-        let scheduler = site.executor.supervisors.environment.scheduler
-        #expect(site.executor.supervisors.all.isEmpty && !scheduler.isIdle)
+        let scheduler = site.executor.environment.scheduler
+        #expect(site.executor.table.keys.isEmpty && !scheduler.isIdle)
         gate.open()
         try await waitUntil("all tasks have ended") { scheduler.isIdle && site.archives.isIdle }
         // Every cache and worker refers to the group.

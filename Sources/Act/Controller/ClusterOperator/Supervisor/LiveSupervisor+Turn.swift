@@ -8,15 +8,13 @@ internal import Synchronization
 internal import WALArchive
 internal import Workers
 
-// The supervisor's part in a turn of the reconciler. The turns of one cluster do not overlap.
+// The steps of a turn that renew claims and run workers.
 
-extension ClusterSupervisor {
+extension LiveSupervisor {
     /// After a longer pause between two turns, another host or site may have taken over unseen.
     private static let maxTurnPause = Duration.seconds(5)
 
     struct State {
-        /// Set while a turn observes.
-        var claims: Claims?
         /// What work was last started for.
         var basis: Basis?
         var archive = ArchiveWork.stop
@@ -28,16 +26,6 @@ extension ClusterSupervisor {
         var hasElected = false
         /// Whether the store was last listed with a claim. A new cluster makes none until its ID is stored.
         var hasClaimedStore = false
-    }
-
-    /// What the renewal of a cluster's claims has read, so that the observation need not read it again.
-    struct Claims {
-        /// Nil for an external cluster.
-        var processes: LiveObserver.ProcessListing?
-        /// Nil until an external cluster's first election, which decides in whose name the store is claimed.
-        var listing: RemoteListings.Listing?
-        /// Why the CAs do not match their Secret.
-        var authorityFailure: String?
     }
 
     /// What can change without a decision, and makes the workers' results void. For example, an archiver that has not heard of
@@ -62,27 +50,45 @@ extension ClusterSupervisor {
         }
     }
 
-    /// Renews the cluster's claims, and returns the observation to decide on. In a first turn, after the ``Basis`` has
-    /// changed, and after a long pause, it first brings the workers up to date with the stored object.
-    /// - Parameters:
-    ///   - mayAct: Whether this controller still leads. If not, the object may be outdated, and no worker is given it.
-    ///   - observe: The executor's, which calls ``observe(_:)``.
-    func beginTurn(
-        _ cluster: EtcdCluster, mayAct: () -> Bool, observe: (EtcdCluster) async -> ObservedCluster
-    ) async -> ObservedCluster {
-        let (paths, last) = (ClusterPaths(cluster), self.state.withLock { $0.basis })
-        let claims = await self.renewClaims(of: cluster, paths, seeing: last?.fingerprint)
+    func sharePolicy(of cluster: EtcdCluster) async -> BackupPolicyStatus? { await self.externalTasks?.sharePolicy(of: cluster) }
+
+    func claim(_ cluster: EtcdCluster) async -> ClusterClaims {
+        let paths = ClusterPaths(cluster)
+        var claims = ClusterClaims()
+        if cluster.mode.runsMembers || cluster.spec.backup == nil || self.externalTasks?.hasHeldElection != false {
+            claims.listing = await self.claimStore(of: cluster, paths, seeing: self.state.withLock { $0.basis?.fingerprint })
+        }
+        if cluster.mode.runsMembers {
+            do { try await self.authorities.synchronize(cluster) } catch { claims.authorityFailure = error.message }
+            claims.processes = await self.observer.listProcesses(of: cluster, paths, with: self.runtime.tend)
+        }
         self.state.withLock { state in
-            state.claims = claims
             state.observedAt = self.stores.clock.now()
             state.hasElected = false
         }
-        var observed = await observe(cluster)
-        self.state.withLock { $0.claims = nil }
+        return claims
+    }
+
+    func catchUp(
+        with cluster: EtcdCluster, _ observed: ObservedCluster, among objects: ObjectReader, mayAct: () -> Bool
+    ) async -> ObservedCluster {
+        var observed = await self.updateWorkers(for: cluster, observed, mayAct: mayAct)
+        observed.orphanSearch = await self.stores.orphans.search(for: cluster, observed) {
+            try await objects.list(EtcdCluster.self).items
+        }
+        return observed
+    }
+
+    /// Passes the observed commit to the archiver. In a first turn, after the ``Basis`` has changed, and after a long pause, it
+    /// also runs the work of the stored status, and replaces the workers' results in the observation.
+    func updateWorkers(for cluster: EtcdCluster, _ observation: ObservedCluster, mayAct: () -> Bool) async -> ObservedCluster {
+        var observed = observation
         // A slow state store must not hold the recovery point back.
         if let commit = observed.memberWAL?.commit { self.confirm(commit) }
-        let isOutdated = self.state.withLock { $0.outdatedAt }.map { self.stores.clock.uptime() >= $0 } ?? false
+        let (last, outdatedAt) = self.state.withLock { ($0.basis, $0.outdatedAt) }
+        let isOutdated = outdatedAt.map { self.stores.clock.uptime() >= $0 } ?? false
         guard isOutdated || Basis(cluster, observed) != last, mayAct(), !Task.isCancelled else { return observed }
+        let paths = ClusterPaths(cluster)
         if BackgroundWork(cluster, paths, observed).holdsElection, self.externalTasks != nil {
             await self.elect(cluster, observed)
             observed.setListing(await self.claimStore(of: cluster, paths, seeing: observed.fingerprint))
@@ -93,11 +99,8 @@ extension ClusterSupervisor {
         return observed
     }
 
-    /// Starts and cancels workers to match a decision.
-    /// - Parameter cluster: With the status that is stored.
-    /// - Returns: False if the election has had another result since the observation. The decision must not be acted on then.
     @discardableResult
-    func run(_ work: BackgroundWork, for cluster: EtcdCluster, _ observed: ObservedCluster) async -> Bool {
+    func supervise(_ work: BackgroundWork, for cluster: EtcdCluster, _ observed: ObservedCluster) async -> Bool {
         await self.startWorkers(work, for: cluster, observed)
         let writer = self.role(in: cluster, seeing: observed.fingerprint)?.election?.lease?.writer
         guard writer == observed.external?.election?.lease?.writer else { return false }
@@ -111,20 +114,6 @@ extension ClusterSupervisor {
             return
         }
         _ = self.stores.archives.confirmCommit(commit.index, at: commit.time, of: self.key)
-    }
-
-    /// These writes come before the decision, because they are what shows that another controller has taken the cluster over.
-    private func renewClaims(
-        of cluster: EtcdCluster, _ paths: ClusterPaths, seeing fingerprint: ClusterFingerprint?
-    ) async -> Claims {
-        var claims = Claims()
-        if cluster.mode.runsMembers || cluster.spec.backup == nil || self.externalTasks?.hasHeldElection != false {
-            claims.listing = await self.claimStore(of: cluster, paths, seeing: fingerprint)
-        }
-        guard cluster.mode.runsMembers else { return claims }
-        do { try await self.authorities.synchronize(cluster) } catch { claims.authorityFailure = error.message }
-        claims.processes = await self.observer.listProcesses(of: cluster, paths, with: self.runtime.tend)
-        return claims
     }
 
     private func claimStore(

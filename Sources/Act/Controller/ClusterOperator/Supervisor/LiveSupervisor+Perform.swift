@@ -8,9 +8,16 @@ internal import Runtimes
 internal import StateStore
 internal import Workers
 
-extension ClusterSupervisor {
+extension LiveSupervisor {
     /// How long an action waits for a cancelled build, which may be blocked on a store that the action does not need.
     private static let buildTimeout = Duration.seconds(5)
+
+    func storeProbe(for job: Action, on cluster: EtcdCluster) -> StoreProbe? { self.stores.storeProbe(for: job, on: cluster) }
+
+    func check(_ job: Action, on cluster: EtcdCluster, among objects: ObjectReader) async throws {
+        guard case .removeSnapshots(let old) = job else { return }
+        try await self.stores.requireLostOwners(of: old, for: cluster, in: objects)
+    }
 
     func perform(_ action: Action, on cluster: EtcdCluster, progress: @escaping ActionProgress.Report) async throws -> Outcome {
         try cluster.mode.check(action)

@@ -1,28 +1,31 @@
-package import ClusterState
+internal import Backups
+internal import ClusterState
 package import Controller
-package import Resources
+internal import Resources
+internal import StateStore
 internal import WALArchive
 
-/// The production executor on simulated processes, connections, disks and time. It injects the planned faults, and checks the
-/// invariants after each action.
-package struct SimulatedExecutor: ActionExecutor {
-    private let world: World
-    private let live: LiveExecutor
-
-    package init(_ world: World) async {
-        self.world = world
+extension SupervisorTable {
+    /// The supervisors of one life of a simulated controller.
+    package static func simulated(in world: World) async -> SupervisorTable {
         let machine = world.machine
         let disk = await machine.disk
-        self.live = LiveExecutor(
+        return LiveSupervisors(
             runtime: machine, connector: SimulatedConnector(machine: machine),
             archives: LogArchives(disk: disk, clock: world.clock), clock: world.clock, disk: disk, freeBytes: { _ in nil },
-            boundsStoreWaits: false)
+            boundsStoreWaits: false
+        ).table { SimulatedSupervisor(world: world, live: $0) }
     }
+}
 
-    package var hooks: ReconcilerHooks { self.live.hooks }
+/// The production supervisor on simulated processes, connections, disks and time. It injects the planned faults, and checks the
+/// invariants after each action.
+private struct SimulatedSupervisor: ClusterSupervisor {
+    let world: World
+    let live: any ClusterSupervisor
 
-    package func observe(_ cluster: EtcdCluster) async -> ObservedCluster {
-        let observed = await self.live.observe(cluster)
+    func observe(_ cluster: EtcdCluster, _ claims: ClusterClaims) async -> ObservedCluster {
+        let observed = await self.live.observe(cluster, claims)
         self.world.with { state in
             for probe in observed.probes { state.probes[probe.name, default: 0] += 1 }
         }
@@ -31,7 +34,9 @@ package struct SimulatedExecutor: ActionExecutor {
         return observed
     }
 
-    package func perform(_ action: Action, on cluster: EtcdCluster) async throws -> Outcome {
+    func perform(
+        _ action: Action, on cluster: EtcdCluster, progress: @escaping @Sendable (ActionProgress) -> Void
+    ) async throws -> Outcome {
         let lost = ActionError(action: action.description, reason: "Unreachable", message: "no reply")
         let verdict = await self.world.meet(action.description)
         if verdict == .diesBefore { throw lost }
@@ -68,8 +73,36 @@ package struct SimulatedExecutor: ActionExecutor {
             }
         var outcome = Outcome.done
         for part in parts {
-            do { outcome = try await self.live.perform(part, on: cluster) } catch { return .failure(error) }
+            do { outcome = try await self.live.perform(part, on: cluster) { _ in } } catch { return .failure(error) }
         }
         return .success(outcome)
     }
+
+    // MARK: As in production
+
+    func sharePolicy(of cluster: EtcdCluster) async -> BackupPolicyStatus? { await self.live.sharePolicy(of: cluster) }
+    func claim(_ cluster: EtcdCluster) async -> ClusterClaims { await self.live.claim(cluster) }
+
+    func catchUp(
+        with cluster: EtcdCluster, _ observed: ObservedCluster, among objects: ObjectReader, mayAct: () -> Bool
+    ) async -> ObservedCluster {
+        await self.live.catchUp(with: cluster, observed, among: objects, mayAct: mayAct)
+    }
+
+    func idlePause(after input: DecisionInput, _ decision: Decision) -> Duration? { self.live.idlePause(after: input, decision) }
+
+    func supervise(_ work: BackgroundWork, for cluster: EtcdCluster, _ observed: ObservedCluster) async -> Bool {
+        await self.live.supervise(work, for: cluster, observed)
+    }
+
+    func storeProbe(for job: Action, on cluster: EtcdCluster) -> (@Sendable () async -> Void)? {
+        self.live.storeProbe(for: job, on: cluster)
+    }
+
+    func check(_ job: Action, on cluster: EtcdCluster, among objects: ObjectReader) async throws {
+        try await self.live.check(job, on: cluster, among: objects)
+    }
+
+    func invalidateListings(of store: BackupLocation) { self.live.invalidateListings(of: store) }
+    func end(_ ending: WorkEnding) async { await self.live.end(ending) }
 }

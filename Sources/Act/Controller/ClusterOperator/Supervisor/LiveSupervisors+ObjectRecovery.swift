@@ -15,25 +15,27 @@ package protocol ObjectService: Sendable {
     func run(_ request: ObjectRequest, in cluster: EtcdCluster) -> AsyncStream<ObjectEvent>
 }
 
-extension LiveExecutor: KeyUndeleter, ObjectService {
+extension LiveSupervisors: KeyUndeleter, ObjectService {
     package func undelete(_ order: UndeleteRequest, in cluster: EtcdCluster) -> AsyncStream<[UndeleteEvent]> {
-        ExecutorCluster(executor: self, resource: cluster).undelete(order)
+        SupervisedCluster(supervisors: self, resource: cluster).undelete(order)
     }
 
     package func run(_ request: ObjectRequest, in cluster: EtcdCluster) -> AsyncStream<ObjectEvent> {
-        ExecutorCluster(executor: self, resource: cluster).run(request)
+        SupervisedCluster(supervisors: self, resource: cluster).run(request)
     }
 }
 
-private struct ExecutorCluster: RunningCluster {
-    let supervisor: ClusterSupervisor
+private struct SupervisedCluster: RunningCluster {
+    let supervisor: LiveSupervisor
     let resource: EtcdCluster
     let prefixPreviews: PrefixPreviews
 
-    init(executor: LiveExecutor, resource: EtcdCluster) {
-        self.supervisor = executor.supervisors.find(resource) ?? executor.supervisors.makeTemporary(for: resource)
+    init(supervisors: LiveSupervisors, resource: EtcdCluster) {
+        // A controller that does not reconcile the cluster reads it with a supervisor that ends with the request.
+        self.supervisor =
+            supervisors.find(resource) ?? LiveSupervisor(resource, supervisors.environment, supervisors.table.signals())
         self.resource = resource
-        self.prefixPreviews = executor.prefixPreviews
+        self.prefixPreviews = supervisors.prefixPreviews
     }
 
     private var paths: ClusterPaths { ClusterPaths(self.resource) }

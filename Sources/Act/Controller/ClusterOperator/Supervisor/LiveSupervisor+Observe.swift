@@ -1,25 +1,18 @@
 internal import Backups
 internal import ClusterState
 internal import Resources
-internal import Synchronization
 internal import WALArchive
 internal import Workers
 
-extension ClusterSupervisor {
-    /// Probes the members, and adds what the claims and the workers have published. It only reads.
-    func observe(_ cluster: EtcdCluster) async -> ObservedCluster {
-        let (paths, claims) = (ClusterPaths(cluster), self.state.withLock { $0.claims })
-        var observed = await self.observer.observeMembers(of: cluster, paths, processes: claims?.processes)
-        if let failure = claims?.authorityFailure {
+extension LiveSupervisor {
+    func observe(_ cluster: EtcdCluster, _ claims: ClusterClaims) async -> ObservedCluster {
+        let paths = ClusterPaths(cluster)
+        var observed = await self.observer.observeMembers(of: cluster, paths, processes: claims.processes)
+        if let failure = claims.authorityFailure {
             observed.authorities = nil
             observed.authorityFailure = failure
         }
-        if let listing = claims?.listing {
-            observed.setListing(listing)
-        } else if claims == nil {
-            observed.setListing(
-                await self.planCache.list(self.stores.store(paths.backups), at: paths.backups, for: paths.snapshotOwner))
-        }
+        if let listing = claims.listing { observed.setListing(listing) }
         observed.isBackupStoreHeld = self.stores.archives.holds.isHeld(paths.backups.path)
         if cluster.mode.runsMembers {
             observed.stagedFiles = (try? StagedData(paths.cluster, disk: self.stores.disk).names()) ?? []

@@ -1,5 +1,5 @@
 package import Backups
-package import ClusterState
+internal import ClusterState
 package import EtcdWire
 internal import ObjectRecovery
 package import Platform
@@ -9,9 +9,10 @@ internal import StateStore
 package import WALArchive
 package import Workers
 
-/// The production executor. It passes each action and observation to the supervisor of its cluster.
-package struct LiveExecutor: ActionExecutor {
-    let supervisors: ClusterSupervisors
+/// The production supervisors of one controller: what they share, and their table.
+package struct LiveSupervisors: Sendable {
+    let environment: LiveSupervisor.Environment
+    package let table: SupervisorTable
     let prefixPreviews = PrefixPreviews()
 
     /// - Parameters:
@@ -24,13 +25,13 @@ package struct LiveExecutor: ActionExecutor {
         metrics: (any MetricsReader)? = nil, boundsStoreWaits: Bool = true
     ) {
         self.init(
-            ClusterSupervisor.Environment(
+            LiveSupervisor.Environment(
                 runtime: runtime, connector: connector, authorities: authorities,
                 stores: StoreEnvironment(store: store, buckets: nil, archives: archives, disk: disk),
                 scheduler: Scheduler(clock: clock, isInline: !boundsStoreWaits), metrics: metrics, archiver: archives))
     }
 
-    /// An executor that keeps snapshots in directories of the disk that members are on, and in buckets.
+    /// Supervisors that keep snapshots in directories of the disk that members are on, and in buckets.
     /// - Parameters:
     ///   - disk: Reads by path what is in any store.
     ///   - freeBytes: The free space at a path, or nil where that is not known.
@@ -45,69 +46,60 @@ package struct LiveExecutor: ActionExecutor {
     ) {
         let stores = SnapshotStores(buckets: buckets, disk: disk.paced(for: IOJob(.background)), freeBytes: freeBytes)
         self.init(
-            ClusterSupervisor.Environment(
+            LiveSupervisor.Environment(
                 runtime: runtime, connector: connector, authorities: authorities,
                 stores: StoreEnvironment(store: { stores.open($0) }, buckets: buckets, archives: archives, disk: disk),
                 scheduler: Scheduler(clock: clock, isInline: !boundsStoreWaits), metrics: metrics, archiver: archives))
     }
 
-    init(_ environment: ClusterSupervisor.Environment) {
-        self.supervisors = ClusterSupervisors(environment)
+    init(_ environment: LiveSupervisor.Environment) {
+        self.environment = environment
+        self.table = SupervisorTable { LiveSupervisor($0, environment, $1) }
     }
 
-    /// The same executor, which compares members' data too.
-    package func comparingData() -> LiveExecutor {
-        var environment = self.supervisors.environment
+    /// The same supervisors, which compare members' data too.
+    package func comparingData() -> LiveSupervisors {
+        var environment = self.environment
         environment.comparesData = true
-        return LiveExecutor(environment)
+        return LiveSupervisors(environment)
     }
 
-    /// The same executor with all of a running controller's background work: data comparisons, size refreshes, heartbeats, and
-    /// the election and host files of external clusters.
+    /// The same supervisors with all of a running controller's background work: data comparisons, size refreshes, heartbeats,
+    /// and the election and host files of external clusters.
     /// - Parameters:
     ///   - host: The name of this host.
     ///   - allowedHeartbeats: The origins that specs may name, where tenants write them; nil for any.
     package func withBackgroundWork(
         on host: String, allowedHeartbeats: [String]?, _ request: @escaping Heartbeats.Request
-    ) -> LiveExecutor {
-        var environment = self.comparingData().supervisors.environment
+    ) -> LiveSupervisors {
+        var environment = self.comparingData().environment
         environment.service = .init(host: host, allowedHeartbeats: allowedHeartbeats, requestHeartbeat: request)
-        return LiveExecutor(environment)
+        return LiveSupervisors(environment)
     }
 
-    /// The same executor for tenants that share this controller's disk and credentials.
-    package func isolatingTenants(quota: DiskQuota?, permission: SourcePermission?) -> LiveExecutor {
-        var environment = self.supervisors.environment
+    /// The same supervisors for tenants that share this controller's disk and credentials.
+    package func isolatingTenants(quota: DiskQuota?, permission: SourcePermission?) -> LiveSupervisors {
+        var environment = self.environment
         environment.stores.quota = quota
         environment.stores.permission = permission
-        return LiveExecutor(environment)
+        return LiveSupervisors(environment)
     }
 
-    /// The same executor in a pod with these volumes; nil outside a pod.
-    package func running(with mounts: Mounts?) -> LiveExecutor {
-        var environment = self.supervisors.environment
+    /// The same supervisors in a pod with these volumes; nil outside a pod.
+    package func running(with mounts: Mounts?) -> LiveSupervisors {
+        var environment = self.environment
         environment.stores.mounts = mounts
-        return LiveExecutor(environment)
+        return LiveSupervisors(environment)
     }
 
-    package var hooks: ReconcilerHooks { ReconcilerHooks(supervisors: self.supervisors, pollsIdleClusters: true) }
+    /// A table to use in place of ``table``, with each supervisor inside another, for example one that injects faults.
+    package func table(wrapping wrap: @escaping @Sendable (any ClusterSupervisor) -> any ClusterSupervisor) -> SupervisorTable {
+        SupervisorTable { [environment] in wrap(LiveSupervisor($0, environment, $1)) }
+    }
 
     /// Nil unless this controller reconciles the cluster.
-    package func planCache(of cluster: EtcdCluster) -> PlanCache? { self.supervisors.find(cluster)?.planCache }
+    func find(_ cluster: EtcdCluster) -> LiveSupervisor? { self.table.find(cluster)?.supervisor as? LiveSupervisor }
 
-    package func observe(_ cluster: EtcdCluster) async -> ObservedCluster {
-        await self.supervisors.supervisor(of: cluster).observe(cluster)
-    }
-
-    package func perform(_ action: Action, on cluster: EtcdCluster) async throws -> Outcome {
-        try await self.perform(action, on: cluster) { _ in }
-    }
-
-    package func perform(
-        _ action: Action, on cluster: EtcdCluster, progress: @escaping @Sendable (ActionProgress) -> Void
-    ) async throws -> Outcome {
-        let outcome = try await self.supervisors.supervisor(of: cluster).perform(action, on: cluster, progress: progress)
-        if action == .forget { await self.supervisors.end(key: cluster.storeKey, uid: cluster.metadata.uid, .stop) }
-        return outcome
-    }
+    /// Nil unless this controller reconciles the cluster.
+    package func planCache(of cluster: EtcdCluster) -> PlanCache? { self.find(cluster)?.planCache }
 }
