@@ -1,4 +1,4 @@
-internal import Resources
+internal import Platform
 
 /// Where the API listens.
 package enum ListenAddress: Sendable, Hashable, CustomStringConvertible {
@@ -18,13 +18,12 @@ package enum ListenAddress: Sendable, Hashable, CustomStringConvertible {
             self = .unix(path: path)
             return
         }
-        guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[text.index(after: colon)...]), colon > text.startIndex
-        else {
+        let (written, digits) = HostAndPort.split(text)
+        guard !written.isEmpty, let port = digits.flatMap({ UInt16($0) }) else {
             throw ListenError("\(text): write HOST:PORT, such as 127.0.0.1:7300, or unix:/path")
         }
-        var host = String(text[..<colon])
-        if host.hasPrefix("["), host.hasSuffix("]") { host = String(host.dropFirst().dropLast()) }
-        guard isSecured || Self.isLoopback(host) else {
+        let host = HostAndPort.withoutBrackets(written)
+        guard isSecured || isLoopbackHost(host) else {
             throw ListenError(
                 """
                 \(text): other hosts can reach this address, and anyone there could change or delete every cluster. Require \
@@ -35,11 +34,9 @@ package enum ListenAddress: Sendable, Hashable, CustomStringConvertible {
         self = .tcp(host: host, port: Int(port))
     }
 
-    static func isLoopback(_ host: String) -> Bool { isLoopbackHost(host) }
-
     package var description: String {
         switch self {
-        case .tcp(let host, let port): host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)"
+        case .tcp(let host, let port): HostAndPort(host: host, port: port).description
         case .unix(let path): "unix:\(path)"
         }
     }

@@ -63,13 +63,13 @@ final class Responder: Sendable {
     private func checkOrigin(_ request: HTTP1Request) throws(StatusError) {
         guard case .tcp(let own, _) = self.listen else { return }
         let hosts = request.headers["host"]
-        let origins = request.headers["origin"].map { Self.authority(ofOrigin: $0) }
-        guard ListenAddress.isLoopback(own) else {
+        let origins = request.headers["origin"].map { String(URLParts.splitScheme($0).rest) }
+        guard isLoopbackHost(own) else {
             // The browser may have a certificate to show. Of the host it makes sure itself.
             guard let other = origins.first(where: { !hosts.contains($0) }) else { return }
             throw StatusError(403, "Forbidden", "this API does not accept requests from pages of \(quoted(other))")
         }
-        for authority in hosts + origins where !ListenAddress.isLoopback(Self.host(ofAuthority: authority)) {
+        for authority in hosts + origins where !isLoopbackHost(HostAndPort.host(of: authority)) {
             throw StatusError(403, "Forbidden", "this API accepts requests only for its own host, not for \(quoted(authority))")
         }
     }
@@ -87,16 +87,6 @@ final class Responder: Sendable {
             throw StatusError(
                 403, "Forbidden", "this API requires its key, which quorate --kubernetes and kubectl quorate read for you")
         }
-    }
-
-    private static func authority(ofOrigin origin: String) -> String {
-        guard let scheme = origin.firstRange(of: "://") else { return origin }
-        return String(origin[scheme.upperBound...])
-    }
-
-    private static func host(ofAuthority authority: String) -> String {
-        if authority.hasPrefix("[") { return String(authority.dropFirst().prefix { $0 != "]" }) }
-        return String(authority.prefix { $0 != ":" })
     }
 
     private func response(_ answer: APIResponse) -> HTTP1Response {

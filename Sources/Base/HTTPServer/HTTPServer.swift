@@ -4,6 +4,7 @@ public import NIOHTTP1
 public import NIOPosix
 internal import NIOSSL
 internal import Network
+internal import Platform
 internal import Synchronization
 
 /// Serves gRPC, and other requests over HTTP/1 and HTTP/2 beside it, on the same addresses: a connection's first bytes tell
@@ -326,6 +327,6 @@ public final class HTTPServer: Sendable {
     /// As Go prints a remote address.
     private static func text(_ address: SocketAddress?) -> String {
         guard let address, let ip = address.ipAddress, let port = address.port else { return "@" }
-        return ip.utf8.contains(UInt8(ascii: ":")) ? "[\(ip)]:\(port)" : "\(ip):\(port)"
+        return HostAndPort(host: ip, port: port).description
     }
 }

@@ -12,23 +12,23 @@ package struct HTTPProxy: Sendable, Hashable, CustomStringConvertible {
     package let login: [String]
 
     /// `HOST:PORT`, without credentials.
-    package var description: String { self.host.contains(":") ? "[\(self.host)]:\(self.port)" : "\(self.host):\(self.port)" }
+    package var description: String { HostAndPort(host: self.host, port: self.port).description }
 
     /// - Parameter url: `http://[USER:PASSWORD@]HOST[:PORT]`, the same without a scheme, or `socks5://HOST[:PORT]`.
     package init(_ url: String) throws(Invalid) {
-        let parts = URLParts(url)
-        self.isSOCKS = parts.scheme == "socks5" || parts.scheme == "socks5h"
-        guard self.isSOCKS && parts.user == nil || parts.scheme == "http" || parts.scheme == "" else {
+        let (scheme, rest) = URLParts.splitScheme(url)
+        let (kind, parts) = (scheme?.lowercased() ?? "", URLParts(url, bareIPv6HasPort: false))
+        let hasLogin = parts.map { !$0.login.isEmpty } ?? rest.contains("@")
+        self.isSOCKS = kind == "socks5" || kind == "socks5h"
+        guard self.isSOCKS && !hasLogin || kind == "http" || kind == "" else {
             throw Invalid(description: "only http:// proxies, and socks5:// proxies without a password, are supported")
         }
-        guard !parts.host.isEmpty, !parts.host.contains(where: \.isWhitespace),
-            let port = parts.port.isEmpty ? (self.isSOCKS ? 1080 : 80) : UInt16(parts.port), port > 0
-        else { throw Invalid(description: "expected a URL such as http://proxy.example.com:3128") }
-        self.host = parts.host
-        self.port = Int(port)
-        self.login = (parts.user?.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false) ?? []).map {
-            String(decoding: PercentEncoding.decode($0.utf8).bytes, as: UTF8.self)
+        guard let parts, !parts.name.isEmpty, !parts.name.contains(where: \.isWhitespace), parts.port != 0 else {
+            throw Invalid(description: "expected a URL such as http://proxy.example.com:3128")
         }
+        self.host = parts.name
+        self.port = parts.port ?? (self.isSOCKS ? 1080 : 80)
+        self.login = parts.login.map { String(decoding: PercentEncoding.decode($0.utf8).bytes, as: UTF8.self) }
     }
 
     /// The proxy that `HTTPS_PROXY` and `NO_PROXY`, or their lower-case forms, choose for a URL. As in Go, loopback addresses are
@@ -37,9 +37,10 @@ package struct HTTPProxy: Sendable, Hashable, CustomStringConvertible {
         func variable(_ name: String) -> String {
             [environment[name], environment[name.lowercased()]].compactMap(\.self).first { !$0.isEmpty } ?? ""
         }
-        let (target, proxy) = (URLParts(url), variable("HTTPS_PROXY"))
+        let proxy = variable("HTTPS_PROXY")
         let exceptions = ("localhost,::1,127.0.0.0/8," + variable("NO_PROXY")).split { $0 == "," || $0.isWhitespace }
-        guard target.scheme == "https", !proxy.isEmpty, !exceptions.contains(where: target.matches) else { return nil }
+        guard !proxy.isEmpty, URLParts.splitScheme(url).scheme?.lowercased() == "https" else { return nil }
+        if let target = URLParts(url, bareIPv6HasPort: false), exceptions.contains(where: target.matches) { return nil }
         do { return try HTTPProxy(proxy) } catch { throw Invalid(description: "HTTPS_PROXY: \(error)") }
     }
 
@@ -51,44 +52,23 @@ package struct HTTPProxy: Sendable, Hashable, CustomStringConvertible {
     }
 }
 
-/// The scheme and authority of a URL. Parts that are missing are empty.
-private struct URLParts {
-    var scheme = ""
-    var user: Substring?
-    /// In lower case, and without the brackets of an IPv6 address.
-    var host: String
-    var port: Substring
-
-    init(_ url: some StringProtocol) {
-        var rest = Substring(url)
-        if let separator = rest.firstRange(of: "://") {
-            self.scheme = rest[..<separator.lowerBound].lowercased()
-            rest = rest[separator.upperBound...]
-        }
-        rest = rest.prefix { $0 != "/" }
-        if let sign = rest.lastIndex(of: "@") {
-            self.user = rest[..<sign]
-            rest = rest[sign...].dropFirst()
-        }
-        let isBareIPv6 = !rest.hasPrefix("[") && rest.count { $0 == ":" } > 1
-        let end = isBareIPv6 ? nil : rest[(rest.lastIndex(of: "]") ?? rest.startIndex)...].firstIndex(of: ":")
-        self.host = rest[..<(end ?? rest.endIndex)].filter { $0 != "[" && $0 != "]" }.lowercased()
-        self.port = end.map { rest[$0...].dropFirst() } ?? ""
-    }
+extension URLParts {
+    /// The host in lower case. Stray brackets, as in `NO_PROXY=[a,b]`, are ignored.
+    fileprivate var name: String { self.host.filter { $0 != "[" && $0 != "]" }.lowercased() }
 
     /// Whether an entry of `NO_PROXY` covers this host: `*`, an address, an IPv4 range, or a domain with its subdomains.
     /// A leading dot leaves out the domain itself, and a port restricts the entry to that port.
-    func matches(_ entry: Substring) -> Bool {
+    fileprivate func matches(_ entry: Substring) -> Bool {
         if entry == "*" { return true }
         let range = entry.split(separator: "/")
         if range.count == 2, let network = Self.ipv4(range[0]), let bits = Int(range[1]), (0...32).contains(bits) {
-            return Self.ipv4(self.host[...]).map { $0 >> (32 - bits) == network >> (32 - bits) } ?? false
+            return Self.ipv4(self.name[...]).map { $0 >> (32 - bits) == network >> (32 - bits) } ?? false
         }
-        let pattern = URLParts(entry.hasPrefix("*.") ? entry.dropFirst() : entry)
-        guard !pattern.host.isEmpty, pattern.port.isEmpty || pattern.port == (self.port.isEmpty ? "443" : self.port) else {
-            return false
-        }
-        return self.host == pattern.host || self.host.hasSuffix(pattern.host.hasPrefix(".") ? pattern.host : ".\(pattern.host)")
+        guard let pattern = URLParts(entry.hasPrefix("*.") ? entry.dropFirst() : entry, bareIPv6HasPort: false),
+            !pattern.name.isEmpty, pattern.port == nil || pattern.port == self.port ?? 443
+        else { return false }
+        let (host, domain) = (self.name, pattern.name)
+        return host == domain || host.hasSuffix(domain.hasPrefix(".") ? domain : ".\(domain)")
     }
 
     private static func ipv4(_ text: Substring) -> UInt32? {

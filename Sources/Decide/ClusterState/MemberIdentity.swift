@@ -1,4 +1,5 @@
 package import EtcdWire
+internal import Platform
 package import Resources
 
 extension StatusResponse {
@@ -17,7 +18,7 @@ extension StatusResponse {
 
 extension String {
     /// A URL without its scheme: members that change to TLS keep their port.
-    package var address: Substring { self.firstRange(of: "://").map { self[$0.upperBound...] } ?? self[...] }
+    package var address: Substring { URLParts.splitScheme(self).rest }
 
     /// Orders `orders-2` before `orders-10`.
     package func naturallyPrecedes(_ other: String) -> Bool {

@@ -105,15 +105,11 @@ extension Format where Value == String {
         return .text(schema: ["pattern": Node(stringLiteral: pattern)]) { text in
             if allowsSocket, ["unix:///", "unixs:///"].contains(where: { text.hasPrefix($0) && text != $0 }) { return nil }
             let complaint = "must be a client URL with a port, such as https://10.0.0.5:2379"
-            guard let scheme = ["http://", "https://"].first(where: { text.hasPrefix($0) }) else { return complaint }
-            let rest = text.dropFirst(scheme.count)
-            guard let colon = rest.lastIndex(of: ":") else { return complaint }
-            let (host, digits) = (String(rest[..<colon]), rest[rest.index(after: colon)...])
-            let isPort = (1...5).contains(digits.utf8.count) && digits.utf8.allSatisfy { (0x30...0x39).contains($0) }
-            guard isPort, let port = Int(digits), (1...65_535).contains(port) else { return complaint }
-            let isBracketed = host.hasPrefix("[") && host.hasSuffix("]")
-            let isHost = isBracketed ? isIPv6(String(host.dropFirst().dropLast())) : isIPv4(host) || isHostName(host)
-            return isHost ? nil : complaint
+            guard let url = URLParts(text), url.scheme == "http" || url.scheme == "https", url.isHostAndPortOnly else {
+                return complaint
+            }
+            // The pattern allows five digits.
+            return url.port != nil && text.suffix(6).contains(":") ? nil : complaint
         }
     }
 

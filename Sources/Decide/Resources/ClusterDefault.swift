@@ -22,13 +22,6 @@ extension EtcdClusterStatus {
     package func applies(_ rule: ClusterDefault) -> Bool { self.defaults?.contains(rule) == true }
 }
 
-/// Whether a host name or address stays on this machine.
-package func isLoopbackHost(_ host: String) -> Bool {
-    if host == "::1" || host.lowercased() == "localhost" { return true }
-    let parts = host.split(separator: ".", omittingEmptySubsequences: false)
-    return parts.count == 4 && parts[0] == "127" && parts.allSatisfy { UInt8($0) != nil && $0.first != "+" }
-}
-
 extension EtcdClusterSpec {
     /// Whether the controller runs members that other hosts or pods can reach.
     package var listensOnNetwork: Bool {

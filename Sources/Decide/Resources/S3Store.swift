@@ -75,11 +75,12 @@ package struct S3StoreSpec: Sendable, Hashable, Fielded {
 
     /// Requests would name the bucket twice. A host may have the bucket's name, though: then `addressing: Path` says so.
     private var bucketInEndpoint: String? {
-        guard let endpoint, self.addressing != .path, let scheme = endpoint.firstRange(of: "://") else { return nil }
-        let host = endpoint[scheme.upperBound...]
+        guard let endpoint, self.addressing != .path, case (let scheme?, let host) = URLParts.splitScheme(endpoint) else {
+            return nil
+        }
         guard host.hasPrefix("\(self.bucket).") else { return nil }
         let rest = host.dropFirst(self.bucket.count + 1)
-        return "must not start with the bucket's name: write \(endpoint[..<scheme.upperBound])\(rest), or set "
+        return "must not start with the bucket's name: write \(scheme)://\(rest), or set "
             + "addressing: Path if that is the host's own name"
     }
 }
@@ -152,12 +153,5 @@ extension Format where Value == String {
 
 /// A host or an address, an IPv6 one in brackets, with or without a port.
 private func isAuthority(_ text: Substring) -> Bool {
-    var host = text
-    if let colon = text.lastIndex(of: ":"), !text.hasSuffix("]") {
-        let port = text[text.index(after: colon)...]
-        guard isDigits(port), let number = Int(port), (1...65_535).contains(number) else { return false }
-        host = text[..<colon]
-    }
-    if host.hasPrefix("["), host.hasSuffix("]") { return isIPv6(String(host.dropFirst().dropLast())) }
-    return isIPv4(host) || isHostName(String(host))
+    URLParts(text).map { $0.scheme == nil && $0.isHostAndPortOnly } ?? false
 }

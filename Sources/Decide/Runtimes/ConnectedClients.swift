@@ -11,10 +11,7 @@ package enum ConnectedClients {
     /// The addresses alone, each once, sorted.
     /// - Parameter others: Connections that do not count.
     package static func addresses(_ clients: [String], besides others: Set<String> = []) -> [String] {
-        let addresses = clients.filter { !others.contains($0) }.map { client -> String in
-            let address = client[..<(client.lastIndex(of: ":") ?? client.endIndex)]
-            return String(address.hasPrefix("[") ? address.dropFirst().dropLast() : address)
-        }
+        let addresses = clients.filter { !others.contains($0) }.map { HostAndPort.host(of: $0) }
         return Set(addresses).sorted()
     }
 }
@@ -28,7 +25,7 @@ extension ProcessRuntime {
             let process = found[index]
             let listening = process.settings["listen-client-urls"] ?? "http://localhost:2379"
             let ports = listening.split(separator: ",").compactMap { url in
-                MemberAddress(String(url.drop { $0 == " " }.prefix { $0 != " " }))?.port
+                HostAndPort(memberURL: String(url.drop { $0 == " " }.prefix { $0 != " " }))?.port
             }
             found[index].clients = table.clients(
                 of: Set(ports), besides: sockets(of: process.pid).map { $0.union(programs) },
@@ -41,7 +38,7 @@ extension ProcessRuntime {
         guard cluster.wantsClients == true, members.contains(where: { $0.pid != nil }) else { return members }
         let (table, programs) = (ConnectionTable.current, try Self.ownSockets())
         return members.map { member in
-            guard let pid = member.pid, let port = MemberAddress(member.place.clientURL)?.port else { return member }
+            guard let pid = member.pid, let port = HostAndPort(memberURL: member.place.clientURL)?.port else { return member }
             var member = member
             member.clients = table.clients(
                 of: [port], besides: sockets(of: pid).map { $0.union(programs) },
@@ -52,9 +49,9 @@ extension ProcessRuntime {
 
     /// What others call this machine: the first address in a member's URLs that does not mean another one to each who reads it.
     private static func address(in urls: [String]) -> String? {
-        urls.lazy.compactMap { MemberAddress($0)?.host }.first { host in
+        urls.lazy.compactMap { HostAndPort(memberURL: $0)?.host }.first { host in
             let isAddress = host.contains(":") || host.allSatisfy { $0.isNumber || $0 == "." }
-            return isAddress && !["::", "::1", "0.0.0.0"].contains(host) && !host.hasPrefix("127.")
+            return isAddress && !meansThisMachine(host)
         }
     }
 

@@ -1,11 +1,8 @@
+internal import Platform
+
 /// The connections of this machine, as `/proc/net/tcp` and `/proc/net/tcp6` tell of them (proc(5)).
 struct ConnectionTable: Sendable {
-    struct End: Hashable, Sendable {
-        var address: String
-        var port: Int
-
-        var isLoopback: Bool { self.address == "::1" || self.address.hasPrefix("127.") }
-    }
+    typealias End = HostAndPort
 
     private struct Connection {
         var here: End
@@ -49,18 +46,18 @@ struct ConnectionTable: Sendable {
             var client = connection.there
             // Both ends of a connection within this machine are in its tables.
             let socket = sockets[[connection.there, connection.here]]
-            if socket != nil || client.isLoopback || client.address == connection.here.address {
+            if socket != nil || isLoopbackHost(client.host) || client.host == connection.here.host {
                 guard let ignored, let socket, !ignored.contains(socket) else { continue }
             }
-            if client.isLoopback, let address { client.address = address }
-            found.insert(client.text)
+            if isLoopbackHost(client.host), let address { client.host = address }
+            found.insert(client.description)
         }
         return found.sorted()
     }
 
     /// This machine's ends of the connections that some sockets have.
     func ends(of sockets: Set<UInt64>) -> Set<String> {
-        Set(self.connections.filter { sockets.contains($0.socket) }.map(\.here.text))
+        Set(self.connections.filter { sockets.contains($0.socket) }.map(\.here.description))
     }
 
     /// `0500000A:094B`: 32-bit words in this machine's order, then the port.
@@ -76,7 +73,7 @@ struct ConnectionTable: Sendable {
         // An IPv4 address on a socket of IPv6.
         if bytes.count == 16, bytes.starts(with: [UInt8](repeating: 0, count: 10) + [255, 255]) { bytes = Array(bytes[12...]) }
         let address = bytes.count == 4 ? bytes.map { String($0) }.joined(separator: ".") : Self.text(ofIPv6: bytes)
-        return End(address: address, port: port)
+        return End(host: address, port: port)
     }
 
     /// The longest run of zero groups as `::` (RFC 5952).
@@ -91,12 +88,5 @@ struct ConnectionTable: Sendable {
         }
         func text(_ part: ArraySlice<UInt16>) -> String { part.map { String($0, radix: 16) }.joined(separator: ":") }
         return best.isEmpty ? text(groups[...]) : "\(text(groups[..<best.lowerBound]))::\(text(groups[best.upperBound...]))"
-    }
-}
-
-extension ConnectionTable.End {
-    /// `10.0.0.9:41234`, `[fd00::2]:41234`
-    fileprivate var text: String {
-        self.address.contains(":") ? "[\(self.address)]:\(self.port)" : "\(self.address):\(self.port)"
     }
 }

@@ -1,3 +1,5 @@
+internal import Platform
+
 /// The fixed listen addresses of the one member in a pod.
 package struct ListenAddresses: Sendable, Hashable {
     /// An address, without brackets: etcd does not listen on names. The member advertises ``RuntimeConfiguration/host``.
@@ -25,14 +27,13 @@ package struct ListenAddresses: Sendable, Hashable {
     /// `http://127.0.0.1:2381`
     package var healthURL: String {
         let isEverywhere = ["0.0.0.0", "::"].contains(self.address)
-        return "http://\(Self.bracketed(isEverywhere ? "127.0.0.1" : self.address)):\(self.health)"
+        return "http://\(HostAndPort(host: isEverywhere ? "127.0.0.1" : self.address, port: self.health))"
     }
 
     /// Where to listen for a URL at which others reach the member.
     func listening(for url: String) -> String {
-        guard let scheme = url.firstRange(of: "://"), let port = url.lastIndex(of: ":") else { return url }
-        return url[..<scheme.upperBound] + Self.bracketed(self.address) + url[port...]
+        let (scheme, rest) = URLParts.splitScheme(url)
+        guard let scheme, let port = HostAndPort.split(rest).port else { return url }
+        return "\(scheme)://\(HostAndPort.bracketed(self.address)):\(port)"
     }
-
-    private static func bracketed(_ address: String) -> String { address.contains(":") ? "[\(address)]" : address }
 }

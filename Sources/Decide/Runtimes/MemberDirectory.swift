@@ -41,7 +41,7 @@ struct MemberRecord: Codable, Hashable, Sendable {
 
     func place(in directory: MemberDirectory) -> MemberLocation {
         if let taken = self.taken { return taken.place(of: self.name, self.security, in: directory) }
-        let host = self.host.contains(":") ? "[\(self.host)]" : self.host
+        let host = HostAndPort.bracketed(self.host)
         let clientScheme = self.security.map { $0.clients == .clearText ? "http" : "https" } ?? "http"
         let peerScheme = self.security?.servesPeers == true ? "https" : "http"
         return MemberLocation(

@@ -45,7 +45,7 @@ extension ProcessRuntime {
         else { return nil }
         let directory = command.visibleDirectory
         let clientURLs = command.urls("advertise-client-urls", "http://localhost:2379")
-        let port = clientURLs.first.flatMap { MemberAddress($0)?.port }
+        let port = clientURLs.first.flatMap { HostAndPort(memberURL: $0)?.port }
         var isPlaced = false
         if let directory { isPlaced = try self.isPlaced(directory, port, for: cluster) }
         let restarter = try await self.restarter(of: pid, isPlaced: isPlaced)
@@ -106,7 +106,7 @@ extension ProcessRuntime {
 
     /// What is in the way in the process itself.
     private func obstacle(in process: FoundProcess) throws(RuntimeError) -> String? {
-        let addresses = (process.clientURLs + process.peerURLs).map { MemberAddress($0) }
+        let addresses = (process.clientURLs + process.peerURLs).map { HostAndPort(memberURL: $0) }
         guard !process.clientURLs.isEmpty, !process.peerURLs.isEmpty, !addresses.contains(nil) else {
             return "\(process.name) has a URL without host and port: each should be like http://10.0.0.5:2379"
         }
@@ -162,8 +162,8 @@ extension ProcessRuntime {
         // It may have ended meanwhile, and another may have its number.
         guard let (now, command) = found, now.dataDirectory == process.dataDirectory, now.clusterID == process.clusterID
         else { throw RuntimeError(.refused, "\(process.name) has changed or exited since it was found: try again") }
-        guard let client = now.clientURLs.first.flatMap({ MemberAddress($0) }),
-            let peer = now.peerURLs.first.flatMap({ MemberAddress($0) })
+        guard let client = now.clientURLs.first.flatMap({ HostAndPort(memberURL: $0) }),
+            let peer = now.peerURLs.first.flatMap({ HostAndPort(memberURL: $0) })
         else { throw RuntimeError(.refused, "\(process.name) has no URL") }
         let taken = TakenMember(now, command)
         guard let user = try UnixUser(of: now.pid) else {
@@ -228,22 +228,15 @@ extension MemberRecord {
     }
 }
 
-/// The host, without brackets, and the port of a member's URL.
-struct MemberAddress: Hashable, Sendable {
-    var host: String
-    var port: Int
-
-    /// Nil for a URL without them, as of a local socket.
-    init?(_ url: String) {
-        guard url.hasPrefix("http://") || url.hasPrefix("https://"), let separator = url.firstRange(of: "://")
-        else { return nil }
-        let authority = url[separator.upperBound...].prefix { $0 != "/" }
-        guard let colon = authority.lastIndex(of: ":"), let port = Int(authority[authority.index(after: colon)...]),
-            (1...65_535).contains(port), colon != authority.startIndex
-        else { return nil }
-        let host = authority[..<colon]
-        self.host = String(host.hasPrefix("[") ? host.dropFirst().dropLast() : host)
-        self.port = port
+extension HostAndPort {
+    /// Of a member's URL. Nil for a URL without them, as of a local socket.
+    init?(memberURL url: String) {
+        let (scheme, rest) = URLParts.splitScheme(url)
+        let (host, digits) = Self.split(rest.prefix { $0 != "/" })
+        guard scheme == "http" || scheme == "https", !host.isEmpty, let port = digits.flatMap({ UInt16($0) }), port > 0 else {
+            return nil
+        }
+        self.init(host: String(host), port: Int(port))
     }
 }
 

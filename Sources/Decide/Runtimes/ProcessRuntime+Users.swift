@@ -33,9 +33,9 @@ extension ProcessRuntime {
             else { continue }
             commands.append(command)
         }
-        for address in urls.compactMap({ MemberAddress($0) }) {
+        for address in urls.compactMap({ HostAndPort(memberURL: $0) }) {
             let matches = commands.filter { command in
-                command.urls("initial-advertise-peer-urls", "http://localhost:2380").contains { MemberAddress($0) == address }
+                command.urls("initial-advertise-peer-urls", "http://localhost:2380").contains { HostAndPort(memberURL: $0) == address }
             }
             if matches.count == 1, isOwnAddress(address.host) { return matches[0].pid }
         }

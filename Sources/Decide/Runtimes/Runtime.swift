@@ -251,9 +251,7 @@ package struct MemberLocation: Sendable, Hashable, Codable {
 
     /// The name or address in its URLs: `10.0.0.11`
     package var address: String {
-        let authority = self.clientURL.split(separator: "/").last ?? ""
-        let host = authority.prefix(upTo: authority.lastIndex(of: ":") ?? authority.endIndex)
-        return String(host.hasPrefix("[") ? host.dropFirst().dropLast() : host)
+        HostAndPort.withoutBrackets(HostAndPort.split(self.clientURL.split(separator: "/").last ?? "").host)
     }
 }
 

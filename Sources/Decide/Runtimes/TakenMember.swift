@@ -77,7 +77,7 @@ struct TakenMember: Codable, Hashable, Sendable {
     /// The same addresses, each once, with other schemes.
     private static func change(_ urls: [String], to schemes: [String]) -> [String] {
         var seen: Set<Substring> = []
-        let addresses = urls.compactMap { url in url.firstRange(of: "://").map { url[$0.upperBound...] } }
+        let addresses = urls.map { URLParts.splitScheme($0) }.compactMap { $0.scheme == nil ? nil : $0.rest }
             .filter { seen.insert($0).inserted }
         return schemes.flatMap { scheme in addresses.map { "\(scheme)://\($0)" } }
     }

@@ -51,7 +51,7 @@ package struct NewControlPlane: Sendable {
         }
     }
 
-    package var peerURL: String { "https://\(self.address.contains(":") ? "[\(self.address)]" : self.address):2380" }
+    package var peerURL: String { "https://\(HostAndPort.bracketed(self.address)):2380" }
 
     /// The stored files that are put in their place. Nothing outside of `/etc/kubernetes` is, and no static pod: whoever can
     /// write to the store can encrypt files for its recipients.

@@ -49,7 +49,7 @@ package struct KubernetesAccess: Sendable {
         let credentials = Credentials(sources, files)
         try credentials.check()
         return KubernetesAccess(
-            server: "https://\(host.contains(":") ? "[\(host)]" : host):\(port)", namespace: namespace,
+            server: "https://\(HostAndPort.bracketed(host)):\(port)", namespace: namespace,
             credentials: credentials)
     }
 

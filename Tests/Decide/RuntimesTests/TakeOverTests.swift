@@ -193,7 +193,7 @@ struct TakeOverTests {
         #expect(security?.clients == .tls && security?.servesPeers == false)
         #expect(security?.clientFiles == .given(certificate: "/s.pem", key: "/s.key", authorities: "/d/ca.pem"))
         #expect(MemberSecurity(settings: [:], clientURLs: urls, peerURLs: [], absolute: { $0 }) == nil)
-        #expect(MemberAddress("http://[::1]:2379") == MemberAddress("https://[::1]:2379/"))
-        #expect(MemberAddress("unix://a:1") == nil && MemberAddress("http://a") == nil && MemberAddress("http://:1") == nil)
+        #expect(HostAndPort(memberURL: "http://[::1]:2379") == HostAndPort(memberURL: "https://[::1]:2379/"))
+        for url in ["unix://a:1", "http://a", "http://:1"] { #expect(HostAndPort(memberURL: url) == nil) }
     }
 }

@@ -29,7 +29,7 @@ enum Architecture {
     /// The modules and folders that may import FoundationEssentials.
     static let usesFoundation = [
         "Agents", "Backups/ExternalBackups", "Codecs", "KubernetesOperator", "Network/Certificates", "ObjectRecovery",
-        "Runtimes", "StateStore", "Workers/Restores",
+        "Platform/Addresses", "Runtimes", "StateStore", "Workers/Restores",
     ]
 
     /// The modules that write to the terminal.

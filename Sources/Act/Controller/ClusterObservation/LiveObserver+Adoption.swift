@@ -163,7 +163,7 @@ extension LiveObserver {
 
     /// Whether a URL means another machine to each who reads it.
     static func isLocal(_ url: String) -> Bool {
-        ["localhost:", "127.", "[::1]:", "0.0.0.0:", "[::]:"].contains { url.address.hasPrefix($0) }
+        meansThisMachine(URLParts.host(of: url))
     }
 
     /// Puts together what the members answered.

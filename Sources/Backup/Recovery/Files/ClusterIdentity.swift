@@ -1,5 +1,6 @@
 internal import Codecs
 package import EtcdWire
+internal import Platform
 internal import Store
 
 /// The ids that etcd computes for a new cluster, and its members as etcd writes them down.
@@ -132,10 +133,9 @@ public struct NewCluster: Sendable, Hashable {
         guard let scheme = ["http://", "https://"].first(where: { url.hasPrefix($0) }) else {
             throw NewClusterError("\"\(url)\" is not http://HOST:PORT or https://HOST:PORT")
         }
-        let rest = url.dropFirst(scheme.count)
-        guard let colon = rest.lastIndex(of: ":"), colon != rest.startIndex, !rest.contains("/"),
-            let port = Int(rest[rest.index(after: colon)...]), (1...65535).contains(port)
-        else { throw NewClusterError("\"\(url)\" is not \(scheme)HOST:PORT") }
+        guard let parts = URLParts(url), !parts.isPortOnly, parts.port ?? 0 > 0, parts.path.isEmpty else {
+            throw NewClusterError("\"\(url)\" is not \(scheme)HOST:PORT")
+        }
         return url
     }
 }

@@ -41,7 +41,7 @@ struct S3Address: Sendable, Hashable {
         }
         self.scheme = parsed.scheme
         self.host = parsed.host
-        if parsed.scheme == "http", !isNamed, !Self.isLoopback(parsed.name) {
+        if parsed.scheme == "http", !isNamed, !isLoopbackHost(parsed.name) {
             throw BackupError(
                 .refused,
                 at: place.uri,
@@ -93,39 +93,24 @@ struct S3Address: Sendable, Hashable {
         }
     }
 
-    /// - Returns: `name` is the host without its port, `path` what follows it, without a `/` at its end.
+    /// - Returns: `name` is the host without port and brackets, `path` what follows it, without a `/` at its end.
     static func parse(_ text: String) -> (scheme: String, host: String, name: String, path: String)? {
-        guard let scheme = ["https", "http"].first(where: { text.lowercased().hasPrefix("\($0)://") }) else { return nil }
-        let rest = text.dropFirst(scheme.count + 3)
-        let authority = rest.prefix { $0 != "/" }.lowercased()
-        var path = rest.dropFirst(authority.count)
+        guard let url = URLParts(text), let scheme = url.scheme?.lowercased(), scheme == "https" || scheme == "http",
+            url.login.isEmpty, url.port != 0, url.port != nil || url.isStandard
+        else { return nil }
+        var path = url.path[...]
         while path.last == "/" { path.removeLast() }
         guard path.isEmpty || isFileName(String(path.dropFirst())), !path.contains("?"), !path.contains("#"),
             !path.contains("%")
         else { return nil }
-        var (name, port) = (authority[...], Substring())
-        if authority.hasPrefix("[") {
-            guard let end = authority.firstIndex(of: "]") else { return nil }
-            name = authority[...end]
-            let digits = name.dropFirst().dropLast()
-            guard digits.contains(":"), digits.allSatisfy({ $0.isHexDigit || $0 == ":" || $0 == "." }) else { return nil }
-        } else {
-            name = authority.prefix { $0 != ":" }
-            guard !name.isEmpty,
-                name.utf8.allSatisfy({ isLetterOrDigit($0) || $0 == UInt8(ascii: ".") || $0 == UInt8(ascii: "-") })
-            else { return nil }
-        }
-        port = authority[name.endIndex...]
-        if !port.isEmpty {
-            guard port.removeFirst() == ":", let number = UInt16(port), number > 0 else { return nil }
-            port = number == (scheme == "https" ? 443 : 80) ? "" : ":\(number)"
-        }
-        return (scheme, "\(name)\(port)", String(name), PercentEncoding.path(String(path)))
-    }
-
-    static func isLoopback(_ name: String) -> Bool {
-        let parts = name.split(separator: ".", omittingEmptySubsequences: false).map { UInt8($0) }
-        return name == "localhost" || name == "[::1]" || parts.count == 4 && parts[0] == 127 && !parts.contains(nil)
+        let name = url.host.lowercased()
+        let isName =
+            url.isBracketed
+            ? name.contains(":") && name.allSatisfy { $0.isHexDigit || $0 == ":" || $0 == "." }
+            : name.utf8.allSatisfy { isLetterOrDigit($0) || $0 == UInt8(ascii: ".") || $0 == UInt8(ascii: "-") }
+        guard isName, !name.isEmpty else { return nil }
+        let port = url.port.flatMap { $0 == (scheme == "https" ? 443 : 80) ? nil : ":\($0)" } ?? ""
+        return (scheme, HostAndPort.bracketed(name) + port, name, PercentEncoding.path(String(path)))
     }
 
     /// What somebody wrote, short enough for a message, on one line, and without a password before an `@`.

@@ -30,7 +30,9 @@ public final class ConnectionBounds: Sendable {
 
     /// - Returns: Whether a new connection may stay. It is counted until it closes.
     public func admit(_ channel: any Channel) -> Bool {
-        guard let address = channel.remoteAddress?.ipAddress, !Self.isLocal(address) else { return true }
+        guard let address = channel.remoteAddress?.ipAddress, !ConnectionLimiter.Client.address(address).isLocal else {
+            return true
+        }
         guard self.admit(address) else { return false }
         channel.closeFuture.whenComplete { _ in self.leave(address) }
         return true
@@ -82,10 +84,6 @@ public final class ConnectionBounds: Sendable {
             change(&counts)
             state.addresses[address] = counts.connections == 0 && counts.handshakes == 0 ? nil : counts
         }
-    }
-
-    private static func isLocal(_ address: String) -> Bool {
-        address.hasPrefix("127.") || address == "::1" || address.hasPrefix("::ffff:127.")
     }
 }
 

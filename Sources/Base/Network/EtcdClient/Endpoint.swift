@@ -27,24 +27,18 @@ public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
             self.port = 0
             return
         }
-        var rest = url[...]
-        self.scheme = .http
-        if let separator = rest.firstRange(of: "://") {
-            guard let scheme = Scheme(rawValue: rest[..<separator.lowerBound].lowercased()) else {
-                throw EndpointError(url, "the scheme must be http or https, or unix or unixs with a path")
-            }
-            self.scheme = scheme
-            rest = rest[separator.upperBound...]
+        let (name, rest) = URLParts.splitScheme(url)
+        guard let scheme = Scheme(rawValue: name?.lowercased() ?? "http") else {
+            throw EndpointError(url, "the scheme must be http or https, or unix or unixs with a path")
         }
-        if rest.hasSuffix("/") { rest.removeLast() }
-        guard let colon = rest.lastIndex(of: ":"), !rest.hasSuffix("]") else {
-            throw EndpointError(url, "the port is missing")
-        }
-        guard let port = Self.port(rest[rest.index(after: colon)...]) else {
+        let (host, digits) = HostAndPort.split(rest.dropLast(rest.hasSuffix("/") ? 1 : 0))
+        guard let digits else { throw EndpointError(url, "the port is missing") }
+        guard isDigits(digits), let port = UInt16(digits), port > 0 else {
             throw EndpointError(url, "the port must be a number from 1 to 65535")
         }
-        self.port = port
-        self.host = try Self.host(rest[..<colon], of: url)
+        self.scheme = scheme
+        self.port = Int(port)
+        self.host = try Self.host(host, of: url)
     }
 
     public var description: String { self.socket?.description ?? "\(self.scheme.rawValue)://\(self.authority)" }
@@ -52,20 +46,12 @@ public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
     /// The host and port, as in a URL.
     var authority: String {
         guard self.socket == nil else { return "localhost" }
-        return self.host.contains(":") ? "[\(self.host)]:\(self.port)" : "\(self.host):\(self.port)"
-    }
-
-    private static func port(_ text: Substring) -> Int? {
-        guard text.utf8.allSatisfy({ (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }), let port = Int(text) else {
-            return nil
-        }
-        return (1...65535).contains(port) ? port : nil
+        return HostAndPort(host: self.host, port: self.port).description
     }
 
     private static func host(_ text: Substring, of url: String) throws(EndpointError) -> String {
-        var host = text
-        let isIPv6 = host.hasPrefix("[") && host.hasSuffix("]")
-        if isIPv6 { host = host.dropFirst().dropLast() }
+        let host = HostAndPort.withoutBrackets(text)
+        let isIPv6 = host != text
         guard !host.isEmpty else { throw EndpointError(url, "the host is missing") }
         let forbidden = isIPv6 ? "/?#@[] " : "/?#@[]: "
         guard !host.contains(where: { forbidden.contains($0) || !$0.isASCII }) else {

@@ -133,6 +133,14 @@ package func isLabel(_ text: some StringProtocol, isLowercase: Bool) -> Bool {
         && bytes.allSatisfy { $0 == 0x2D || isAlphanumeric($0) && !(isLowercase && (0x41...0x5A).contains($0)) }
 }
 
+extension URLParts {
+    /// Whether it has a valid host name or IP address, and besides at most a scheme and a port that can be called.
+    var isHostAndPortOnly: Bool {
+        self.isStandard && self.login.isEmpty && self.path.isEmpty && self.port != 0
+            && (self.isBracketed ? isIPv6(self.host) : isIPv4(self.host) || isHostName(self.host))
+    }
+}
+
 /// Whether the text is a valid DNS name.
 package func isHostName(_ text: String) -> Bool {
     let labels = text.split(separator: ".", omittingEmptySubsequences: false)

@@ -408,7 +408,7 @@ extension HostRestore {
             let address = server.flag("advertise-address"),
             server.flag("anonymous-auth") != "false"
         else { return self.io.print(["etcd serves."]) }
-        let url = "https://\(address.contains(":") ? "[\(address)]" : address):\(server.flag("secure-port") ?? "6443")/readyz"
+        let url = "https://\(HostAndPort.bracketed(address)):\(server.flag("secure-port") ?? "6443")/readyz"
         try wait(for: "kube-apiserver's readiness", remedy: "etcd serves. See the API server's log in /var/log/pods") {
             self.io.isAPIServerReady(at: url)
         }

@@ -143,10 +143,9 @@ private enum KubernetesHTTPClients {
     /// - Returns: What URLs begin with, too.
     static func client(of access: KubernetesAccess) -> (base: String, HTTPClient) {
         var (base, key) = (access.server, [String]())
-        if let name = access.serverName, !name.isEmpty, let host = Self.host(in: base) {
-            // An IPv6 address has brackets in URLs alone.
-            key = [name, base[host].filter { $0 != "[" && $0 != "]" }]
-            base.replaceSubrange(host, with: name)
+        if let name = access.serverName, !name.isEmpty, let url = URLParts(base), let scheme = url.scheme {
+            key = [name, url.host]
+            base = "\(scheme)://\(name)\(url.port.map { ":\($0)" } ?? "")\(url.path)"
         }
         let client = Self.clients.withLock { clients in
             if let client = clients[access.proxy]?[key] { return client }
@@ -163,16 +162,6 @@ private enum KubernetesHTTPClients {
             return client
         }
         return (base, client)
-    }
-
-    /// Where the host stands in `https://HOST:PORT/PATH`.
-    private static func host(in url: String) -> Range<String.Index>? {
-        guard let scheme = url.firstRange(of: "://") else { return nil }
-        let authority = url[scheme.upperBound...].prefix { $0 != "/" }
-        if authority.hasPrefix("["), let end = authority.firstIndex(of: "]") {
-            return authority.startIndex..<authority.index(after: end)
-        }
-        return authority.startIndex..<(authority.firstIndex(of: ":") ?? authority.endIndex)
     }
 }
 

@@ -16,7 +16,7 @@ struct HTTPAccessRules: Sendable {
     /// The response to a request that must not be served; nil if it may be.
     func rejection(of request: HTTP1Request) -> HTTP1Response? {
         let authority = request.headers.first(name: "host") ?? ""
-        let host = Self.host(of: authority)
+        let host = HostAndPort.host(of: authority)
         // With TLS the certificate already keeps a page from reaching the member by DNS rebinding.
         guard request.isSecure || self.hosts.isEmpty || self.hosts.contains("*") || self.hosts.contains(host) else {
             return .plain(.misdirectedRequest, "the Host header is not in --host-whitelist: add the name there, or use TLS\n")
@@ -39,10 +39,5 @@ struct HTTPAccessRules: Sendable {
 
     private func allowed(_ origin: String?) -> String? {
         self.origins.contains("*") ? "*" : self.origins.first { $0 == origin }
-    }
-
-    /// `::1` of `[::1]:2379`.
-    private static func host(of authority: String) -> String {
-        String(authority.hasPrefix("[") ? authority.dropFirst().prefix { $0 != "]" } : authority.prefix { $0 != ":" })
     }
 }

@@ -91,7 +91,7 @@ public final class MemberServer: Sendable {
                 throw MemberError(.network, "\(configuration.listenPeerURLs.joined(separator: ", ")): \(error)")
             }
             let addresses = try await server.start(opens: false).map { address in
-                "\(address.ipAddress.map { $0.contains(":") ? "[\($0)]" : $0 } ?? ""):\(address.port ?? 0)"
+                HostAndPort(host: address.ipAddress ?? "", port: address.port ?? 0).description
             }
             try await metricsServer?.start()
             let interval = TimeAmount.nanoseconds(configuration.heartbeatInterval.nanoseconds)

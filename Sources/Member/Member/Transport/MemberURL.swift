@@ -3,23 +3,20 @@ internal import MemberCore
 internal import NIOCore
 internal import NIOPosix
 internal import Network
+internal import Platform
 
 /// Where a member listens, or is reached, as its settings say: `http://HOST:PORT` or `unix://PATH`, and `https:` and `unixs:`
 /// for the same with TLS.
 enum MemberURL {
     static func address(_ url: String) throws(MemberError) -> HTTPServerConfiguration.Address {
-        let (scheme, rest) = self.parts(url)
+        let (scheme, rest) = URLParts.splitScheme(url)
         if scheme == "unix" || scheme == "unixs" { return .unix(path: String(rest)) }
         guard scheme == "http" || scheme == "https" else {
             throw MemberError(.configuration, "\(url): is neither an http:// nor an https:// URL")
         }
-        let place = rest.prefix { $0 != "/" }
-        guard let colon = place.lastIndex(of: ":"), let port = Int(place[place.index(after: colon)...]), port <= 65_535 else {
-            throw MemberError(.configuration, "\(url): has no port")
-        }
-        var host = String(place[..<colon])
-        if host.hasPrefix("["), host.hasSuffix("]") { host = String(host.dropFirst().dropLast()) }
-        return .tcp(host: host, port: port)
+        let (host, digits) = HostAndPort.split(rest.prefix { $0 != "/" })
+        guard let port = digits.flatMap({ UInt16($0) }) else { throw MemberError(.configuration, "\(url): has no port") }
+        return .tcp(host: HostAndPort.withoutBrackets(host), port: Int(port))
     }
 
     /// Whether TLS is spoken there.
@@ -27,13 +24,8 @@ enum MemberURL {
 
     /// What goes into `Host`.
     static func host(_ url: String) -> String {
-        let (scheme, rest) = self.parts(url)
-        return scheme.hasPrefix("unix") ? "localhost" : String(rest.prefix { $0 != "/" })
-    }
-
-    private static func parts(_ url: String) -> (scheme: Substring, rest: Substring) {
-        guard let colon = url.firstIndex(of: ":"), url[colon...].hasPrefix("://") else { return ("", url[...]) }
-        return (url[..<colon], url[colon...].dropFirst(3))
+        let (scheme, rest) = URLParts.splitScheme(url)
+        return scheme?.hasPrefix("unix") == true ? "localhost" : String(rest.prefix { $0 != "/" })
     }
 }
 

@@ -70,10 +70,8 @@ package struct ServerAddress: Sendable, Hashable, CustomStringConvertible {
 
     /// Whether it is `HOST:PORT`; an IPv6 address stands in brackets.
     private static func hasPort(_ text: Substring) -> Bool {
-        guard let colon = text.lastIndex(of: ":") else { return false }
-        let (host, port) = (text[..<colon], text[text.index(after: colon)...])
-        let isBracketed = host.hasPrefix("[") && host.hasSuffix("]")
-        return !host.isEmpty && (isBracketed || !host.contains(":")) && port.first != "+" && UInt16(port) ?? 0 > 0
+        guard let parts = URLParts(text) else { return false }
+        return parts.isStandard && !parts.isPortOnly && parts.port ?? 0 > 0
     }
 
     private static func wrong(_ text: String) -> CommandError {

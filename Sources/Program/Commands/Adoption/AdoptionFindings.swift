@@ -155,9 +155,9 @@ package struct AdoptionFinding: Sendable, Hashable {
             ]
         }
         let local = old.members.filter { member in
-            !member.entry.peerURLs.isEmpty && member.entry.peerURLs.allSatisfy { $0.hostOfURL.isLoopback }
+            !member.entry.peerURLs.isEmpty && member.entry.peerURLs.allSatisfy { meansThisMachine(URLParts.host(of: $0)) }
         }
-        if case .address(let address) = place, address.isLoopback {
+        if case .address(let address) = place, meansThisMachine(address) {
             // On one machine they reach each other at any address.
             let far = old.members.filter { !local.contains($0) && $0.process == nil }
             return far.isEmpty
@@ -223,7 +223,7 @@ package struct AdoptionFinding: Sendable, Hashable {
                         + "away on each host."))
         }
         let pods = old.members.filter {
-            $0.entry.peerURLs.contains { url in url.hostOfURL.split(separator: ".").contains("svc") }
+            $0.entry.peerURLs.contains { url in URLParts.host(of: url).split(separator: ".").contains("svc") }
         }
         if !pods.isEmpty {
             found.append(

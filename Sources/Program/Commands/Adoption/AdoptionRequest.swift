@@ -45,11 +45,11 @@ package struct AdoptionRequest: Sendable, Hashable {
     /// Where the members run, if nothing was said: on joined hosts if the old ones have several, else where those are
     /// reached on this machine.
     package static func place(beside cluster: OldCluster) -> Place? {
-        let hosts = Set(cluster.members.flatMap { $0.entry.peerURLs.map(\.hostOfURL) })
-        if hosts.allSatisfy(\.isLoopback) { return .address("127.0.0.1") }
+        let hosts = Set(cluster.members.flatMap { $0.entry.peerURLs.map(URLParts.host(of:)) })
+        if hosts.allSatisfy(meansThisMachine) { return .address("127.0.0.1") }
         if hosts.count > 1, cluster.voters.contains(where: { $0.process == nil }) { return .machines([]) }
-        let here = cluster.members.filter { $0.process != nil }.flatMap { $0.entry.peerURLs.map(\.hostOfURL) }
-        return here.sorted().first { !$0.isLoopback }.map { .address($0) }
+        let here = cluster.members.filter { $0.process != nil }.flatMap { $0.entry.peerURLs.map(URLParts.host(of:)) }
+        return here.sorted().first { !meansThisMachine($0) }.map { .address($0) }
     }
 
     /// The spec that matches a cluster.

@@ -126,8 +126,8 @@ package struct AdoptionSurvey: Sendable {
             let own = given.first { (try? $0.result.get())?.header.memberID == entry.id }
             // Many etcd advertise localhost, since nobody told them better. Only who reached them there may follow that: else
             // the credentials would be shown to whatever runs on this machine.
-            let isHere = given.contains { $0.endpoint.hostOfURL.isLoopback }
-            let urls = entry.clientURLs.filter { isHere || !$0.hostOfURL.isLoopback }
+            let isHere = given.contains { meansThisMachine(URLParts.host(of: $0.endpoint)) }
+            let urls = entry.clientURLs.filter { isHere || !meansThisMachine(URLParts.host(of: $0)) }
             let others = own == nil ? await self.statuses(of: urls) : []
             if own == nil, urls.isEmpty, !entry.clientURLs.isEmpty {
                 member.failure = "\(entry.clientURLs[0]) is unreachable from here, so add a reachable URL to --endpoints"
@@ -213,9 +213,4 @@ package struct AdoptionSurvey: Sendable {
             ? CommandError(.usage, "the cluster requires authentication (\(error)): give --user root --password-file FILE")
             : CommandError(.failed, "the cluster does not report its status: \(error)")
     }
-}
-
-extension String {
-    /// The port in a URL: 2379 of `https://10.0.0.5:2379`.
-    package var portOfURL: Int? { self.lastIndex(of: ":").flatMap { Int(self[self.index(after: $0)...].prefix { $0 != "/" }) } }
 }

@@ -78,16 +78,3 @@ struct Tenants: Sendable, Hashable {
     /// Whether k3s or RKE2 keeps it: their servers run etcd themselves.
     var isOfK3s = false
 }
-
-extension String {
-    /// The host in a URL: `10.0.0.5` of `https://10.0.0.5:2379`, without the brackets of IPv6.
-    var hostOfURL: String {
-        let authority =
-            self.split(separator: "/", omittingEmptySubsequences: true).dropFirst(self.contains("://") ? 1 : 0).first ?? ""
-        if authority.hasPrefix("[") { return String(authority.dropFirst().prefix { $0 != "]" }) }
-        return String(authority.prefix { $0 != ":" })
-    }
-
-    /// Whether a host's name or address means the machine that it is used on.
-    var isLoopback: Bool { ["localhost", "::1", "::", "0.0.0.0"].contains(self) || self.hasPrefix("127.") }
-}

@@ -92,8 +92,11 @@ struct Adopt: ControllerCommand {
         guard self.inPlace || self.finish || !self.urls.isEmpty else {
             throw ValidationError("Give the client URL of a member: --endpoints http://10.0.0.5:2379")
         }
-        for url in self.urls where url.portOfURL == nil || !["http://", "https://"].contains(where: { url.hasPrefix($0) }) {
-            throw ValidationError("\(quoted(url)) is not a client URL such as http://10.0.0.5:2379.")
+        for url in self.urls {
+            let port = HostAndPort.split(url).port.flatMap { Int($0.prefix { $0 != "/" }) }
+            guard port != nil, url.hasPrefix("http://") || url.hasPrefix("https://") else {
+                throw ValidationError("\(quoted(url)) is not a client URL such as http://10.0.0.5:2379.")
+            }
         }
         guard !self.inPlace || self.place.engine == nil else {
             throw ValidationError("--in-place keeps the existing etcd processes, so it cannot be combined with --engine.")

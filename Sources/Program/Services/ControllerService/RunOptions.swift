@@ -1,9 +1,8 @@
 package import APIServer
-package import Agents
 internal import Controller
 package import KubernetesOperator
 package import Network
-internal import Platform
+package import Platform
 
 /// The options of `quorate run`.
 package struct RunOptions: Sendable, Hashable {

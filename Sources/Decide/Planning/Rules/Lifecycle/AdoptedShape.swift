@@ -114,13 +114,13 @@ extension RuleContext {
                 return process.pod == nil ? process.host ?? "" : process.pod?.nodeName
             }
             guard let address = member.entry.peerURLs.first?.address else { return nil }
-            let host = String(address[..<(address.lastIndex(of: ":") ?? address.endIndex)])
+            let host = HostAndPort.host(of: address)
             // The name of a pod says nothing about its node.
             if self.runtime.choosesNodes, host.split(separator: ".").contains("svc") { return nil }
-            return ["localhost", "[::1]"].contains(host) || host.hasPrefix("127.") ? "" : host
+            return isLoopbackHost(host) ? "" : host
         }
         // A member that is down, or in a container, may have the address of one that was found.
-        let addresses = self.oldVoters.compactMap { $0.entry.peerURLs.first?.address.split(separator: ":").dropLast() }
+        let addresses = self.oldVoters.compactMap(\.entry.peerURLs.first).map { HostAndPort.host(of: $0.address) }
         return min(Set(hosts).count, Set(addresses).count)
     }
 

@@ -1,6 +1,5 @@
+import Platform
 import Testing
-
-@testable import Agents
 
 @Suite("Hosts and ports")
 struct HostAndPortTests {
@@ -35,5 +34,29 @@ struct HostAndPortTests {
         #expect("\(HostAndPort(host: "[fd00::1]", port: 1))" == "[fd00::1]:1")
         for host in ["0.0.0.0", "::", "0:0:0:0:0:0:0:0"] { #expect(HostAndPort(host: host, port: 1).isEveryAddress) }
         for host in ["10.0.0.1", "::1", "name"] { #expect(!HostAndPort(host: host, port: 1).isEveryAddress) }
+    }
+
+    @Test(
+        "are split at the last colon, unchecked",
+        arguments: [
+            ("a:1", "a", "1"), ("[::1]:x", "[::1]", "x"), ("::1:2", "::1", "2"), (":2379", "", "2379"), ("a:", "a", ""),
+            ("a", "a", nil), ("[::1]", "[::1]", nil), ("", "", nil),
+        ] as [(String, String, String?)])
+    func split(text: String, host: String, port: String?) {
+        let parts = HostAndPort.split(text)
+        #expect(String(parts.host) == host)
+        #expect(parts.port.map { String($0) } == port)
+    }
+
+    @Test(
+        "tell which hosts are this machine",
+        arguments: [
+            ("127.0.0.1", true, true), ("127.9.9.9", true, true), ("::1", true, true), ("LocalHost", true, true),
+            ("0.0.0.0", false, true), ("::", false, true), ("127.example.com", false, false), ("0127.0.0.1", false, false),
+            ("127.0.0.256", false, false), ("10.0.0.1", false, false), ("", false, false),
+        ])
+    func thisMachine(host: String, isLoopback: Bool, isThisMachine: Bool) {
+        #expect(isLoopbackHost(host) == isLoopback)
+        #expect(meansThisMachine(host) == isThisMachine)
     }
 }
