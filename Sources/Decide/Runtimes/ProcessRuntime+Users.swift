@@ -35,7 +35,8 @@ extension ProcessRuntime {
         }
         for address in urls.compactMap({ HostAndPort(memberURL: $0) }) {
             let matches = commands.filter { command in
-                command.urls("initial-advertise-peer-urls", "http://localhost:2380").contains { HostAndPort(memberURL: $0) == address }
+                command.urls("initial-advertise-peer-urls", "http://localhost:2380")
+                    .contains { HostAndPort(memberURL: $0) == address }
             }
             if matches.count == 1, isOwnAddress(address.host) { return matches[0].pid }
         }
