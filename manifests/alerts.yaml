@@ -21,15 +21,6 @@ groups:
       summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: No controller reports on the cluster any more, so its backups and repairs may have stopped."
       description: "Start or recover its controller, and check that Prometheus reaches it. It was at{{ range printf \"last_over_time(quorate_cluster_monitored{uid='%s'}[1d])\" $labels.uid | query }} {{ .Labels.instance }}{{ end }}. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: docs/emergency/lost-controller.md
-  - alert: EtcdQuorumLost
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='Quorate',status='false'}) == 1 and on (namespace, cluster) (quorate_member_database_size_bytes > 0 or quorate_cluster_quorate offset 14m == 0) unless on (namespace, cluster) (quorate_cluster_condition{type=~'ClusterIDMismatch',status='true'} == 1) unless on (namespace, cluster) (quorate_cluster_planned_disruption == 1)"
-    for: 1m
-    labels:
-      severity: critical
-    annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A majority of the members is unreachable, so nothing can be written."
-      description: "Bring the missing members' hosts back, or restore the cluster. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
-      runbook_url: docs/emergency/lost-quorum.md
   - alert: EtcdDataLost
     expr: "max by (namespace, cluster) (quorate_cluster_condition{type='DataLost',status='true'}) == 1 unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_quorate) == 0)"
     for: 1m
@@ -39,42 +30,6 @@ groups:
       summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A member's data directory is gone."
       description: "Do not stop any member. Take a snapshot of what they still serve. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#datalost"
-  - alert: EtcdClusterMixed
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='ClusterIDMismatch',status='true'}) == 1"
-    for: 1m
-    labels:
-      severity: critical
-    annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: Members of another cluster respond at its addresses."
-      description: "Stop writing until you know which cluster these members belong to. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
-      runbook_url: "docs/guides/troubleshooting.md#clusteridmismatch"
-  - alert: EtcdAlarm
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='AlarmsActive',status='true'}) == 1 unless on (namespace, cluster) (quorate_cluster_condition{type=~'MemberDiffers',status='true'} == 1)"
-    for: 1m
-    labels:
-      severity: critical
-    annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A member raised an alarm: its database is full, or its data differs from the others'."
-      description: "Raise the quota if the controller cannot free space. Replace a corrupt member. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
-      runbook_url: "docs/guides/troubleshooting.md#alarmsactive"
-  - alert: EtcdMemberDown
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='Degraded',status='true'}) == 1 unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_quorate) == 0) unless on (namespace, cluster) (quorate_cluster_planned_disruption == 1) unless on (namespace, cluster) (quorate_cluster_condition{type=~'DataLost|ClusterIDMismatch|AuthenticationRequired',status='true'} == 1) unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_condition{type='Available',status='unknown'}) == 1)"
-    for: 10m
-    labels:
-      severity: warning
-    annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: Fewer members are ready than the spec requires, so the next failure may stop the cluster."
-      description: "Check what blocks the controller from replacing the member. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
-      runbook_url: "docs/guides/troubleshooting.md#degraded"
-  - alert: EtcdQuorumAtRisk
-    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='QuorumAtRisk',status='true'}) == 1 unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_quorate) == 0) unless on (namespace, cluster) (quorate_cluster_planned_disruption == 1)"
-    for: 15m
-    labels:
-      severity: warning
-    annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The loss of one zone or node would lose quorum."
-      description: "Make a host or node available elsewhere, so that the controller can move a member. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
-      runbook_url: "docs/guides/troubleshooting.md#quorumatrisk"
   - alert: EtcdUnobserved
     expr: "max by (namespace, cluster) (quorate_cluster_condition{type='Available',status='unknown'}) == 1 unless on (namespace, cluster) (quorate_cluster_condition{type=~'AuthenticationRequired',status='true'} == 1)"
     for: 10m
@@ -84,6 +39,24 @@ groups:
       summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The controller cannot observe the members, and changes nothing."
       description: "Restore the controller's access to the members' hosts and addresses. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#available"
+  - alert: EtcdMemberDown
+    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='Degraded',status='true'}) == 1 unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_quorate) == 0) unless on (namespace, cluster) (quorate_cluster_planned_disruption == 1) unless on (namespace, cluster) (quorate_cluster_condition{type=~'DataLost|ClusterIDMismatch|AuthenticationRequired',status='true'} == 1) unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_condition{type='Available',status='unknown'}) == 1)"
+    for: 10m
+    labels:
+      severity: warning
+    annotations:
+      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: Fewer members are ready than the spec requires, so the next failure may stop the cluster."
+      description: "Check what blocks the controller from replacing the member. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      runbook_url: "docs/guides/troubleshooting.md#degraded"
+  - alert: EtcdQuorumLost
+    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='Quorate',status='false'}) == 1 and on (namespace, cluster) (quorate_member_database_size_bytes > 0 or quorate_cluster_quorate offset 14m == 0) unless on (namespace, cluster) (quorate_cluster_condition{type=~'ClusterIDMismatch',status='true'} == 1) unless on (namespace, cluster) (quorate_cluster_planned_disruption == 1)"
+    for: 1m
+    labels:
+      severity: critical
+    annotations:
+      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A majority of the members is unreachable, so nothing can be written."
+      description: "Bring the missing members' hosts back, or restore the cluster. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      runbook_url: docs/emergency/lost-quorum.md
   - alert: EtcdControllerRefused
     expr: "max by (namespace, cluster) (quorate_cluster_condition{type='AuthenticationRequired',status='true'}) == 1"
     for: 5m
@@ -102,6 +75,33 @@ groups:
       summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A certificate expires soon, or has expired."
       description: "Renew the client certificate or replace the file that the condition names, or check what blocks the controller from issuing one. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
       runbook_url: "docs/guides/troubleshooting.md#certificateexpiry"
+  - alert: EtcdAlarm
+    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='AlarmsActive',status='true'}) == 1 unless on (namespace, cluster) (quorate_cluster_condition{type=~'MemberDiffers',status='true'} == 1)"
+    for: 1m
+    labels:
+      severity: critical
+    annotations:
+      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: A member raised an alarm: its database is full, or its data differs from the others'."
+      description: "Raise the quota if the controller cannot free space. Replace a corrupt member. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      runbook_url: "docs/guides/troubleshooting.md#alarmsactive"
+  - alert: EtcdClusterMixed
+    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='ClusterIDMismatch',status='true'}) == 1"
+    for: 1m
+    labels:
+      severity: critical
+    annotations:
+      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: Members of another cluster respond at its addresses."
+      description: "Stop writing until you know which cluster these members belong to. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      runbook_url: "docs/guides/troubleshooting.md#clusteridmismatch"
+  - alert: EtcdQuorumAtRisk
+    expr: "max by (namespace, cluster) (quorate_cluster_condition{type='QuorumAtRisk',status='true'}) == 1 unless on (namespace, cluster) (max by (namespace, cluster) (quorate_cluster_quorate) == 0) unless on (namespace, cluster) (quorate_cluster_planned_disruption == 1)"
+    for: 15m
+    labels:
+      severity: warning
+    annotations:
+      summary: "{{ $labels.namespace }}/{{ $labels.cluster }}: The loss of one zone or node would lose quorum."
+      description: "Make a host or node available elsewhere, so that the controller can move a member. More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}"
+      runbook_url: "docs/guides/troubleshooting.md#quorumatrisk"
   - alert: EtcdSlowLog
     expr: "max by (namespace, cluster) (quorate_cluster_condition{type='SlowLog',status='true'}) == 1"
     labels:

@@ -5,8 +5,6 @@ package import Resources
 /// file name of the last snapshot that was lost, so a value that stays in a manifest does not accept the next loss.
 package enum EmptyStoreAcceptance {
     package static let annotation = RequestAnnotation.acceptEmptyStore
-    /// The reason of the condition `BackupReady` until then.
-    package static let reason = "StoreMissing"
 
     /// The annotation's value that accepts the loss of a store with this last snapshot.
     package static func value(for lastSnapshot: SnapshotArtifact?) -> String { FileName(lastSnapshot?.uri ?? "").leaf }
@@ -19,6 +17,7 @@ package enum EmptyStoreAcceptance {
         else { return false }
         // A URI does not name the endpoint, so a changed spec may mean another bucket of the same name.
         let isEdited = cluster.metadata.generation > cluster.status.observedGeneration
-        return !(store.isInBucket && isEdited) || cluster.status.conditions.contains { $0.reason == self.reason }
+        return !(store.isInBucket && isEdited)
+            || cluster.status.conditions.contains { $0.reason == Problem.storeMissing.reason }
     }
 }

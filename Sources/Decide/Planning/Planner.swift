@@ -158,11 +158,11 @@ package enum Planner {
 
     /// What is to be known of a plan whose spec is not what the cluster's file says.
     /// - Parameter reason: Of the condition `Synced`.
-    private static func doubt(_ reason: String) -> String {
+    private static func doubt(_ reason: ConditionReason) -> String {
         switch reason {
-        case "SpecRejected": "Its spec file was rejected, so this plan does not include the file's changes."
-        case "NotRead", "BeingWritten": "Its spec file has changed, and has not been read yet."
-        case "Duplicate": "The cluster is defined in more than one spec file."
+        case .specRejected: "Its spec file was rejected, so this plan does not include the file's changes."
+        case .notRead, .beingWritten: "Its spec file has changed, and has not been read yet."
+        case .duplicate: "The cluster is defined in more than one spec file."
         default: "Its spec file differs from its current spec."
         }
     }

@@ -34,7 +34,7 @@ package struct BackupCopyStatus: Sendable, Hashable, Fielded {
     /// The ID of the store that was found there.
     package var storeID: String?
     package var ready = Condition.Status.unknown
-    package var reason = ""
+    package var reason: ConditionReason = ""
     package var message = ""
     /// When its newest snapshot was taken.
     package var lastSnapshotTime: Timestamp?
@@ -59,7 +59,7 @@ package struct BackupCopyStatus: Sendable, Hashable, Fielded {
         list.field("store", &self.store, .text, "The copy's path or URI, as a restore takes it.")
         list.field("storeID", &self.storeID, .text, "The ID of the store that was found there.")
         list.field("ready", &self.ready, .choice(unknown: .unknown), "Whether it is up to date: True, False or Unknown.")
-        list.field("reason", &self.reason, .text, "Why, in one word.")
+        list.field("reason", &self.reason, .reason, "Why, in one word.")
         list.field("message", &self.message, .text, "What is wrong with the copy.", isOmitted: self.message.isEmpty)
         list.field("lastSnapshotTime", &self.lastSnapshotTime, .timestamp, "When its newest snapshot was taken.")
         list.field(

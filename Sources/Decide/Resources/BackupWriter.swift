@@ -12,11 +12,6 @@ package struct BackupWriter: Sendable, Hashable {
     package var standbyHosts: [String] = []
     package var stoppedHosts: [String] = []
 
-    /// Its reason until the writer is seen to renew the lease.
-    package static let notSeenReason = "WriterNotSeen"
-    /// The reason of a standby's `BackupReady` while it cannot read or write the lease.
-    package static let unavailableReason = "LeaseUnavailable"
-
     /// The message about one of ``stoppedHosts``.
     package static func stoppedMessage(_ host: String) -> String {
         "\(host) has stopped reporting that it stands by: its controller is down, or cannot use etcd or the backup store."

@@ -60,8 +60,6 @@ package enum ConditionKind: String, Sendable, CaseIterable, CustomStringConverti
 
     /// Those that rules evaluate. The first three are derived from them, and the last is added when the status is read.
     package static let evaluated = Array(Self.allCases.dropFirst(3).dropLast())
-    /// Those that `Detectors` finds.
-    static let memberProblems = Self.evaluated.drop { $0 != .slowLog }
     static let byType = Dictionary(uniqueKeysWithValues: Self.allCases.map { ($0.rawValue, $0) })
 
     package var description: String { self.rawValue }

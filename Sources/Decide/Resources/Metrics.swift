@@ -222,7 +222,9 @@ extension EtcdCluster {
     }
 
     private var findingSamples: [Metric.Sample] {
-        let all = self.status.backup.findings.map { [$0.severity.rawValue.lowercased(), $0.reason, $0.condition ?? ""] }
+        let all = self.status.backup.findings.map {
+            [$0.severity.rawValue.lowercased(), $0.reason.rawValue, $0.condition ?? ""]
+        }
         return Set(all).sorted { $0.lexicographicallyPrecedes($1) }.map { labels in
             self.sample(Double(all.count { $0 == labels }), labels[0], labels[1], labels[2])
         }

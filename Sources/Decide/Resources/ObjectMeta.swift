@@ -52,15 +52,15 @@ package struct Condition: Sendable, Hashable {
 
     package var type: String
     package var status: Status
-    /// One word in CamelCase.
-    package var reason: String
+    package var reason: ConditionReason
     /// What a person should know or do.
     package var message: String
     package var observedGeneration: Int64
     package var lastTransitionTime: Timestamp
 
     package init(
-        type: String, status: Status, reason: String, message: String, observedGeneration: Int64, lastTransitionTime: Timestamp
+        type: String, status: Status, reason: ConditionReason, message: String, observedGeneration: Int64,
+        lastTransitionTime: Timestamp
     ) {
         self.type = type
         self.status = status

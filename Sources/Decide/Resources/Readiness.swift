@@ -55,7 +55,7 @@ extension ReadinessReporting {
         // A manifest that was never stored has no state.
         guard generation != 0 || self.status != .blank else { return .blank }
         let refusal = self.metadata.annotations[SpecRefusal.annotation]
-        let readiness = refusal.map { Readiness(.stalled, "SpecRefused", $0) } ?? accepted
+        let readiness = refusal.map { Readiness(.stalled, ConditionReason.specRefused.rawValue, $0) } ?? accepted
         let types: [Readiness.State] = readiness.state == .ready ? [.ready] : [.ready, readiness.state]
         let conditions = types.map {
             DerivedCondition(

@@ -5,11 +5,11 @@ package import Platform
 package struct SpecFileNote: Sendable, Hashable {
     /// Why a file is not followed.
     package struct Problem: Sendable, Hashable {
-        /// `SpecRejected`, `BeingWritten` or `Duplicate`
-        package var reason: String
+        /// That of the condition `Synced`, such as ``ConditionReason/specRejected``.
+        package var reason: ConditionReason
         package var message: String
 
-        package init(reason: String, message: String) {
+        package init(reason: ConditionReason, message: String) {
             self.reason = reason
             self.message = message
         }
@@ -44,7 +44,7 @@ package struct SpecFileNote: Sendable, Hashable {
         for entry in node["lines"]?.mapping?.entries ?? [] { self.lines[entry.key] = Self.line(entry.value) }
         self.pins = node["pins"]?.sequence?.compactMap(\.string) ?? []
         if let reason = node["reason"]?.string {
-            self.problem = Problem(reason: reason, message: node["message"]?.string ?? "")
+            self.problem = Problem(reason: ConditionReason(reason), message: node["message"]?.string ?? "")
         }
     }
 
@@ -54,7 +54,7 @@ package struct SpecFileNote: Sendable, Hashable {
     package var text: String {
         var document: Mapping = ["file": .string(self.file), "line": .int(self.line)]
         if let problem = self.problem {
-            document["reason"] = .string(problem.reason)
+            document["reason"] = .string(problem.reason.rawValue)
             document["message"] = .string(problem.message)
         }
         if let spec = self.spec { document["spec"] = spec }

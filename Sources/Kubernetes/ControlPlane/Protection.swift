@@ -215,7 +215,7 @@ package struct Protection: Sendable {
                 let cluster = try await self.environment.cluster(named: self.name)
                 guard let obstacle = plan.obstacle(cluster, store) else { return cluster }
                 state = obstacle
-                if cluster.status.conditions.contains(where: { $0.reason == BackupWriter.unavailableReason }) { deadline = 0 }
+                if cluster.status.conditions.contains(where: { $0.reason == Problem.leaseUnavailable.reason }) { deadline = 0 }
                 if cluster.status.jobs.contains(where: { $0.type == .snapshot }) { deadline = elapsed + Self.timeout }
             } catch {
                 if elapsed >= deadline { state = "\(error)" }

@@ -9,7 +9,7 @@ extension ProtectionPlan {
     /// - Parameter store: Nil if it cannot be read.
     func obstacle(_ cluster: EtcdCluster, _ store: ProtectionStore?) -> String? {
         let problem = SpecFileNote(cluster.metadata.annotations[SpecFileNote.annotation])?.problem
-        if let problem, problem.reason != "Duplicate" { return problem.message }
+        if let problem, problem.reason != .duplicate { return problem.message }
         guard ClusterPaths(cluster, base: ProtectionService.workingDirectory).backups.path == self.store,
             cluster.spec.backup?.encryption?.identityFile == self.cluster.spec.backup?.encryption?.identityFile
         else { return "the controller has not applied the spec" }
@@ -18,7 +18,7 @@ extension ProtectionPlan {
         let standby = status.conditions[.standby]
         let isReady =
             status.isPassive
-            ? ready == nil && status.backup.lastSnapshot != nil && standby?.reason != BackupWriter.notSeenReason
+            ? ready == nil && status.backup.lastSnapshot != nil && standby?.reason != .writerNotSeen
             : ready?.status == .true && status.backup.writer != nil
         guard isReady else {
             let failing = status.conditions.first { [.available, .backupReady].contains($0.kind) && $0.status != .true }

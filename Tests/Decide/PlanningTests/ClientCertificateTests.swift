@@ -29,7 +29,7 @@ struct ClientCertificateTests {
     func announced(daysLeft: Int, reason: String) throws {
         let first = self.certificate("aa11", daysLeft: daysLeft)
         let condition = try self.condition([first, self.certificate("bb22", daysLeft: 80)])
-        #expect(condition.reason == reason && condition.status == (reason == "Valid" ? .false : .true))
+        #expect(condition.reason.rawValue == reason && condition.status == (reason == "Valid" ? .false : .true))
         #expect(condition.message.contains("\(first.ends)") && !condition.message.contains("bb22"))
         #expect(condition.message.hasSuffix("quorate certificates forget orders aa11") == (reason != "Valid"))
         #expect(!condition.message.contains("status.blocked"), "the members' certificates are valid")

@@ -111,7 +111,7 @@ struct ConditionTests {
             play.model.agreements[0].alarms = [AlarmMember(memberID: play.model.nodes[0].memberID, alarm: alarm)]
             let cluster = Self.cluster(play, decide(play.input).status)
             let available = Self.condition("Available", cluster.status)
-            #expect(available?.status == .false && available?.reason == reason)
+            #expect(available?.status == .false && available?.reason.rawValue == reason)
             let active = Self.condition("AlarmsActive", cluster.status)
             #expect(active?.status == .true && active?.message == "\(reason.uppercased()) of orders-1")
             #expect(cluster.troubles.first?.what == (alarm == .noSpace ? "Database full" : "Data differs between members"))

@@ -406,7 +406,7 @@ struct DecideTests {
             return decision
         }
         func ready(_ decision: Decision) -> String? {
-            decision.status.conditions.first { $0.type == "BackupReady" }?.reason
+            decision.status.conditions.first { $0.type == "BackupReady" }?.reason.rawValue
         }
 
         let whole = turn(base: 0, position: commit).status.backup

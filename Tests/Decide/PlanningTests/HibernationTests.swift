@@ -116,7 +116,7 @@ import WALArchive
         play.loseSite(keepsData: true)
         play.expect { $0.status.blocked.contains { $0.action == "Start" } }
         play.expect { $0.status.conditions[.quorate]?.reason == "QuorumLost" && $0.reportsSplitBrain }
-        let remedies = play.cluster.troubles(at: play.now).map(\.remedy)
+        let remedies = play.cluster.troubles(at: play.now).map(\.remedy.text)
         #expect(remedies.contains { $0.hasPrefix("Do not start") } && !remedies.contains { $0.contains("quorate restore") })
         play.promote(isApproved: isApproved)
         play.requests.restores[0].spec.source = RestoreSource()

@@ -41,7 +41,7 @@ struct PlanFileTests {
         ])
     func problems(reason: String, word: String) throws {
         let message = "/specs/o.yaml:5:13: spec.replicas: 12: must be 1 to 9"
-        let note = try Self.note(replicas: 3, .init(reason: reason, message: message))
+        let note = try Self.note(replicas: 3, .init(reason: ConditionReason(reason), message: message))
         let idle = Self.plan(note)
         #expect(idle.steps.isEmpty && idle.notes == [message])
         #expect(idle.summary.contains(word) && !idle.summary.contains("matches its spec"), "\(idle.summary)")

@@ -199,7 +199,7 @@ struct ReleaseTests {
         for _ in 0..<20 { play.step() }
         #expect(play.actions.isEmpty)
         let condition = try #require(play.status.conditions.first { $0.type == "AllMembersUpdated" })
-        #expect(condition.status == .false && condition.reason == reason && condition.message.contains(message))
+        #expect(condition.status == .false && condition.reason.rawValue == reason && condition.message.contains(message))
     }
 
     @Test("A member that is added while the cluster has not gone back yet is as the others are")

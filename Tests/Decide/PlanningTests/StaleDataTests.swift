@@ -38,7 +38,7 @@ struct StaleDataTests {
         return input
     }
 
-    private static func reason(_ decision: Decision) -> String? { decision.status.conditions[.available]?.reason }
+    private static func reason(_ decision: Decision) -> String? { decision.status.conditions[.available]?.reason.rawValue }
 
     enum Newer: CaseIterable { case descendant, remoteDescendant, laterSnapshot, laterArchive }
 

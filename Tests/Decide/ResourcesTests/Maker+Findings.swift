@@ -2,7 +2,7 @@ import Resources
 
 extension Maker {
     mutating func finding() -> BackupFinding {
-        var finding = BackupFinding(self.pick(BackupFinding.Severity.allCases), self.text(), self.text())
+        var finding = BackupFinding(self.pick(Severity.allCases), ConditionReason(self.text()), self.text())
         finding.condition = self.maybe { $0.text() }
         finding.copy = self.maybe { $0.text() }
         finding.preventsRestore = self.pick([false, true])

@@ -59,7 +59,7 @@ struct Maker {
         var copy = BackupCopyStatus(name: self.text(), store: self.text())
         copy.storeID = self.maybe { $0.text() }
         copy.ready = self.pick([.true, .false, .unknown])
-        copy.reason = self.text()
+        copy.reason = ConditionReason(self.text())
         copy.message = self.text()
         copy.lastSnapshotTime = self.maybe { $0.time() }
         copy.recoveryWindow = self.maybe { RecoveryWindow(earliest: $0.time(), latest: $0.time()) }
@@ -555,7 +555,7 @@ struct Maker {
         status.blocked = self.list { $0.blocked() }
         status.conditions = self.list { make in
             Condition(
-                type: make.text(), status: make.pick(Condition.Status.allCases), reason: make.text(),
+                type: make.text(), status: make.pick(Condition.Status.allCases), reason: ConditionReason(make.text()),
                 message: make.text(),
                 observedGeneration: make.int(), lastTransitionTime: make.time())
         }

@@ -13,7 +13,7 @@ struct TroubleTests {
         cluster.status.phase = .running
         cluster.status.conditions = conditions.map { type, status, reason in
             Condition(
-                type: type, status: status, reason: reason, message: reason, observedGeneration: 1,
+                type: type, status: status, reason: ConditionReason(reason), message: reason, observedGeneration: 1,
                 lastTransitionTime: self.now - .seconds(3600))
         }
         return cluster
@@ -68,7 +68,27 @@ struct TroubleTests {
         var cluster = Self.cluster([(type, status, reason)])
         cluster.status.alarms = ClusterAlarm.allCases.filter { reason.hasPrefix($0.rawValue) }
         #expect(cluster.trouble(at: Self.now) == what)
-        #expect(cluster.troubles.first?.remedy.hasSuffix(command) == true, "\(cluster.troubles)")
+        #expect(cluster.troubles.first?.remedy.text.hasSuffix(command) == true, "\(cluster.troubles)")
+    }
+
+    @Test("A remedy has its command apart from its advice, and a blocked action has none")
+    func commands() {
+        var cluster = Self.cluster([("Quorate", .false, "QuorumLost")])
+        cluster.status.blocked = [Self.blocked("Start", "it is paused", until: "you run: quorate resume orders")]
+        #expect(cluster.troubles.map(\.remedy.command) == ["quorate restore orders", nil])
+        #expect(cluster.troubles[0].remedy.text.hasSuffix("see what can be restored: quorate restore orders"))
+        cluster.spec.external = ExternalSpec()
+        #expect(cluster.troubles[0].remedy.command?.hasSuffix(" --help") == true)
+    }
+
+    @Test("A reason of another version is kept, and has the title of its condition")
+    func unknownReason() throws {
+        var cluster = Self.cluster([("BackupReady", .false, "AddedLater")])
+        cluster.status.backup.findings = [BackupFinding(.critical, "AddedLater", "AddedLater", condition: .backupReady)]
+        let read = try EtcdCluster(document: cluster.document, file: "")
+        #expect(read.status.conditions == cluster.status.conditions)
+        #expect(read.status.backup.findings == cluster.status.backup.findings)
+        #expect(cluster.troubles.map(\.what) == ["Backups failing"])
     }
 
     @Test("The most urgent comes first, whatever the order of the conditions, and what two say is said once")
@@ -87,7 +107,7 @@ struct TroubleTests {
                 "Members of another cluster", "No quorum", "Backups failing", "Spec file refused",
                 "Blocked: Retention",
             ])
-        #expect(troubles.map(\.isGrave) == [true, true, false, false, false])
+        #expect(troubles.map(\.isGrave) == [true, true, true, false, false])
         #expect(troubles.map(\.urgency) == troubles.map(\.urgency).sorted())
 
     }

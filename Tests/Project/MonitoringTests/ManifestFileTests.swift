@@ -46,9 +46,22 @@ import Testing
 
     @Test func everyTroubleHasAnAlert() {
         #expect(TroubleKind.all.allSatisfy { kind in Alert.ofClusters.contains { $0.part == kind.type } })
-        #expect(Set(Alert.ofClusters.map { [$0.name, $0.severity.rawValue] }).count == Alert.ofClusters.count)
+        #expect(Set(Alert.ofClusters.map { [$0.name, $0.severity.alertLabel] }).count == Alert.ofClusters.count)
         // The others of these only add to them.
         #expect(Alert.ofMembers.allSatisfy { alert in Alert.ofClusters.contains { $0.name == alert.name } })
+    }
+
+    /// `AlertAgreementTests` shows the same of the findings.
+    @Test func everyProblemOfAConditionRaisesItsAlert() throws {
+        for problem in Problem.all where problem.alert != nil {
+            let display = try #require(problem.display)
+            let alert = try #require(Alert.ofClusters.first { $0.name == problem.alert?.name }, "\(problem.meaning)")
+            #expect(alert.expression.contains("type='\(display.condition)',status='\(display.status.rawValue.lowercased())'"))
+            #expect(alert.severity.isFailure || !problem.severity.isFailure, "\(alert.name)")
+        }
+        // The metric of conditions has no reason by which a rule could tell most of these from a healthy cluster.
+        let silent = Problem.all.filter { !$0.isFinding && $0.alert == nil }.compactMap(\.display?.condition)
+        #expect(Set(silent) == [.available, .statusStored, .synced, .allMembersUpdated])
     }
 
     /// Grafana shows what lies above each other as one heap.

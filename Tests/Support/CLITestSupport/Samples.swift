@@ -107,7 +107,7 @@ package enum Samples {
         var cluster = Samples.cluster(name)
         cluster.status.conditions = conditions.map { type, status, reason in
             Condition(
-                type: type, status: status, reason: reason, message: reason, observedGeneration: 2,
+                type: type, status: status, reason: ConditionReason(reason), message: reason, observedGeneration: 2,
                 lastTransitionTime: Samples.now)
         }
         return cluster.json()

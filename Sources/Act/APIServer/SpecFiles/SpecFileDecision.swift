@@ -89,10 +89,10 @@ struct SpecFileDecision<Object: AdmittedResource> {
             let message =
                 "\(subject). Only \(own[0].file) is used, since the other is an earlier version of it: "
                 + "remove the copy, or move it elsewhere."
-            return (own[0], SpecFileNote.Problem(reason: "Duplicate", message: message))
+            return (own[0], SpecFileNote.Problem(reason: .duplicate, message: message))
         }
         let message = "\(subject). Neither is used, and nothing changes: keep one of them."
-        return (nil, SpecFileNote.Problem(reason: "Duplicate", message: message))
+        return (nil, SpecFileNote.Problem(reason: .duplicate, message: message))
     }
 
     // MARK: Following it
@@ -164,7 +164,7 @@ struct SpecFileDecision<Object: AdmittedResource> {
     ) -> SpecFileNote.Problem {
         let shown = errors.prefix(self.errorsShown).joined(separator: "; ")
         let more = errors.count > self.errorsShown ? "; and \(errors.count - self.errorsShown) more" : ""
-        return SpecFileNote.Problem(reason: "SpecRejected", message: "\(shown)\(more). \(end)")
+        return SpecFileNote.Problem(reason: .specRejected, message: "\(shown)\(more). \(end)")
     }
 
     /// Errors of a change that was refused name fields; the file says where those are.

@@ -224,7 +224,7 @@ package actor SpecFiles {
         note.problem =
             self.folder.writerProblem(of: note.file)
             ?? .init(
-                reason: "NotRead", message: "\(note.file) has changed, and has not been read yet: try again in a few seconds.")
+                reason: .notRead, message: "\(note.file) has changed, and has not been read yet: try again in a few seconds.")
         var cluster = cluster
         cluster.metadata.annotations[SpecFileNote.annotation] = note.text
         return cluster
@@ -275,7 +275,7 @@ package actor SpecFiles {
         if !isLogged, documents.count > 1 || documents.first?.resource != nil { self.tell(identity, problem.message) }
         let before = SpecFileNote(existing?.metadata.annotations[SpecFileNote.annotation])?.problem
         guard existing != nil, before != problem else { return }
-        await self.warn(identity, reason: problem.reason, problem.message, objects)
+        await self.warn(identity, reason: problem.reason.rawValue, problem.message, objects)
     }
 
     private func warn(_ identity: ResourceIdentity, reason: String, _ message: String, _ objects: ObjectStore) async {

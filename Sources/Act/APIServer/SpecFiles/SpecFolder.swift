@@ -90,7 +90,7 @@ struct SpecFolder {
     func writerProblem(of path: String) -> SpecFileNote.Problem? {
         guard self.pending[path]?.isOverdue == true else { return nil }
         return SpecFileNote.Problem(
-            reason: "BeingWritten",
+            reason: .beingWritten,
             message: "\(path) is still being written after \(Self.overdueAfter.components.seconds) s, and is not read until "
                 + "its writer closes it. To find the writer: fuser -v \(shellQuoted(path))")
     }

@@ -34,7 +34,9 @@ extension LiveObserver {
         var copies: [CopyObservation] = []
         for location in paths.copies {
             // Nobody should wait for a copy that is known to be down, unless a removal from it may have to be approved.
-            let isFailing = cluster.status.backup.copies.contains { $0.name == location.name && $0.reason == "CopyFailed" }
+            let isFailing = cluster.status.backup.copies.contains {
+                $0.name == location.name && $0.reason == Problem.copyFailed.reason
+            }
             if isFailing, !cluster.status.backup.pendingRemovals.contains(where: { $0.copy == location.name }) { continue }
             let result = await cache.list(
                 self.store(location.store), at: location.store, for: paths.snapshotOwner(in: location))

@@ -29,8 +29,8 @@ final class ProblemLog: Sendable {
     ///   - events: Those of the same turn, which are logged anyway.
     func update(_ cluster: EtcdCluster, events: [PendingEvent], at now: Timestamp) {
         let conditions =
-            cluster.status.conditions.map { [$0.type, $0.status.rawValue, $0.reason] }
-            + cluster.status.backup.findings.map { [$0.severity.rawValue, $0.reason] }
+            cluster.status.conditions.map { [$0.type, $0.status.rawValue, $0.reason.rawValue] }
+            + cluster.status.backup.findings.map { [$0.severity.rawValue, $0.reason.rawValue] }
         let last = self.last.withLock { $0 }
         if let last, last.conditions == conditions, last.nextAt.map({ now < $0 }) ?? true { return }
         var cluster = cluster
@@ -41,7 +41,7 @@ final class ProblemLog: Sendable {
             conditions: conditions, logged: Set(due.map(\.what)), nextAt: all.compactMap(\.begins).filter { $0 > now }.min())
         for problem in due where last?.logged.contains(problem.what) != true {
             if events.contains(where: { $0.type == .warning && $0.message == problem.message }) { continue }
-            let remedy = problem.remedy.isEmpty ? "" : " (\(problem.remedy))"
+            let remedy = problem.remedy.text.isEmpty ? "" : " (\(problem.remedy.text))"
             self.log.warning("\(problem.what): \(problem.message)\(remedy)", metadata: .cluster(cluster, reason: problem.what))
         }
         for name in (last?.logged ?? []).subtracting(entry.logged).sorted() where cluster.metadata.deletionTimestamp == nil {

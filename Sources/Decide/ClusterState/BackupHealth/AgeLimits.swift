@@ -12,9 +12,6 @@ package struct BackupAge {
 
     /// How far the clock that dated a backup may be ahead of this host's.
     private static let clockTolerance = Duration.seconds(300)
-    /// The reason of the finding about a verification that is too old.
-    package static let verificationReason = "VerificationOverdue"
-    fileprivate static let pointReason = "BackupTooOld"
 
     package let subject: Subject
     package let time: Timestamp
@@ -38,7 +35,7 @@ package struct BackupAge {
             } else {
                 "\(what) is from \(self.time), which is too long ago. \(remedy)"
             }
-        return BackupFinding(.critical, isPoint ? Self.pointReason : Self.verificationReason, message)
+        return BackupFinding(isPoint ? .backupTooOld : .verificationOverdue, message)
     }
 }
 
@@ -66,7 +63,7 @@ package struct AgeLimits {
 
     /// Whether a finding comes from the controller's limits, so that a caller with its own limits must judge that age again.
     package static func isAboutAge(_ finding: BackupFinding) -> Bool {
-        [BackupAge.pointReason, BackupAge.verificationReason].contains(finding.reason)
+        [Problem.backupTooOld.reason, Problem.verificationOverdue.reason].contains(finding.reason)
     }
 
     // MARK: A store without its controller

@@ -34,16 +34,16 @@ extension BackupWriterState {
         guard let backup = self.spec.backup, backup.suspend, !self.status.isDormant else { return nil }
         let effect = backup.archive == nil ? "new writes are not backed up" : "the WAL archive grows with one snapshot a week"
         return BackupFinding(
-            backup.archive == nil ? .critical : .warning, "Suspended",
+            backup.archive == nil ? .suspended : .suspendedWithArchive,
             "spec.backup.suspend is true, so \(effect). Set it to false.")
     }
 
     private var waitingSchedule: BackupFinding? {
         guard let zone = self.unknownZone, !self.status.isDormant else { return nil }
         return BackupFinding(
-            .critical, "UnknownTimeZone",
+            .unknownTimeZone,
             "This host does not have the time zone \(zone), so no scheduled snapshot or verification runs. Correct "
-                + "spec.backup.timeZone, or install tzdata.", condition: .schedulesReady)
+                + "spec.backup.timeZone, or install tzdata.")
     }
 
     private var removal: BackupFinding? {
@@ -51,7 +51,7 @@ extension BackupWriterState {
             self.now - due < Self.removalNoticePeriod
         else { return nil }
         return BackupFinding(
-            .critical, "BackupsRemoved",
+            .backupsRemoved,
             "spec.backup was removed, so new writes are not backed up. Put it back. If that was intended, this finding ends at "
                 + "\(due + Self.removalNoticePeriod).")
     }
@@ -61,6 +61,6 @@ extension BackupWriterState {
             let block = self.status.blocked.first(where: { $0.action == "Hibernate" })
         else { return nil }
         return BackupFinding(
-            .unknown, "LastWriteNotArchived", "the backups are not known to have the last write: \(block.reason)")
+            .lastWriteNotArchived, "the backups are not known to have the last write: \(block.reason)")
     }
 }

@@ -4,19 +4,16 @@ package import Resources
 
 /// What only the controller of a cluster knows about its backups, and the findings that follow from it.
 package struct BackupWriterState {
-    /// The reason and the message of a finding.
-    package typealias Problem = (reason: String, message: String)
-
     let cluster: EtcdCluster
     var spec: EtcdClusterSpec { self.cluster.spec }
     let status: EtcdClusterStatus
     private let observed: ObservedCluster
     let now: Timestamp
     // What the controller's rules have found, because they also act on it. Each is documented with its rule.
-    package var ownershipProblem: Problem?
-    package var storeProblem: Problem?
-    package var snapshotProblem: Problem?
-    package var archiveProblem: Problem?
+    package var ownershipProblem: BackupFinding?
+    package var storeProblem: BackupFinding?
+    package var snapshotProblem: BackupFinding?
+    package var archiveProblem: BackupFinding?
     package var ephemeralStore: String?
     package var recentDamage: String?
     package var rollbackNotice: String?
@@ -52,10 +49,9 @@ package struct BackupWriterState {
             let field = self.spec.unencryptedBucket
         else { return nil }
         return BackupFinding(
-            .critical, "EncryptionRequired",
+            .encryptionRequired,
             "The data of a Kubernetes cluster, with its Secrets, goes to the bucket of \(field) in plaintext. Add a public key from "
-                + "age-keygen to spec.backup.encryption.recipients, or accept that with spec.backup.disable: [encryption].",
-            condition: .backupReady)
+                + "age-keygen to spec.backup.encryption.recipients, or accept that with spec.backup.disable: [encryption].")
     }
 
     /// An identity that is kept offline on purpose is not named in the spec. A Secret may just not have been read yet.
@@ -65,21 +61,18 @@ package struct BackupWriterState {
         else { return nil }
         let cause = "The identity that spec.backup.encryption names cannot be read"
         guard self.spec.backup?.encryption?.recipients.isEmpty == false else {
-            return BackupFinding(.info, "IdentityMissing", "\(cause). Put it there before you restore an encrypted backup.")
+            return BackupFinding(.unusedIdentityUnreadable, "\(cause). Put it there before you restore an encrypted backup.")
         }
         return BackupFinding(
-            .unknown, "IdentityMissing",
-            "\(cause), so a restore would fail. Put it there or, if you keep it offline, remove it from the spec.",
-            condition: .backupReady)
+            .identityUnreadable,
+            "\(cause), so a restore would fail. Put it there or, if you keep it offline, remove it from the spec.")
     }
 
     // MARK: The first store
 
     private var firstStore: BackupFinding? {
-        var failure = self.status.isPassive ? self.standbyFailure : self.writerFailure
-        failure?.conditionKind = .backupReady
-        // `BackupReady` waits a minute before it reports a store that does not respond.
-        let outage = self.observed.storeTrouble.map { BackupFinding(.unknown, "StoreUnavailable", $0.error.message) }
+        let failure = self.status.isPassive ? self.standbyFailure : self.writerFailure
+        let outage = self.observed.storeTrouble.map { BackupFinding(.storeBrieflyUnavailable, $0.error.message) }
         guard var finding = failure ?? outage else { return nil }
         finding.preventsRestore = outage != nil || self.observed.snapshots == nil
         return finding
@@ -87,65 +80,57 @@ package struct BackupWriterState {
 
     /// The first reason why the latest data is not backed up. Later ones often follow from it.
     private var writerFailure: BackupFinding? {
-        if let problem = self.ownershipProblem {
-            return BackupFinding(.critical, problem.reason, problem.message)
-        }
+        if let finding = self.ownershipProblem { return finding }
         if let problem = self.ephemeralStore, self.spec.backup != nil || self.status.backup.lastSnapshot != nil {
             let remedy = "Use a bucket, or a directory under ./backups on the operator's PVC."
-            return BackupFinding(.critical, "EphemeralStore", "\(problem). \(remedy)")
+            return BackupFinding(.ephemeralStore, "\(problem). \(remedy)")
         }
         if self.observed.hasIdentityMismatch {
             return BackupFinding(
-                .critical, "IdentityMismatch",
+                .identityMismatch,
                 "No identity in spec.backup.encryption matches a recipient, so new backups could not be decrypted. Add a "
                     + "recipient's identity, or add the identity's public key to recipients.")
         }
-        if let problem = self.storeProblem {
-            return BackupFinding(.unknown, problem.reason, problem.message)
-        }
+        if let finding = self.storeProblem { return finding }
         if let failure = self.status.backup.lastFailure {
-            return BackupFinding(.critical, "SnapshotFailed", "The last attempt failed: \(failure)")
+            return BackupFinding(.snapshotFailed, "The last attempt failed: \(failure)")
         }
-        if let trial = self.snapshotProblem {
-            return BackupFinding(.critical, trial.reason, trial.message)
-        }
-        if let damage = self.recentDamage { return BackupFinding(.critical, "DamagedSnapshot", damage) }
-        if let problem = self.archiveProblem {
-            return BackupFinding(.critical, problem.reason, problem.message)
-        }
+        if let finding = self.snapshotProblem { return finding }
+        if let damage = self.recentDamage { return BackupFinding(.damagedSnapshot, damage) }
+        if let finding = self.archiveProblem { return finding }
         if let last = self.status.backup.lastSnapshot, self.observed.snapshots?.snapshots.isEmpty == true {
             let message =
                 "\(ClusterPaths(self.cluster).backups.path) has no snapshot of this cluster. The last one was written to \(last.uri)"
-            return BackupFinding(.critical, "NoSnapshot", message)
+            return BackupFinding(.noSnapshot, message)
         }
         if self.lacksBase, self.status.backup.lastSnapshot != nil {
             let start = ClusterMode(self.spec, self.status).archivesFromWatch ? "the last gap" : "the last restore"
             return BackupFinding(
-                .critical, "NoSnapshot",
+                .noSnapshot,
                 "Every snapshot predates \(start), so none has the writes made since.")
         }
         guard let last = self.status.backup.lastSnapshot else {
-            return BackupFinding(.critical, "NoSnapshot", "There is no snapshot yet.")
+            return BackupFinding(.noSnapshot, "There is no snapshot yet.")
         }
         if let due = self.overdueSnapshot {
             return BackupFinding(
-                .critical, "SnapshotOverdue",
+                .snapshotOverdue,
                 "The snapshot scheduled for \(due) was not taken. The last one holds revision \(last.revision).")
         }
         if self.spec.backup?.archive != nil, self.status.backup.archiveLag == nil {
             return BackupFinding(
-                .unknown, "ArchiveLagUnknown",
+                .archiveLagUnknown,
                 "It is not known whether the latest writes are in the backup store: the WAL archive has not started yet, or no "
                     + "member responds.")
         }
         if self.hasUnsavedUsers {
             return BackupFinding(
-                .critical, "UsersChanged",
+                .usersChanged,
                 "Users or roles have changed since the last snapshot, and a restore would bring back the earlier ones. The "
                     + "controller takes a snapshot. To take it now: \(self.cluster.howTo(.snapshot))")
         }
         return self.observed.external?.usersFailure.map {
-            BackupFinding(.unknown, "UsersUnknown", "It is not known whether the backups have the current users: \($0)")
+            BackupFinding(.usersUnknown, "It is not known whether the backups have the current users: \($0)")
         }
     }
 
@@ -160,7 +145,7 @@ package struct BackupWriterState {
     // MARK: External clusters
 
     private var rollback: BackupFinding? {
-        self.rollbackNotice.map { BackupFinding(.critical, "NotAccepted", $0, condition: .rollbackDetected) }
+        self.rollbackNotice.map { BackupFinding(.rolledBack, $0) }
     }
 
     /// A host that has not joined a rollback. Its own controller cannot take over, unless it reaches the other members.
@@ -168,8 +153,8 @@ package struct BackupWriterState {
         guard let lease = self.observed.external?.election?.lease, lease.exclusion == nil, !lease.missedRestores.isEmpty else {
             return nil
         }
-        let severity: BackupFinding.Severity = lease.missedRestores.contains(where: \.isOwn) ? .critical : .warning
-        return BackupFinding(severity, "RestoreNotJoined", lease.missedRestores.map(\.advice).joined(separator: " ; "))
+        let problem: Problem = lease.missedRestores.contains(where: \.isOwn) ? .restoreNotJoined : .restoreNotJoinedElsewhere
+        return BackupFinding(problem, lease.missedRestores.map(\.advice).joined(separator: " ; "))
     }
 
     /// What a standby leaves to the writer, or why the writer cannot renew its lease.
@@ -180,35 +165,33 @@ package struct BackupWriterState {
             let name = self.cluster.metadata.name
             let check = self.cluster.isOperatedWithKubectl ? "see status.backup" : "run quorate check \(name)"
             return BackupFinding(
-                .info, "Standby",
+                .passiveHost,
                 "This controller is a standby, and does not check copies, verification, identities or retention. "
                     + "\(self.status.backup.writerName) does: \(check) there.")
         }
         guard let failure = self.observed.external?.electionFailure else {
             guard !writer.stoppedHosts.isEmpty else { return nil }
             return BackupFinding(
-                .info, "StandbyStopped", writer.stoppedHosts.map(BackupWriter.stoppedMessage).joined(separator: " "))
+                .passiveHostStopped, writer.stoppedHosts.map(BackupWriter.stoppedMessage).joined(separator: " "))
         }
         return BackupFinding(
-            .warning, "LeaseRenewalFailed", "This controller cannot renew its lease, so a standby may take over: \(failure)")
+            .leaseRenewalFailed, "This controller cannot renew its lease, so a standby may take over: \(failure)")
     }
 
     /// Why a standby could not take over. The writer reports on the backups.
     private var standbyFailure: BackupFinding? {
         if let message = self.observed.external?.election?.lease?.exclusionMessage {
-            return BackupFinding(.critical, "StoreNotOwned", message)
+            return BackupFinding(.storeNotOwned, message)
         }
         let external = self.observed.external
-        if let problem = self.storeProblem {
-            return BackupFinding(.unknown, problem.reason, problem.message)
-        }
+        if let finding = self.storeProblem { return finding }
         let missing = self.observed.snapshots?.conflict == .missing ? "the backup store is missing or empty" : nil
         if let failure = external?.electionFailure ?? missing {
-            return BackupFinding(.unknown, BackupWriter.unavailableReason, "This controller could not take over: \(failure)")
+            return BackupFinding(.leaseUnavailable, "This controller could not take over: \(failure)")
         }
         guard let lease = external?.election?.lease, lease.liveness == .expired else { return nil }
         return BackupFinding(
-            .critical, "WriterLost",
+            .writerLost,
             "\(self.status.backup.writerName) has stopped writing backups, and the store has no conditional writes for a failover. "
                 + "To take over, set on only one host spec.backup.supersedes: \"\(lease.holder)\"")
     }
@@ -216,68 +199,62 @@ package struct BackupWriterState {
     // MARK: Verification and copies
 
     private var verification: BackupFinding? {
-        var finding = self.status.isPassive ? nil : self.status.backup.verification.flatMap(self.finding)
-        finding?.conditionKind = .backupVerified
-        return finding
+        self.status.isPassive ? nil : self.status.backup.verification.flatMap(self.finding)
     }
 
     /// Damage that a newer, verified snapshot makes up for. The disk is no better for that.
     private var olderSnapshotDamage: BackupFinding? {
         let names = (self.status.backup.verification?.proofs ?? []).filter { $0.result == .damaged }.map(\.snapshot)
-        guard !names.isEmpty, !self.status.isPassive, self.verification?.severity != .critical else { return nil }
+        guard !names.isEmpty, !self.status.isPassive, self.verification?.conditionStatus != .false else { return nil }
         return BackupFinding(
-            .warning, BackupVerdict.olderSnapshotDamagedReason,
+            .olderSnapshotDamaged,
             "Older snapshots are damaged: \(names.sorted().joined(separator: ", ")). Check the backup store's disk.")
     }
 
     private func finding(in known: VerificationStatus) -> BackupFinding? {
-        if let notice = known.disabledNotice { return BackupFinding(.critical, "VerificationDisabled", notice) }
+        if let notice = known.disabledNotice { return BackupFinding(.verificationDisabled, notice) }
         if let damage = known.damage {
             return BackupFinding(
-                .critical, "SnapshotDamaged",
+                .snapshotDamaged,
                 "\(damage.snapshot): \(damage.message). No snapshot is removed until a newer one has been verified.")
         }
         if let gap = self.archiveDamage {
-            return BackupFinding(.critical, "ArchiveDamaged", "A restore would be incomplete: \(gap.message).")
+            return BackupFinding(.archiveFoundDamaged, "A restore would be incomplete: \(gap.message).")
         }
         guard let last = known.proofs.last else {
-            return BackupFinding(.info, "NoProof", "No snapshot has been verified yet.")
+            return BackupFinding(.nothingVerified, "No snapshot has been verified yet.")
         }
         guard last.result.isGood else {
-            return BackupFinding(.unknown, "NotProven", "\(last.snapshot), at \(last.time): \(last.message)")
+            return BackupFinding(.verificationUnfinished, "\(last.snapshot), at \(last.time): \(last.message)")
         }
         return nil
     }
 
     private func verificationFailure(of copy: BackupCopyStatus) -> BackupFinding? {
         guard let known = copy.verification, let last = known.proofs.last else { return nil }
-        func finding(_ severity: BackupFinding.Severity, _ reason: String, _ message: String) -> BackupFinding {
-            BackupFinding(severity, reason, message, condition: severity.isFailure ? .backupVerified : nil, copy: copy.name)
+        func finding(_ problem: Problem, _ message: String) -> BackupFinding {
+            BackupFinding(problem, message, copy: copy.name)
         }
-        if let notice = known.disabledNotice { return finding(.critical, "VerificationDisabled", notice) }
+        if let notice = known.disabledNotice { return finding(.verificationDisabled, notice) }
         let unknown =
-            last.result == .unknown ? finding(.unknown, "NotProven", "\(last.snapshot), at \(last.time): \(last.message)") : nil
+            last.result == .unknown
+            ? finding(.verificationUnfinished, "\(last.snapshot), at \(last.time): \(last.message)") : nil
         // A copy numbers its snapshots as they arrive, so only their times tell which is newer.
         guard let damage = known.proofs.filter(\.foundDamage).max(by: { $0.takenAt < $1.takenAt }) else { return unknown }
         let cause = damage.damagedSegments.first.map { "\($0.path): \($0.message)" } ?? "\(damage.snapshot): \(damage.message)"
         let run = self.cluster.isOperatedWithKubectl ? "an administrator can run" : "run"
         let message = "\(cause). To see what is affected, \(run) quorate verify \(shellQuoted(copy.store))"
         guard known.proofs.contains(where: { $0.result.isGood && $0.takenAt > damage.takenAt }) else {
-            return finding(.critical, damage.result == .damaged ? "SnapshotDamaged" : "ArchiveDamaged", message)
+            return finding(damage.result == .damaged ? .snapshotDamaged : .archiveFoundDamaged, message)
         }
-        return unknown ?? finding(.warning, "OlderFilesDamaged", message)
+        return unknown ?? finding(.olderFilesDamaged, message)
     }
 
     private var copies: [BackupFinding] {
         self.status.backup.copies.compactMap { copy in
-            guard copy.ready == .true else {
-                return BackupFinding(
-                    copy.ready == .false ? .critical : .unknown, copy.reason, copy.message,
-                    condition: .backupCopiesReady, copy: copy.name)
-            }
-            // A copy stays ready for the first 30 seconds of a failure.
+            guard copy.ready == .true else { return BackupFinding(unready: copy) }
             let failure = self.observed.copies.first { $0.name == copy.name }?.failure
-            return failure.map { BackupFinding(.unknown, "CopyFailed", $0.error.message, copy: copy.name) }
+            return failure.map { BackupFinding(.copyBrieflyFailed, $0.error.message, copy: copy.name) }
         }
     }
 
@@ -289,16 +266,16 @@ package struct BackupWriterState {
             "At \(mismatch.time), replaying the backups to revision \(mismatch.revision) did not give the cluster's HashKV."
         guard self.observed.hasSnapshot(since: mismatch) else {
             let remedy = "Restores may have wrong data until the next snapshot: \(self.cluster.howTo(.snapshot))"
-            return BackupFinding(.critical, "ReplayMismatch", "\(fact) \(remedy)")
+            return BackupFinding(.replayMismatch, "\(fact) \(remedy)")
         }
         return BackupFinding(
-            .warning, "ReplayMismatch",
+            .earlierReplayMismatch,
             "\(fact) A snapshot has been taken since, but points between it and the one before may restore wrong data.")
     }
 
     private var replicaFailure: BackupFinding? {
         guard let replica = self.status.backup.replica, replica.phase == .failed else { return nil }
-        return BackupFinding(.warning, "ReplicaFailed", "The warm replica does not follow the store: \(replica.message)")
+        return BackupFinding(.replicaFailed, "The warm replica does not follow the store: \(replica.message)")
     }
 
     // MARK: What each store keeps
@@ -342,17 +319,17 @@ package struct BackupWriterState {
     private var retention: [BackupFinding] {
         guard self.spec.backup != nil, !self.status.isPassive else { return [] }
         var findings = self.status.backup.pendingRemovals.map {
-            BackupFinding(.warning, "PolicyChanged", $0.message, condition: .backupRemovalPending)
+            BackupFinding(.removalPending, $0.message)
         }
         if let pause = self.retentionPause {
-            findings.append(BackupFinding(pause.severity, "RetentionPaused", "No snapshot expires \(pause.period)."))
+            findings.append(BackupFinding(pause.problem, "No snapshot expires \(pause.period)."))
         }
         func addOlderDamage(in listing: SnapshotListing?, copy: String?) {
             guard let file = listing?.damageByFile.keys.min() else { return }
             let message =
                 "\(file) is damaged or missing, which can keep old WAL from expiring. Put that snapshot's files back. Otherwise, "
                 + "move away what is left of them, and wait until retention removes the snapshot that follows it."
-            findings.append(BackupFinding(.warning, "OlderFilesDamaged", message, copy: copy))
+            findings.append(BackupFinding(.olderFilesDamaged, message, copy: copy))
         }
         if self.recentDamage == nil { addOlderDamage(in: self.observed.snapshots, copy: nil) }
         for copy in self.status.backup.copies where copy.ready == .true {
@@ -365,20 +342,20 @@ package struct BackupWriterState {
     private var policyDiffers: BackupFinding? {
         let cluster = self.cluster
         guard cluster.sharesPolicy, let policy = cluster.status.backup.policy else { return nil }
-        var parts: [Problem] = []
-        if let problem = policy.problem { parts.append((problem.rawValue, policy.message)) }
+        var parts: [(problem: Problem, message: String)] = []
+        if let problem = policy.problem { parts.append((problem.entry, policy.message)) }
         if !policy.missingFiles.isEmpty {
             let names = policy.missingFiles.joined(separator: ", ")
             let remedy = "Copy them from another host, and let the service read them, as sudo quorate protect --approve does."
-            parts.append(("FilesMissing", "The shared policy needs files that this host lacks: \(names). \(remedy)"))
+            parts.append((.policyFilesMissing, "The shared policy needs files that this host lacks: \(names). \(remedy)"))
         }
         if case let differences = cluster.policyDifferences, !differences.isEmpty {
             let file = SpecFileNote(cluster.metadata.annotations[SpecFileNote.annotation])?.file ?? "this host's spec"
             let remedy = "Put the values in force into \(file). Any edit after that applies to all hosts."
-            parts.append(("SpecOverridden", "The shared policy is in force: \(differences.joined(separator: "; ")). \(remedy)"))
+            parts.append((.specOverridden, "The shared policy is in force: \(differences.joined(separator: "; ")). \(remedy)"))
         }
         return parts.first.map {
-            BackupFinding(.warning, $0.reason, parts.map(\.message).joined(separator: " "), condition: .policyDiffers)
+            BackupFinding($0.problem, parts.map(\.message).joined(separator: " "))
         }
     }
 
@@ -390,34 +367,43 @@ package struct BackupWriterState {
             !own.covers(writers)
         else { return nil }
         return BackupFinding(
-            .warning, "ShorterThanWriter",
+            .retentionShorterThanWriter,
             "This host's retention is \(own.summary), but the writer's is \(writers.summary). If this host takes over, it "
-                + "removes the difference 24 hours later. Set the same spec.backup.retention on every host.",
-            condition: .retentionDiffers)
+                + "removes the difference 24 hours later. Set the same spec.backup.retention on every host.")
     }
 
     /// A pause is only information if it was requested, or if its cause is a finding of its own.
-    private var retentionPause: (severity: BackupFinding.Severity, period: String)? {
+    private var retentionPause: (problem: Problem, period: String)? {
         switch RetentionPause(self.cluster, self.status, self.observed) {
-        case .storeUnavailable?: (.info, "while the backup store cannot be used")
-        case .clusterPaused?: (.info, "while the cluster is paused")
-        case .dormant?: (.info, "while the cluster is hibernated")
-        case .restoring?: (.info, "during a restore")
-        case .damaged(let snapshot)?: (.info, "until a newer one than the damaged \(snapshot) has been verified")
+        case .storeUnavailable?: (.retentionPaused, "while the backup store cannot be used")
+        case .clusterPaused?: (.retentionPaused, "while the cluster is paused")
+        case .dormant?: (.retentionPaused, "while the cluster is hibernated")
+        case .restoring?: (.retentionPaused, "during a restore")
+        case .damaged(let snapshot)?: (.retentionPaused, "until a newer one than the damaged \(snapshot) has been verified")
         case .unresolvedPins(let pins)?:
             (
-                .warning,
+                .retentionStuck,
                 "while a pin names no snapshot: correct or remove \(pins.joined(separator: ", ")) in the annotation "
                     + PinRequest.pinAnnotation
             )
-        case nil: self.observed.archives.failure.map { (.warning, "while the WAL archive cannot be listed: \($0)") }
+        case nil: self.observed.archives.failure.map { (.retentionStuck, "while the WAL archive cannot be listed: \($0)") }
+        }
+    }
+}
+
+extension BackupPolicyStatus.Problem {
+    fileprivate var entry: Resources.Problem {
+        switch self {
+        case .notAuthenticated: .policyNotAuthenticated
+        case .notStored: .policyNotStored
+        case .notFromSpecFile: .policyNotFromSpecFile
         }
     }
 }
 
 extension ObservedCluster {
     var heartbeatFinding: BackupFinding? {
-        self.heartbeatFailure.map { BackupFinding(.critical, "RequestFailed", $0, condition: .heartbeatSent) }
+        self.heartbeatFailure.map { BackupFinding(.heartbeatFailed, $0) }
     }
 }
 

@@ -56,12 +56,12 @@ package struct StoreFacts {
         guard self.isCurrent, case .refused(let refusal, let closest) = self.planner.plan(to: .latest) else { return nil }
         let nothing = "nothing can be restored" + (self.catalog.coldStorageNotice.map { ": \($0)" } ?? "")
         let message = closest == nil ? nothing : "a restore of the latest point would be refused: \(refusal.message)"
-        return BackupFinding(.critical, "RestoreRefused", message, copy: self.copy)
+        return BackupFinding(.restoreRefused, message, copy: self.copy)
     }
 
     var recordedDamage: BackupFinding? {
         self.verification?.damage.map {
-            BackupFinding(.critical, "SnapshotDamaged", "the last verification found damage: \($0)")
+            BackupFinding(.snapshotDamaged, "the last verification found damage: \($0)")
         }
     }
 
@@ -71,7 +71,7 @@ package struct StoreFacts {
                 self.damagedFiles[name + SnapshotDirectory.manifestSuffix] ?? self.catalog.unusableReason(of: name)
                 ?? self.damagedFiles[name + SnapshotDirectory.snapshotSuffix] ?? "it is missing or unreadable"
             let message = "The pinned snapshot \(name) cannot be restored: \(cause). Repair it, or unpin it."
-            return BackupFinding(.critical, "PinnedSnapshotUnusable", message, copy: self.copy)
+            return BackupFinding(.pinnedSnapshotUnusable, message, copy: self.copy)
         }
     }
 
@@ -80,34 +80,34 @@ package struct StoreFacts {
         let snapshots = self.catalog.intactSnapshots
         let all = RequiredIdentities(snapshots: snapshots, segments: self.catalog.timelines.flatMap(\.segments))
         guard !all.missing(from: identities).isEmpty else { return nil }
-        func finding(_ severity: BackupFinding.Severity, _ subject: String, _ required: RequiredIdentities) -> BackupFinding? {
+        func finding(_ problem: Problem, _ subject: String, _ required: RequiredIdentities) -> BackupFinding? {
             let missing = required.missing(from: identities).joined(separator: ",")
             let source = self.planner.current == nil ? "that was given" : "in spec.backup.encryption"
             let message = "No identity \(source) opens \(subject). Add the identity for \(missing)."
-            return missing.isEmpty ? nil : BackupFinding(severity, "IdentityMissing", message, copy: self.copy)
+            return missing.isEmpty ? nil : BackupFinding(problem, message, copy: self.copy)
         }
         let latest = [self.planner.plan(to: .latest).path].compactMap(\.self)
         let pinned = snapshots.filter { self.pins.contains($0.name) }.compactMap {
-            finding(.critical, "the pinned snapshot \($0.name)", RequiredIdentities(snapshots: [$0]))
+            finding(.identityMissing, "the pinned snapshot \($0.name)", RequiredIdentities(snapshots: [$0]))
         }
         // A listing may still have segments that retention has removed. No path leads through those.
         let segments = self.catalog.timelines.flatMap(\.pathsFromEachBase).flatMap(\.segments)
-        return finding(.critical, "the latest backup", RequiredIdentities(along: latest)) ?? pinned.first
-            ?? finding(.warning, "some older backups", RequiredIdentities(snapshots: snapshots, segments: segments))
+        return finding(.identityMissing, "the latest backup", RequiredIdentities(along: latest)) ?? pinned.first
+            ?? finding(
+                .olderIdentityMissing, "some older backups", RequiredIdentities(snapshots: snapshots, segments: segments))
     }
 
     var hostFilesFailure: BackupFinding? {
         if let cause = self.hostFiles?.failure {
-            return BackupFinding(.critical, "HostFilesFailed", "The backups lack what a new host needs: \(cause).")
+            return BackupFinding(.hostFilesFailed, "The backups lack what a new host needs: \(cause).")
         }
         guard self.hostFiles?.isPending == true else { return nil }
         return BackupFinding(
-            .unknown, "HostFilesPending", "spec.external.hostFiles have not been stored yet.", condition: .backupReady)
+            .hostFilesPending, "spec.external.hostFiles have not been stored yet.")
     }
 
     var encryptionKeys: BackupFinding? {
-        let type = ConditionKind.encryptionKeysAtRisk
-        return self.hostFiles?.missingKeys.map { BackupFinding(.critical, "NotBackedUp", $0, condition: type) }
-            ?? self.hostFiles?.kmsAdvice.map { BackupFinding(.info, "HeldByKMS", $0, condition: type) }
+        self.hostFiles?.missingKeys.map { BackupFinding(.encryptionKeysNotBackedUp, $0) }
+            ?? self.hostFiles?.kmsAdvice.map { BackupFinding(.encryptionKeysHeldByKMS, $0) }
     }
 }

@@ -53,9 +53,7 @@ package struct DataCheck: Sendable, Hashable {
 
 extension TroubleKind {
     package static let memberDiffers = TroubleKind(
-        .memberDiffers, "A member's data differs from the others' at the same revision.",
-        advice: "Quorate replaces a member that differs from the majority. Without a majority, you decide which member "
-            + "is correct: quorate restore shows what can be restored.",
+        .memberDiffers,
         readings: { input in
             let check = input.data
             if check.last == nil || check.last?.failure != nil { return [.missing] }

@@ -5,9 +5,7 @@ internal import Resources
 
 extension TroubleKind {
     static let leaderUnstable = TroubleKind(
-        .leaderUnstable, "The cluster has frequent leader elections, and accepts no writes during each.",
-        advice: "If SlowLog, SlowNetwork or Overloaded is True, fix that first. Otherwise check the members' logs for "
-            + "why they lose their leader.",
+        .leaderUnstable,
         read: { history in history.leaderChanges(over: .seconds(900)) },
         judge: { view in
             let elections = view.input.elections
@@ -26,8 +24,7 @@ extension TroubleKind {
         })
 
     static let overloaded = TroubleKind(
-        .overloaded, "Members cannot keep up with client requests.",
-        advice: "Give the members more CPU, or reduce the load: smaller ranges, fewer writes, fewer watches on the same keys.",
+        .overloaded,
         read: { history in
             let readings = OverloadSign.all.map { $0.read(history) }
             return readings.first(where: \.isHeld) ?? readings.first { $0 == .early } ?? .missing
@@ -56,13 +53,13 @@ extension TroubleKind {
 
 /// A sign that a member does not keep up.
 private struct OverloadSign: Sendable {
-    var reason: String
+    var reason: ConditionReason
     /// In a minute, but for what waits.
     var limit: Double
     var read: @Sendable (MetricsHistory) -> Reading
     var message: @Sendable (_ member: String, _ count: String) -> String
 
-    static let failedProposals = "FailedProposals"
+    static let failedProposals: ConditionReason = "FailedProposals"
 
     static let all = [
         // One a second. A few are late on every busy machine, and followers wait for ten.

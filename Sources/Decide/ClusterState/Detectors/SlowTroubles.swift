@@ -6,8 +6,7 @@ internal import Resources
 
 extension TroubleKind {
     static let slowLog = TroubleKind(
-        .slowLog, "WAL fsync is slow on a member's disk, and every write waits for it.",
-        advice: "Give the members dedicated disks, preferably SSDs, and check what else writes to that member's disk.",
+        .slowLog,
         read: { history in history.percentile { $0.logSyncs } },
         judge: { view in
             let limit = max(0.1, view.input.cluster.spec.options.heartbeatInterval.inSeconds)
@@ -15,8 +14,7 @@ extension TroubleKind {
         })
 
     static let slowCommits = TroubleKind(
-        .slowCommits, "Database commits are slow on a member's disk.",
-        advice: "Check what else uses that member's disk. Smaller transactions and values also help.",
+        .slowCommits,
         read: { history in history.percentile { $0.backendCommits } },
         judge: { view in
             guard let found = view.slowDisk("A database commit", limit: 0.25) else { return nil }
@@ -26,9 +24,7 @@ extension TroubleKind {
         })
 
     static let slowNetwork = TroubleKind(
-        .slowNetwork, "Network latency between members is high, and every write waits for a majority of them.",
-        advice: "Check for packet loss and saturated links between those members. Distant members need a longer "
-            + "heartbeat interval and election timeout.",
+        .slowNetwork,
         readings: { input in
             // Who is alone sends nothing.
             if input.cluster.status.members.count == 1 { return [.held(low: 0, high: 0)] }

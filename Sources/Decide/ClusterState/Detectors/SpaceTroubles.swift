@@ -5,8 +5,7 @@ internal import Resources
 
 extension TroubleKind {
     static let largeDatabase = TroubleKind(
-        .largeDatabase, "The database is close to its quota. At the quota, the cluster refuses writes.",
-        advice: "Delete unused keys, compact and defragment, or raise the quota.",
+        .largeDatabase,
         read: { history in history.level { $0.quotaShare } },
         judge: { view in
             let (name, now) = (view.input.cluster.metadata.name, view.input.now)
@@ -36,8 +35,7 @@ extension TroubleKind {
         })
 
     static let fragmented = TroubleKind(
-        .fragmented, "More than half of a member's database is free pages, which etcd counts towards its quota.",
-        advice: "Defragment the members one at a time, for example with a schedule in spec.maintenance.",
+        .fragmented,
         read: { history in history.level { $0.freeShare } },
         judge: { view in
             let free = view.values.filter { $0.value >= (view.wasTrue ? 0.4 : 0.5) }
@@ -69,8 +67,7 @@ extension TroubleKind {
         })
 
     static let diskFilling = TroubleKind(
-        .diskFilling, "A member's data volume is filling up. A member that runs out of space exits.",
-        advice: "Remove other files from the volume, or expand it.",
+        .diskFilling,
         read: { history in history.level { $0.diskFreeBytes } },
         judge: { view in
             let next = "Remove other files from the volume, or expand it. To see what uses the space: du -x"
@@ -92,9 +89,7 @@ extension TroubleKind {
         })
 
     static let logGrowing = TroubleKind(
-        .logGrowing, "A member's WAL is much larger than usual, which slows restarts and fills the volume.",
-        advice: "If values are large, lower the snapshot count. Otherwise check the member's log for why old segments "
-            + "are not purged.",
+        .logGrowing,
         read: { history in history.level { $0.logBytes } },
         judge: { view in
             // etcd keeps five segments of 64 MiB, and those that its last snapshot needs.

@@ -1,15 +1,12 @@
 package import Platform
 package import Resources
 
-/// One trouble that members can have: a condition of the cluster's status, which is True while the trouble is there.
+/// Detects one problem that members can have: a condition of the cluster's status, which is True while the problem is there.
+/// Its title, severity and alert are those of that condition's ``Problem``.
 package struct TroubleKind: Sendable {
     /// The condition's type. `docs/guides/troubleshooting.md` has a part with this name in lower case.
     package var type: String
     package let kind: ConditionKind
-    /// One sentence that says what is wrong.
-    package var summary: String
-    /// What to do about it, in a sentence or two.
-    package var advice: String
     /// Finds the trouble; nil where there is none. Pure.
     package var detect: @Sendable (TroubleInput) -> FoundTrouble?
     /// What is known of each member that has figures: where nothing is, neither is whether there is a trouble.
@@ -19,25 +16,21 @@ package struct TroubleKind: Sendable {
     ///   - read: What it is found by, of one member.
     ///   - judge: Finds it in what was read.
     init(
-        _ kind: ConditionKind, _ summary: String, advice: String, read: @escaping @Sendable (MetricsHistory) -> Reading,
+        _ kind: ConditionKind, read: @escaping @Sendable (MetricsHistory) -> Reading,
         judge: @escaping @Sendable (TroubleView) -> FoundTrouble?
     ) {
         self.kind = kind
         self.type = kind.rawValue
-        self.summary = summary
-        self.advice = advice
         self.readings = { input in input.current.map { read($0.history) } }
         self.detect = { input in judge(TroubleView(kind, input, read)) }
     }
 
     init(
-        _ kind: ConditionKind, _ summary: String, advice: String, readings: @escaping @Sendable (TroubleInput) -> [Reading],
+        _ kind: ConditionKind, readings: @escaping @Sendable (TroubleInput) -> [Reading],
         detect: @escaping @Sendable (TroubleInput) -> FoundTrouble?
     ) {
         self.kind = kind
         self.type = kind.rawValue
-        self.summary = summary
-        self.advice = advice
         self.readings = readings
         self.detect = detect
     }
@@ -75,8 +68,7 @@ package struct TroubleInput: Sendable {
 
 /// A trouble that was found.
 package struct FoundTrouble: Sendable, Hashable {
-    /// One word in CamelCase.
-    package var reason: String
+    package var reason: ConditionReason
     /// What was measured, the likely cause, and the next step.
     package var message: String
     /// The members that have it, sorted by name; empty where it is the cluster's.
@@ -84,7 +76,7 @@ package struct FoundTrouble: Sendable, Hashable {
     /// The figure of the worst of them, in seconds, bytes, as a share or a count.
     package var value: Double
 
-    package init(reason: String, message: String, members: [String], value: Double) {
+    package init(reason: ConditionReason, message: String, members: [String], value: Double) {
         self.reason = reason
         self.message = message
         self.members = members
@@ -156,7 +148,7 @@ extension [TroubleView.MemberValue] {
 /// What there is to say of one kind of trouble.
 package struct TroubleVerdict: Hashable {
     package var status: Condition.Status
-    package var reason: String
+    package var reason: ConditionReason
     package var message: String
 }
 
@@ -182,7 +174,7 @@ extension TroubleKind {
         if isKnown { return TroubleVerdict(status: .false, reason: "NotFound", message: "") }
         return readings.contains(.early) || isNew
             ? TroubleVerdict(
-                status: .unknown, reason: "Measuring", message: "Not enough measurements yet. This takes a few minutes.")
+                status: .unknown, reason: .measuring, message: "Not enough measurements yet. This takes a few minutes.")
             : TroubleVerdict(
                 status: .unknown, reason: "NoFigures", message: "No member reports the metrics that this check needs.")
     }

@@ -29,7 +29,7 @@ extension Conditions {
         }
         if let kept = self.status.blocked.first(where: { $0.action == MembershipRules.finishAdoption }) {
             return self.make(
-                .adopting, .true, "WaitingForClients",
+                .adopting, .true, .waitingForClients,
                 "\(kept.reason).\(self.builder.helmWarning) It continues when: \(kept.unblockedWhen)")
         }
         guard self.status.activeAdoption != nil else { return self.make(.adopting, .false, "NotBegun", self.why) }

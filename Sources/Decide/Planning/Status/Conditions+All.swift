@@ -52,7 +52,7 @@ extension Conditions {
         case .memberDiffers where self.status.isPassive: nil
         default:
             self.builder.troubles[kind].map { self.make(kind, $0.status, $0.reason, $0.message) }
-                ?? self.displayFinding(as: kind, failing: .true)
+                ?? self.displayFinding(as: kind)
         }
     }
 }

@@ -7,11 +7,11 @@ extension Conditions {
         let type = ConditionKind.hibernated
         let obstacle = self.hibernationBlock.map { "\($0.action) is blocked: \($0.reason)." }
         if let step = self.status.hibernation?.step {
-            return self.make(type, step == .hibernated ? .true : .false, step.rawValue, obstacle ?? self.why)
+            return self.make(type, step == .hibernated ? .true : .false, ConditionReason(step.rawValue), obstacle ?? self.why)
         }
         if self.builder.spec.hibernated { return self.make(type, .false, "Pending", obstacle ?? self.why) }
         let wasHibernated = self.builder.cluster.status.conditions[type] != nil
-        return wasHibernated ? self.make(type, .false, "NotHibernated", "") : nil
+        return wasHibernated ? self.make(type, .false, .notHibernated, "") : nil
     }
 
     private var hibernationBlock: BlockedAction? { self.status.blocked.first { ["Hibernate", "Wake"].contains($0.action) } }
@@ -36,10 +36,10 @@ extension Conditions {
             kept.formUnion([.backupReady, .backupCopiesReady, .backupRemovalPending])
         }
         let details = all.filter { kept.contains($0.kind) || $0.kind == .backupVerified && $0.status == .false }
-        let state = self.status.hibernation == nil ? "Standby" : "Hibernated"
+        let state: ConditionReason = self.status.hibernation == nil ? .standby : .hibernated
         let available = self.make(.available, .false, state, self.why)
         let goal: ConditionKind = self.status.hibernation == nil ? .standbyReady : .hibernated
-        let refusal = details.first { $0.reason == "SpecRefused" }
+        let refusal = details.first { $0.reason == .specRefused }
         guard let cause = refusal ?? details.first(where: { $0.kind == goal && $0.status != .true }) else {
             guard let problem = self.builder.hibernatedDataProblem else {
                 return [self.make(.ready, .true, state, self.why), available] + details

@@ -7,7 +7,7 @@ extension Conditions {
         switch kind {
         case .available: self.withoutQuorum(.available)
         case .progressing:
-            self.make(.progressing, .false, "AsSpecified", "Quorate does not change the members of an external cluster.")
+            self.make(.progressing, .false, .asSpecified, "Quorate does not change the members of an external cluster.")
         case .degraded: self.withoutMembers() ?? self.withHiddenMembers(.degraded)
         case .allMembersReady: self.withHiddenMembers(.allMembersReady)
         case .quorate: self.withoutQuorum(.quorate) ?? self.withHiddenQuorum()
@@ -37,12 +37,12 @@ extension Conditions {
         if let kept = self.kept(type) { return kept }
         let message = self.builder.externalFailure
         return self.builder.isLeaderless
-            ? self.make(type, .false, "QuorumLost", message) : self.make(type, .unknown, "Unreachable", message)
+            ? self.make(type, .false, .quorumLost, message) : self.make(type, .unknown, .unreachable, message)
     }
 
     private func withoutMembers() -> Condition? {
         self.view.members.contains { $0.response != nil }
-            ? nil : self.make(.degraded, .unknown, "Unreachable", self.builder.externalFailure)
+            ? nil : self.make(.degraded, .unknown, .unreachable, self.builder.externalFailure)
     }
 
     private func refusedUser() -> Condition? {
@@ -54,7 +54,7 @@ extension Conditions {
         guard self.status.isPassive else { return nil }
         let (type, writer) = (ConditionKind.standby, self.builder.writerName)
         let lease = self.builder.input.observed.external?.election?.lease
-        if let message = self.builder.exclusionMessage { return self.make(type, .false, "StoreNotOwned", message) }
+        if let message = self.builder.exclusionMessage { return self.make(type, .false, Problem.storeNotOwned.reason, message) }
         if lease?.supportsFailover == false {
             return self.make(
                 type, .true, "NoConditionalWrites",
@@ -62,7 +62,7 @@ extension Conditions {
         }
         guard lease?.liveness == .renewing else {
             return self.make(
-                type, .true, BackupWriter.notSeenReason,
+                type, .true, .writerNotSeen,
                 "\(writer) has the lease. This one waits until that is renewed or expires.")
         }
         return self.make(

@@ -14,14 +14,14 @@ extension Conditions {
         let operation = self.status.operation
         let lack = self.lack
         guard operation != nil || lack != nil || updated.status == .false else {
-            return self.make(.progressing, .false, "AsSpecified", "No change is in progress.")
+            return self.make(.progressing, .false, .asSpecified, "No change is in progress.")
         }
         let wanted = operation?.intent ?? lack ?? updated.message
         if self.status.phase == .paused {
             let remedy = "Nothing is changed until you \(self.builder.cluster.howTo(.resume, "run: "))"
             return self.make(.progressing, .false, "Paused", "\(wanted) \(remedy)")
         }
-        if self.status.phase == .quorumLost { return self.make(.progressing, .false, "QuorumLost", self.outageCause) }
+        if self.status.phase == .quorumLost { return self.make(.progressing, .false, .quorumLost, self.outageCause) }
         if self.builder.restoration?.failure != nil { return self.make(.progressing, .false, "RestoreFailed", wanted) }
         let blocked = self.status.blocked.filter(Self.concernsMembers)
         if let first = blocked.first(where: { !$0.goesOnByItself }) {
@@ -34,10 +34,11 @@ extension Conditions {
         if let operation {
             let ready = "\(self.status.readyReplicas) of \(self.builder.desiredReplicas) members are ready."
             return self.make(
-                .progressing, .true, operation.type.rawValue, "\(operation.intent) Step: \(operation.step). \(ready)\(waits)")
+                .progressing, .true, ConditionReason(operation.type.rawValue),
+                "\(operation.intent) Step: \(operation.step). \(ready)\(waits)")
         }
         if let lack { return self.make(.progressing, .true, "AwaitingMembers", lack + waits) }
-        let isRefused = updated.reason != Self.notUpdated
+        let isRefused = updated.reason != .notAllMembersUpdated
         return self.make(.progressing, isRefused ? .false : .true, updated.reason, updated.message + waits)
     }
 
@@ -104,20 +105,18 @@ extension Conditions {
         return view.isLearner ? "catching up" : "starting"
     }
 
-    private static let notUpdated = "NotAllMembersUpdated"
-
     func allMembersUpdated() -> Condition {
         let outdated = self.builder.outdated
         if outdated.isEmpty, let refusal = self.builder.quotaRefusal {
             if self.builder.isShrinkingRestoredData {
                 return self.make(
-                    .allMembersUpdated, .false, Self.notUpdated,
+                    .allMembersUpdated, .false, .notAllMembersUpdated,
                     "Members have a higher quota than the spec's until the restored database is defragmented.")
             }
-            return self.make(.allMembersUpdated, .false, "QuotaTooSmall", "\(refusal.reason), until \(refusal.until).")
+            return self.make(.allMembersUpdated, .false, .quotaTooSmall, "\(refusal.reason), until \(refusal.until).")
         }
         if outdated.isEmpty, self.builder.inOtherStorageClass.isEmpty, let refusal = self.builder.sizeRefusal {
-            return self.make(.allMembersUpdated, .false, "SizeRefused", "\(refusal.reason), until \(refusal.until).")
+            return self.make(.allMembersUpdated, .false, .sizeRefused, "\(refusal.reason), until \(refusal.until).")
         }
         // Of members that do not run, or that no leader lists, nothing is known.
         guard self.view.membershipKnown else {
@@ -132,12 +131,12 @@ extension Conditions {
         }
         if case let misplaced = self.builder.misplaced.map(\.name), !misplaced.isEmpty {
             return self.make(
-                .allMembersUpdated, .false, Self.notUpdated,
+                .allMembersUpdated, .false, .notAllMembersUpdated,
                 "\(misplaced.joined(separator: ", ")) must move to other nodes; they are replaced one at a time.")
         }
         let others = outdated.filter { self.builder.runsOtherEngine($0) }
         if !others.isEmpty, let refusal = self.builder.versionRefusal {
-            let reason = self.builder.goesBack ? "DowngradeRefused" : "UpgradeRefused"
+            let reason: ConditionReason = self.builder.goesBack ? .downgradeRefused : .upgradeRefused
             return self.make(.allMembersUpdated, .false, reason, refusal)
         }
         let what =
@@ -147,33 +146,34 @@ extension Conditions {
         let message =
             outdated.count == 1
             ? "\(names) runs \(what); it is due for a restart." : "\(names) run \(what); they are restarted one at a time."
-        return self.make(.allMembersUpdated, .false, Self.notUpdated, message)
+        return self.make(.allMembersUpdated, .false, .notAllMembersUpdated, message)
     }
 
     /// `AllMembersUpdated` for members that differ from the spec, and that a rolling restart does not change.
     private func membersThatAreNotRestarted() -> Condition? {
-        func condition(_ members: [MemberView], _ reason: String, _ message: String) -> Condition? {
+        func condition(_ members: [MemberView], _ reason: ConditionReason, _ message: String) -> Condition? {
             let names = members.map(\.name).joined(separator: ", ")
             return members.isEmpty ? nil : self.make(.allMembersUpdated, .false, reason, "\(names): \(message)")
         }
         let storageClass = self.builder.spec.runtime.kubernetes?.storage.storageClass ?? ""
         if let container = self.builder.input.observed.volumes?.pendingContainers.first {
-            return self.make(.allMembersUpdated, .false, Self.notUpdated, "Waiting for a pod: \(container.reason).")
+            return self.make(.allMembersUpdated, .false, .notAllMembersUpdated, "Waiting for a pod: \(container.reason).")
         }
         if let failure = self.builder.input.observed.volumes?.metadataFailure {
             return self.make(.allMembersUpdated, .false, "MetadataRefused", "additionalMetadata is not applied: \(failure)")
         }
         let asFound = self.view.listed.filter { self.builder.differsFromSpecEngine($0) }
-        return condition(self.view.listed.filter(\.isAdopted), Self.notUpdated, "still a member of the adopted cluster.")
+        return condition(self.view.listed.filter(\.isAdopted), .notAllMembersUpdated, "still a member of the adopted cluster.")
             ?? condition(
                 asFound, "RestartRequired",
                 "runs its original engine until you \(self.builder.cluster.howTo(.restart, "run: "))")
             ?? condition(
                 self.builder.membersKeepingPeerCA, "AgentOutdated", "its agent cannot change the peer CA: upgrade the agent.")
-            ?? condition(self.builder.onUnlistedHosts, Self.notUpdated, "not on a host of spec.runtime.hosts.names.")
-            ?? condition(self.builder.inOtherStorageClass, Self.notUpdated, "not in the storage class \(storageClass) yet.")
+            ?? condition(self.builder.onUnlistedHosts, .notAllMembersUpdated, "not on a host of spec.runtime.hosts.names.")
+            ?? condition(
+                self.builder.inOtherStorageClass, .notAllMembersUpdated, "not in the storage class \(storageClass) yet.")
             ?? self.builder.input.observed.volumes?.resizing.first.map {
-                self.make(.allMembersUpdated, .false, Self.notUpdated, "\($0.reason), until \($0.remedy).")
+                self.make(.allMembersUpdated, .false, .notAllMembersUpdated, "\($0.reason), until \($0.remedy).")
             }
     }
 }
@@ -218,7 +218,7 @@ extension MembershipRules {
 
 extension RuleContext {
     /// What is to be said of members whose data is gone; nil where there are none.
-    fileprivate var loss: (reason: String, message: String)? {
+    fileprivate var loss: (reason: ConditionReason, message: String)? {
         // The API server tells of a lost PVC, whether or not its pod responds.
         let lost = self.view.members.filter {
             $0.process?.data == .lost && (!$0.isUnreachable || self.runtime.usesVolumeClaims) && !$0.isFormer
@@ -226,14 +226,14 @@ extension RuleContext {
         guard !lost.isEmpty else { return nil }
         let places = lost.map { "\($0.name): \($0.process?.place.dataDirectory ?? "")" }.joined(separator: "; ")
         let gone = "A member's data directory is gone (\(places))."
-        if self.hasCopy { return ("Replaceable", "\(gone) Other members have the data.") }
+        if self.hasCopy { return (.replaceable, "\(gone) Other members have the data.") }
         guard lost.contains(where: \.isHealthy) else {
             let left = self.view.voters.filter { $0.process?.data == .present && !$0.isUnreachable }.map(\.name)
             let others = "Data remains on \(left.joined(separator: ", ")), but may lack the last writes."
             return ("NoCopy", "\(gone) \(left.isEmpty ? "No reachable member has the data." : others)")
         }
         return (
-            "LastCopy",
+            .lastCopy,
             "\(gone) The data is no longer on any disk, and will be lost when the processes that still serve it exit."
         )
     }

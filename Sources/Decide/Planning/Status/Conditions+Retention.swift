@@ -10,6 +10,7 @@ extension Conditions {
             messages.append("Retention is paused now, which may delay that.")
         }
         let remedy = PendingRemoval.remedy(cluster: self.builder.cluster)
-        return self.make(.backupRemovalPending, .true, "PolicyChanged", (messages + [remedy]).joined(separator: " "))
+        return self.make(
+            .backupRemovalPending, .true, Problem.removalPending.reason, (messages + [remedy]).joined(separator: " "))
     }
 }

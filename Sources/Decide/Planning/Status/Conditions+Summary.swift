@@ -14,11 +14,11 @@ extension Conditions {
                 self.make(isStalled ? .stalled : .reconciling, .true, cause.reason, cause.message),
             ]
         }
-        if let synced = find(.synced), synced.reason == "SpecRefused" { return notReady(synced, isStalled: true) }
+        if let synced = find(.synced), synced.reason == .specRefused { return notReady(synced, isStalled: true) }
         if self.builder.spec.hibernated, let pending = find(.hibernated) {
             return notReady(pending, isStalled: false)
         }
-        let isSettled = progressing.reason == "AsSpecified"
+        let isSettled = progressing.reason == .asSpecified
         let needsPerson = progressing.status == .false && !isSettled
         if available.status != .true {
             return notReady(available, isStalled: needsPerson || self.status.alarms.contains(.corrupt))
@@ -31,6 +31,6 @@ extension Conditions {
             return notReady(cause, isStalled: refusal != nil)
         }
         if let restarting = find(.restarting) { return notReady(restarting, isStalled: false) }
-        return [self.make(.ready, .true, "AsSpecified", "The cluster is available and matches its spec.")]
+        return [self.make(.ready, .true, .asSpecified, "The cluster is available and matches its spec.")]
     }
 }

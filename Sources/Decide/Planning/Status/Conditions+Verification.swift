@@ -12,7 +12,7 @@ extension Conditions {
         }
         let messages = [listing.limitation, versions].compactMap(\.self)
         guard !messages.isEmpty else { return nil }
-        let reason = listing.limitation == nil ? "NoVersionListing" : "NoConditionalWrites"
+        let reason: ConditionReason = listing.limitation == nil ? "NoVersionListing" : "NoConditionalWrites"
         return self.make(.backupStoreLimited, .true, reason, messages.joined(separator: " "))
     }
 
@@ -39,7 +39,7 @@ extension Conditions {
             rest += " Older parts of the WAL archive are damaged: \(self.builder.cluster.howTo(.readBackups, "see "))."
         }
         return self.make(
-            .backupVerified, .true, "Snapshot\(last.result.rawValue)",
+            .backupVerified, .true, ConditionReason("Snapshot\(last.result.rawValue)"),
             "\(last.snapshot), at \(last.time): \(last.words).\(rest)")
     }
 }

@@ -39,7 +39,7 @@ extension MembershipRules {
             self.block(claim.wish.rawValue, claim.reason, until: claim.remedy, isTransient: true)
         }
         if self.knowsStorageClasses, self.knownStorageAdvice == nil, let advice = self.storageAdvice {
-            self.event(advice.reason, advice.message, .warning)
+            self.event(advice.reason.rawValue, advice.message, .warning)
         }
     }
 }
@@ -63,7 +63,7 @@ extension RuleContext {
     }
 
     /// What is to be said of the claims' storage classes; nil where there is nothing.
-    fileprivate var storageAdvice: (reason: String, message: String)? {
+    fileprivate var storageAdvice: (reason: ConditionReason, message: String)? {
         let classes = self.input.observed.volumes?.classes ?? []
         if self.spec.deletionPolicy == .retain, let found = classes.first(where: \.deletesVolumes) {
             return (

@@ -34,7 +34,7 @@ package final class Conditions {
         self.specGeneration = builder.cluster.metadata.generation
     }
 
-    func make(_ type: ConditionKind, _ value: Condition.Status, _ reason: String, _ message: String) -> Condition {
+    func make(_ type: ConditionKind, _ value: Condition.Status, _ reason: ConditionReason, _ message: String) -> Condition {
         let before = self.previousByType[type.rawValue]
         let since = before?.status == value ? before?.lastTransitionTime : nil
         return Condition(
@@ -47,10 +47,10 @@ package final class Conditions {
         if self.view.isServing {
             let alarms = self.builder.input.observed.alarms ?? []
             if alarms.contains(where: { $0.alarm == .corrupt }) {
-                return self.make(.available, .false, "Corrupt", "Writes are refused, because the members' data differs.")
+                return self.make(.available, .false, .corrupt, "Writes are refused, because the members' data differs.")
             }
             if alarms.contains(where: { $0.alarm == .noSpace }) {
-                return self.make(.available, .false, "NoSpace", "A database is full: writes are refused.")
+                return self.make(.available, .false, .noSpace, "A database is full: writes are refused.")
             }
             if let removed = self.newMembersRemoved { return removed }
             if self.builder.awaitsAuthentication {
@@ -67,11 +67,11 @@ package final class Conditions {
         if let withheld = self.withheld(.available) { return withheld }
         if let kept = self.kept(.available) { return kept }
         if let member = self.builder.memberHoldingUpQuorum {
-            return self.make(.available, .false, member.disruption.rawValue, self.outageCause)
+            return self.make(.available, .false, ConditionReason(member.disruption.rawValue), self.outageCause)
         }
-        if let failure = self.failure { return self.make(.available, .false, failure.reason, failure.message) }
-        if self.status.phase == .quorumLost { return self.make(.available, .false, "QuorumLost", self.outageCause) }
-        let reason = self.status.clusterID == nil ? "Creating" : "NoLeader"
+        if let failure = self.failure { return self.make(.available, .false, ConditionReason(failure.reason), failure.message) }
+        if self.status.phase == .quorumLost { return self.make(.available, .false, .quorumLost, self.outageCause) }
+        let reason: ConditionReason = self.status.clusterID == nil ? .creating : "NoLeader"
         return self.make(.available, .false, reason, self.outageCause)
     }
 
@@ -98,15 +98,15 @@ package final class Conditions {
                 let message = self.startProblem(of: member.name) ?? member.errors.last
                 return message.map { "\(member.name) (\($0))" } ?? member.name
             }
-            return self.make(.degraded, .true, "UnhealthyMembers", names.joined(separator: "; "))
+            return self.make(.degraded, .true, .unhealthyMembers, names.joined(separator: "; "))
         }
-        if let failure = self.failure { return self.make(.degraded, .true, failure.reason, failure.message) }
+        if let failure = self.failure { return self.make(.degraded, .true, ConditionReason(failure.reason), failure.message) }
         if self.status.readyReplicas < self.builder.desiredReplicas {
             return self.make(
-                .degraded, .true, "TooFewMembers",
+                .degraded, .true, .tooFewMembers,
                 "\(self.status.readyReplicas) of \(self.builder.desiredReplicas) members are ready.")
         }
-        if let unready = self.unreadyPods { return self.make(.degraded, .true, "UnhealthyMembers", unready.message) }
+        if let unready = self.unreadyPods { return self.make(.degraded, .true, .unhealthyMembers, unready.message) }
         return self.make(.degraded, .false, "Healthy", "Every member is healthy.")
     }
 
@@ -126,20 +126,17 @@ package final class Conditions {
         if self.status.operation?.type == .restore { return self.make(.quorate, .false, "Restoring", self.outageCause) }
         if let kept = self.kept(.quorate) { return kept }
         if let member = self.builder.memberHoldingUpQuorum {
-            return self.make(.quorate, .unknown, member.disruption.rawValue, self.outageCause)
+            return self.make(.quorate, .unknown, ConditionReason(member.disruption.rawValue), self.outageCause)
         }
         if self.status.clusterID == nil, self.status.phase != .quorumLost {
-            return self.make(.quorate, .false, "Creating", "The cluster is being created.")
+            return self.make(.quorate, .false, .creating, "The cluster is being created.")
         }
-        return self.make(.quorate, .false, "QuorumLost", self.outageCause)
+        return self.make(.quorate, .false, .quorumLost, self.outageCause)
     }
 
     /// The most severe of the findings that belong to a condition; nil if it has none.
-    /// - Parameter failing: The condition's status for a critical finding.
-    func displayFinding(as type: ConditionKind, failing: Condition.Status = .false) -> Condition? {
-        self.findings.first { $0.conditionKind == type }.map {
-            self.make(type, [.critical, .warning].contains($0.severity) ? failing : .unknown, $0.reason, $0.text)
-        }
+    func displayFinding(as type: ConditionKind) -> Condition? {
+        self.findings.first { $0.conditionKind == type }.map { self.make(type, $0.conditionStatus, $0.reason, $0.text) }
     }
 
     /// A standby has it only while it could not take over, or has a critical finding.
@@ -159,7 +156,7 @@ package final class Conditions {
             return self.make(.certificateExpiry, .false, "NoCertificates", "The cluster uses plaintext.")
         }
         let problems = [self.builder.certificateProblem, self.builder.clientCertificateProblem].compactMap { $0 }
-        if let worst = problems.first(where: { $0.reason == "Expired" }) ?? problems.first {
+        if let worst = problems.first(where: { $0.reason == .expired }) ?? problems.first {
             return self.make(.certificateExpiry, .true, worst.reason, problems.map(\.message).joined(separator: " "))
         }
         guard self.builder.clientCertificates != nil else {
@@ -175,7 +172,7 @@ package final class Conditions {
         let unknown = self.builder.unknownZones
         guard !unknown.isEmpty else { return self.make(.schedulesReady, .true, "SchedulesReady", "") }
         return self.make(
-            .schedulesReady, .false, "UnknownTimeZone",
+            .schedulesReady, .false, Problem.unknownTimeZone.reason,
             "This host does not have \(unknown.joined(separator: " and ")), so that schedule does not run.")
     }
 
@@ -214,7 +211,7 @@ package final class Conditions {
 
     func recovering() -> Condition {
         if let operation = self.status.operation, operation.type == .restore {
-            return self.make(.recovering, .true, operation.step, operation.intent)
+            return self.make(.recovering, .true, ConditionReason(operation.step), operation.intent)
         }
         if self.status.phase == .quorumLost {
             let mode = self.builder.spec.recovery.quorumLossMode
@@ -223,7 +220,8 @@ package final class Conditions {
                 ? self.builder.cluster.sentence(
                     for: .planRestore, " shows what can be restored, and the command that approves it") + "."
                 : "recovery.quorumLoss.mode is \(mode.rawValue)."
-            return self.make(.recovering, .false, mode == .approve ? "AwaitingApproval" : mode.rawValue, message)
+            return self.make(
+                .recovering, .false, mode == .approve ? "AwaitingApproval" : ConditionReason(mode.rawValue), message)
         }
         return self.make(.recovering, .false, "NotNeeded", "")
     }
@@ -238,7 +236,7 @@ package final class Conditions {
     func synced() -> Condition? {
         let cluster = self.builder.cluster
         if let refusal = cluster.metadata.annotations[SpecRefusal.annotation] {
-            return self.make(.synced, .false, "SpecRefused", refusal)
+            return self.make(.synced, .false, .specRefused, refusal)
         }
         guard let note = SpecFileNote(cluster.metadata.annotations[SpecFileNote.annotation]) else { return nil }
         if let problem = note.problem { return self.make(.synced, .false, problem.reason, problem.message) }
@@ -249,7 +247,7 @@ package final class Conditions {
         let shown = differences.prefix(4).joined(separator: "; ")
         let more = differences.count > 4 ? "; and \(differences.count - 4) more" : ""
         return self.make(
-            .synced, .false, "Differs",
+            .synced, .false, .differs,
             "\(shown)\(more). This lasts until that part of the file changes, or you run: quorate apply -f \(shellQuoted(note.file))"
         )
     }

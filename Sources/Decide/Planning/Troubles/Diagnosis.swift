@@ -55,7 +55,7 @@ package struct Diagnosis: Sendable {
         self.status = result.status
         self.members = result.status.members.map { Member($0, histories[$0.name] ?? MetricsHistory()) }
         self.hashesAgreeAt = data.proven == .same && data.last?.hashes.count != 1 ? data.last?.revision : nil
-        self.problems = result.troubles.map { Problem(summary: $0.what, message: $0.message, remedy: $0.remedy) }
+        self.problems = result.troubles.map { Problem(summary: $0.what, message: $0.message, remedy: $0.remedy.text) }
         self.checkVersions()
         for learner in self.status.members where learner.state == .learner && learner.unhealthySince != nil {
             self.problems.append(

@@ -55,7 +55,7 @@ extension EtcdCluster: ShownResource {
             api: .never,
             printed: PrinterColumn("string", ".status.backup.findings[0].reason")
         ) { cluster, _ in
-            .text(cluster.status.backup.findings.first?.reason)
+            .text(cluster.status.backup.findings.first?.reason.rawValue)
         },
         Row(
             "Synced", "Whether it matches its spec file, or how it differs.", api: .never,
@@ -63,7 +63,7 @@ extension EtcdCluster: ShownResource {
         ) { cluster, _ in
             guard let condition = cluster.synced else { return .text(nil) }
             if condition.status == .true { return .word("True") }
-            return .word(condition.reason, condition.reason == "Differs" ? .notice : .bad)
+            return .word(condition.reason.rawValue, condition.reason == .differs ? .notice : .bad)
         },
         Row("Engine", "The engine that its members run.", commands: .wide, api: .wide) { cluster, _ in
             .word(cluster.engineDescription)
@@ -72,7 +72,7 @@ extension EtcdCluster: ShownResource {
             .text(cluster.status.clusterID)
         },
         Row("Synced", "Whether it matches its spec file, in one word.", commands: .never, api: .wide) { cluster, _ in
-            .text(cluster.synced?.reason)
+            .text(cluster.synced?.reason.rawValue)
         },
         Row("Endpoints", "Its members' client URLs.", commands: .wide, api: .wide) { cluster, _ in
             .filled(cluster.status.members.map(\.endpoint).filter { !$0.isEmpty }.joined(separator: ","))

@@ -59,7 +59,7 @@ extension Condition: Fielded {
         list.field(
             "type", &self.type, .text, "The type of the condition, such as Available, Quorate or BackupReady.", .required)
         list.field("status", &self.status, .choice(unknown: .unknown), "True, False or Unknown.", .required)
-        list.field("reason", &self.reason, .text, "The reason for the status, in CamelCase.")
+        list.field("reason", &self.reason, .reason, "The reason for the status, in CamelCase.")
         list.field("message", &self.message, .text, "A description of the state, and what to do about it.")
         list.field("observedGeneration", &self.observedGeneration, .integer, "The generation that the condition is based on.")
         list.field("lastTransitionTime", &self.lastTransitionTime, .timestamp, "When the status last changed.")

@@ -208,7 +208,6 @@ extension AdmittedResource {
     /// The status of an object that is refused before the controller ever knew it; nil where it says so already.
     fileprivate static func refused(_ document: Node, _ refusal: String, at now: Timestamp) -> Node? {
         let present = document["status"]
-        let reason = "SpecRefused"
         let generation = document["metadata"]?["generation"]?.int.map { Int64(clamping: $0) } ?? 0
         let conditions = present?["conditions"]?.sequence ?? []
         let isCurrent = present?["observedGeneration"]?.int == document["metadata"]?["generation"]?.int
@@ -219,7 +218,7 @@ extension AdmittedResource {
             cluster.status.observedGeneration = generation
             cluster.status.conditions = values.map { type, status in
                 Condition(
-                    type: type.rawValue, status: status, reason: reason, message: refusal, observedGeneration: generation,
+                    type: type.rawValue, status: status, reason: .specRefused, message: refusal, observedGeneration: generation,
                     lastTransitionTime: now)
             }
             let status = cluster.document["status"]
@@ -235,7 +234,7 @@ extension AdmittedResource {
         metadata.generation = generation
         metadata.creationTimestamp = now
         metadata.annotations[SpecRefusal.annotation] = refusal
-        let status = self.failed(metadata, reason: reason, refusal, at: now)
+        let status = self.failed(metadata, reason: ConditionReason.specRefused.rawValue, refusal, at: now)
         if [nil, "", "Pending"].contains(present?["phase"]?.string) { return status }
         // It keeps the result that it has.
         return .mapping([

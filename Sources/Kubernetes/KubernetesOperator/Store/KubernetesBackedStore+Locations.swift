@@ -159,7 +159,9 @@ extension KubernetesBackedStore {
         self.state.withLock { state in
             for (key, known) in state.known where prefixes.contains(where: key.hasPrefix) {
                 let conditions = known.document["status"]?["conditions"]?.sequence ?? []
-                if conditions.contains(where: { $0["reason"]?.string == "SpecRefused" }) { state.behind.insert(key) }
+                if conditions.contains(where: { $0["reason"]?.string == ConditionReason.specRefused.rawValue }) {
+                    state.behind.insert(key)
+                }
             }
         }
     }

@@ -49,7 +49,7 @@ extension KubernetesBackedStore {
         guard let mounts, snapshot.status.phase == .succeeded, let uri = snapshot.status.artifact?.uri,
             !SnapshotLocation.isInBucket(uri), let path = try? SnapshotLocation.parse(uri).path
         else { return nil }
-        let reason = "EphemeralStore"
+        let reason = Problem.ephemeralStore.reason.rawValue
         // A volume that is mounted there later does not have the file.
         let conditions = self.state.withLock { $0.known[key]?.document["status"]?["conditions"]?.sequence } ?? []
         guard !mounts.isDurable(path) || conditions.contains(where: { $0["reason"]?.string == reason }) else { return nil }

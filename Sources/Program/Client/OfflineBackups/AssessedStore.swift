@@ -48,7 +48,7 @@ package struct AssessedStore {
             var facts = StoreFacts(reader.contents, reader.results, verification: verification)
             facts.hostFiles = hostFiles
             facts.identityIDs = access.identities.isEmpty ? nil : Set(access.identities.map(\.recipient.id))
-            let findings = errors.map { BackupFinding(.critical, "StoreUnreadable", $0) } + BackupVerdict.findings(in: [facts])
+            let findings = errors.map { BackupFinding(.offlineStoreUnreadable, $0) } + BackupVerdict.findings(in: [facts])
             return AssessedStore(
                 name: name, title: title, planner: facts.planner, verification: verification, findings: findings)
         }

@@ -10,7 +10,7 @@ package struct BackupCheck {
     private let now: Timestamp
     private let limits: AgeLimits
     /// A check that passed has no severity.
-    private var findings: [(subject: String, message: String, severity: BackupFinding.Severity?)] = []
+    private var findings: [(subject: String, message: String, severity: Severity?)] = []
 
     /// Nil selects the default limit.
     package init(now: Timestamp, maxAge: Duration?, maxVerificationAge: Duration?) {
@@ -22,7 +22,7 @@ package struct BackupCheck {
         self.add(subject, finding, severity: isGood ? nil : .critical)
     }
 
-    private mutating func add(_ subject: String, _ finding: String, severity: BackupFinding.Severity?) {
+    private mutating func add(_ subject: String, _ finding: String, severity: Severity?) {
         self.findings.append((subject, finding.split(whereSeparator: \.isNewline).joined(separator: " "), severity))
     }
 
@@ -82,7 +82,8 @@ package struct BackupCheck {
             return self.add(status.backup.findings.filter { $0.severity != .info }, of: cluster)
         }
         if let standby = status.conditions[.standbyReady] {
-            self.add(name, standby.message, isGood: standby.status == .true)
+            let severity = findings.first { $0.conditionKind == .standbyReady }?.severity ?? .critical
+            self.add(name, standby.message, severity: standby.status == .true ? nil : severity)
             return self.add(findings.filter { $0.conditionKind != .standbyReady }, of: cluster)
         }
         if report.isStoreUnreadable || report.isOutOfDate {

@@ -111,7 +111,7 @@ package enum BackupsView {
         var table = TextTable(header: ["NAME", "STATE", "LAG", "FROM", "TO", "STORE"])
         table.rows = copies.map { copy in
             [
-                .init(copy.name), .init(copy.reason), .init(copy.lagSeconds.map { Human.age(.seconds($0)) } ?? "-"),
+                .init(copy.name), .init(copy.reason.rawValue), .init(copy.lagSeconds.map { Human.age(.seconds($0)) } ?? "-"),
                 .init(copy.recoveryWindow.map { "\($0.earliest)" } ?? "-"), .init(copy.latest.map { "\($0)" } ?? "-"),
                 .init(copy.store),
             ]
@@ -303,7 +303,7 @@ package enum BackupsView {
     }
 }
 
-extension BackupFinding.Severity {
+extension Severity {
     /// The four letters that begin a finding's line.
     package var label: String { self.isFailure ? "FAIL" : self == .warning ? "WARN" : "INFO" }
 }

@@ -43,7 +43,7 @@ package enum Columns {
                     .init(condition.type),
                     .init(condition.status.rawValue),
                     .init(Human.age(of: condition.lastTransitionTime, at: now)),
-                    .init(condition.reason),
+                    .init(condition.reason.rawValue),
                     .init(condition.message),
                 ]
             })

@@ -15,7 +15,7 @@ extension DescribeView {
         if status.operation != nil || !status.jobs.isEmpty { lines += self.operation() }
         lines += self.blocked(
             status.blocked.filter { action in
-                !troubles.contains { $0.what == "Blocked: \(action.action)" || action.isRepeated(in: $0.message) }
+                !troubles.contains { $0.blocked?.action == action.action || action.isRepeated(in: $0.message) }
             })
         lines += self.abnormalConditions(&printed)
         lines += self.backupSummary(&printed)
@@ -26,7 +26,7 @@ extension DescribeView {
     private func summaryHeading() -> [String] {
         let (meta, status) = (self.cluster.metadata, self.cluster.status)
         let phase = self.style.paint(status.phase.rawValue, Columns.colour(of: status.phase.tone))
-        let measuring = status.conditions.count { $0.reason == "Measuring" }
+        let measuring = status.conditions.count { $0.reason == .measuring }
         var fields = [
             ("Name", meta.name + (meta.namespace == "default" ? "" : ", in namespace \(meta.namespace)")),
             (

@@ -61,8 +61,8 @@ package struct DescribeView {
             [
                 "  " + self.style.paint(trouble.what, trouble.isGrave ? .red : .yellow),
                 trouble.message.isEmpty ? nil : "    what     \(trouble.message)",
-                trouble.unblockedWhen.map { "    until    \($0)" }
-                    ?? (trouble.remedy.isEmpty ? nil : "    do       \(trouble.remedy)"),
+                trouble.remedy.text.isEmpty
+                    ? nil : trouble.blocked.map { "    until    \($0.unblockedWhen)" } ?? "    do       \(trouble.remedy.text)",
             ].compactMap(\.self)
         }
         return self.style.section("Needs attention", lines)
@@ -161,10 +161,10 @@ package struct DescribeView {
             switch condition.kind {
             case _ where Self.mainConditions.contains(condition.kind): true
             case .adopting, .standbyReady: true
-            case .hibernated: condition.reason != "NotHibernated"
+            case .hibernated: condition.reason != .notHibernated
             case .reconciling, .stalled: false
-            case .progressing: condition.reason != "AsSpecified"
-            default: !condition.isNormal && condition.reason != "Measuring"
+            case .progressing: condition.reason != .asSpecified
+            default: !condition.isNormal && condition.reason != .measuring
             }
         }
     }
@@ -179,7 +179,7 @@ package struct DescribeView {
             return row
         }
         var lines = Columns.conditions(rows, now: self.now).lines(style: self.style, indent: 2)
-        let measuring = all.count { $0.reason == "Measuring" }
+        let measuring = all.count { $0.reason == .measuring }
         if shown.count < all.count {
             let pending = measuring == 0 ? "" : ", of which \(measuring) are still being measured"
             lines.append("  For all \(all.count)\(pending): quorate get ec \(self.cluster.metadata.name) -o yaml")

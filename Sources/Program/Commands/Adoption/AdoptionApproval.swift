@@ -38,7 +38,7 @@ package enum AdoptionApproval {
         }
         guard !isForced else { return }
         let left = adoption.members.filter { $0.removedAt == nil }
-        guard cluster.status.conditions.contains(where: { $0.kind == .adopting && $0.reason == "WaitingForClients" }) else {
+        guard cluster.status.conditions.contains(where: { $0.kind == .adopting && $0.reason == .waitingForClients }) else {
             throw CommandError(
                 .unsafe,
                 "nothing was changed: members of \(name) are still being replaced, so its endpoints are not final. Wait, or "

@@ -154,9 +154,9 @@ struct BackupsCommand: ControllerCommand {
     private func acceptStore(in context: Context) async throws {
         let cluster = try await context.client.get(EtcdCluster.self, self.name)
         // A standby reports another store as the reason why it cannot take over.
-        let reasons = [EmptyStoreAcceptance.reason, BackupWriter.unavailableReason]
+        let reasons = [Problem.storeMissing.reason, Problem.leaseUnavailable.reason]
         guard cluster.status.conditions.contains(where: { $0.kind == .backupReady && reasons.contains($0.reason) }) else {
-            if let copy = cluster.status.backup.copies.first(where: { $0.reason == EmptyStoreAcceptance.reason }) {
+            if let copy = cluster.status.backup.copies.first(where: { $0.reason == Problem.copyMissing.reason }) {
                 throw CommandError(
                     .failed,
                     "nothing was accepted: only the copy \(copy.name) is missing. To fill it again, give it another name in "

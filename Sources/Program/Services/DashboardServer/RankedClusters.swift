@@ -39,18 +39,17 @@ struct RankedClusters: Sendable {
             return cluster.troubles
         } catch {
             // The others are shown all the same.
-            return [Trouble(what: "Unknown health", message: error.message, remedy: "", urgency: 0, isGrave: false)]
+            return [Trouble(what: "Unknown health", message: error.message, urgency: 0, severity: .warning)]
         }
     }
 
     private func node(_ trouble: Trouble, _ caller: Caller) -> Node {
-        let (advice, command) = trouble.remedyParts
         var node: Mapping = [
             "what": .string(trouble.what), "message": .string(caller.adapt(trouble.message)),
-            "remedy": .string(caller.adapt(advice)),
+            "remedy": .string(caller.adapt(trouble.remedy.introduction)),
             "urgency": .int(trouble.urgency), "isGrave": .bool(trouble.isGrave),
         ]
-        if let command { node["command"] = .string(caller.adapt(command)) }
+        if let command = trouble.remedy.command { node["command"] = .string(caller.adapt(command)) }
         if let begins = trouble.begins { node["begins"] = .string(begins.rfc3339) }
         return .mapping(node)
     }

@@ -43,7 +43,7 @@ struct ClusterMetricsTests {
         cluster.status.members = [member]
         cluster.status.conditions = [
             Condition(
-                type: "Quorate", status: .true, reason: secret, message: secret, observedGeneration: 1,
+                type: "Quorate", status: .true, reason: ConditionReason(secret), message: secret, observedGeneration: 1,
                 lastTransitionTime: Timestamp(seconds: 1))
         ]
         cluster.status.backup.lastSnapshot = SnapshotArtifact(

@@ -29,7 +29,7 @@ struct HeartbeatTests {
 
     private let clock = TestClock()
 
-    private func cluster(_ severities: [BackupFinding.Severity] = [], file: String? = nil) -> EtcdCluster {
+    private func cluster(_ severities: [Severity] = [], file: String? = nil) -> EtcdCluster {
         var cluster = EtcdCluster(metadata: ObjectMeta(name: "orders"), spec: EtcdClusterSpec())
         cluster.spec.backup = BackupSpec.onRequest
         cluster.spec.backup?.heartbeat = HeartbeatSpec()

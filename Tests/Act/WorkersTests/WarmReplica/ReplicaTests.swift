@@ -95,7 +95,7 @@ struct ReplicaTests {
     func replayFault(makesRevision: Bool) async throws {
         let world = try await self.start(seed: 0)
         defer { world.killController() }
-        func findings() -> [BackupFinding.Severity] {
+        func findings() -> [Severity] {
             world.status.backup.findings.filter { $0.reason == "ReplayMismatch" }.map(\.severity)
         }
         func compare() async throws -> Int64 {

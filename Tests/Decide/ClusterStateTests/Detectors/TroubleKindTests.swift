@@ -325,7 +325,7 @@ struct TroubleKindTests {
 
     @Test("Free pages, a volume and a log each have their limits")
     func space() {
-        func find(_ kind: TroubleKind, _ change: @escaping (inout MemberMetrics) -> Void) -> String? {
+        func find(_ kind: TroubleKind, _ change: @escaping (inout MemberMetrics) -> Void) -> ConditionReason? {
             kind.detect(Self.input(["orders-1": Self.history { _, metrics in change(&metrics) }]))?.reason
         }
         let gigabyte = Double(1 << 30)
@@ -338,9 +338,12 @@ struct TroubleKindTests {
         #expect(find(.logGrowing) { $0.logBytes = 0.4 * gigabyte } == nil)
     }
 
-    @Test("Each kind has its own type, and says in sentences what is wrong and what to do")
+    @Test("Each kind has its own type, and an entry with an alert in the catalogue of problems")
     func message() {
         #expect(Set(TroubleKind.all.map(\.type)).count == 10)
-        for kind in TroubleKind.all { #expect(kind.summary.hasSuffix(".") && kind.advice.hasSuffix("."), "\(kind.type)") }
+        for kind in TroubleKind.all {
+            let problem = Problem.all.first { $0.display?.condition == kind.kind && $0.display?.status == .true }
+            #expect(problem?.meaning.hasSuffix(".") == true && problem?.alert?.advice.hasSuffix(".") == true, "\(kind.type)")
+        }
     }
 }

@@ -80,7 +80,7 @@ struct FailureTests {
             play.now = play.now + .milliseconds(500)
         }
         let decision = decide(play.input)
-        #expect(decision.status.conditions.first { $0.type == "Degraded" }?.reason == ActionError.tooEarly)
+        #expect(decision.status.conditions.first { $0.type == "Degraded" }?.reason.rawValue == ActionError.tooEarly)
         #expect(decision.requeueAfter > .seconds(1))
     }
 

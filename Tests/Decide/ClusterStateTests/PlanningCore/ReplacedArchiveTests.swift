@@ -28,7 +28,7 @@ import Testing
             var input = play.input
             input.observed.archive = failed
             let decision = decide(input)
-            return (decision.events.map(\.reason) + decision.status.conditions.map(\.reason)).contains("ArchiveFailed")
+            return (decision.events.map(\.reason) + decision.status.conditions.map(\.reason.rawValue)).contains("ArchiveFailed")
         }
         let end = play.now + .seconds(20)
         while play.now < end {

@@ -23,12 +23,10 @@ struct AlertAgreementTests {
     }
 
     @Test("Every kind of finding has a scenario")
-    func coverage() throws {
-        let directory = Repository.path("Sources/Decide/ClusterState/BackupHealth")
-        let source = try RealDisk().list(directory).map { TemporaryDirectory.readText("\(directory)/\($0)") }.joined()
-        let reasons = Set(source.matches(of: /"([A-Z][A-Za-z]+)"/).map { String($0.1) }).subtracting(["Hibernate"])
+    func coverage() {
+        let reasons = Set(Problem.all.filter(\.isFinding).map(\.reason))
         let scenarios = Scenario.all()
-        #expect(reasons.count > 40 && reasons.subtracting(scenarios.compactMap(\.reason)).sorted() == [])
+        #expect(reasons.count > 40 && reasons.symmetricDifference(scenarios.compactMap(\.reason)) == [])
         for scenario in scenarios {
             let found = scenario.input.cluster.status.backup.findings
             let isAsExpected = scenario.reason.map(found.map(\.reason).contains) ?? found.allSatisfy { $0.severity == .info }
@@ -60,18 +58,40 @@ struct AlertAgreementTests {
 
     @Test("An alert of a severity fires exactly when check reports that severity", .enabled(if: Self.isEnabled))
     func alerts() throws {
+        try self.expectAlerts(
+            Scenario.all().map { scenario -> Case in
+                let check = self.check(scenario.input)
+                let hasWarning = check.document["findings"]?.sequence?.contains { $0["severity"]?.string == "Warning" } == true
+                let expected = [
+                    ("severity='critical'", check.hasFailed), ("severity='warning'", hasWarning),
+                    (scenario.alert.map { "alertname='\($0)'" } ?? "alertname!=''", scenario.alert != nil),
+                ]
+                return (scenario.name, scenario.input.cluster, expected)
+            })
+    }
+
+    @Test("Every finding of the catalogue raises an alert of its severity", .enabled(if: Self.isEnabled))
+    func catalogue() throws {
+        let healthy = Scenario.healthy().cluster
+        try self.expectAlerts(
+            Problem.all.filter(\.isFinding).map { problem -> Case in
+                let expected = [
+                    ("severity='critical'", problem.severity.isFailure), ("severity='warning'", problem.severity == .warning),
+                ]
+                return (problem.reason.rawValue, healthy.having(problem), expected)
+            })
+    }
+
+    /// A cluster, and for each label matcher whether one of its alerts fires.
+    private typealias Case = (name: String, cluster: EtcdCluster, expected: [(String, Bool)])
+
+    private func expectAlerts(_ cases: [Case]) throws {
         var (series, questions): ([Node], [Node]) = ([self.series("quorate_leader", 1)], [])
-        for (index, scenario) in Scenario.all().enumerated() {
-            var cluster = scenario.input.cluster
-            cluster.metadata.name = "\(index)-\(scenario.name)"
+        for (index, item) in cases.enumerated() {
+            var cluster = item.cluster
+            cluster.metadata.name = "\(index)-\(item.name)"
             series += self.series(of: cluster)
-            let check = self.check(scenario.input)
-            let hasWarning = check.document["findings"]?.sequence?.contains { $0["severity"]?.string == "Warning" } == true
-            let expected = [
-                ("severity='critical'", check.hasFailed), ("severity='warning'", hasWarning),
-                (scenario.alert.map { "alertname='\($0)'" } ?? "alertname!=''", scenario.alert != nil),
-            ]
-            questions += expected.map { matcher, fires in
+            questions += item.expected.map { matcher, fires in
                 .mapping([
                     "expr": .string("group(ALERTS{alertstate='firing',cluster='\(cluster.metadata.name)',\(matcher)})"),
                     "eval_time": .string("\(Self.minutes)m"),

@@ -8,8 +8,8 @@ import Testing
 @testable import ClusterState
 @testable import Planning
 
-/// Generates the table of `docs/reference/conditions.md` from `ConditionKind`, the findings of every `Scenario`, and the shipped
-/// alert rules. The code has no description of a condition or a finding, so their Meaning is written in the page, and is kept.
+/// Generates the table of `docs/reference/conditions.md` from the catalogue of problems, `ConditionKind` and the shipped alert
+/// rules. The catalogue has no healthy values, so the Meaning of a condition is written in the page, and is kept.
 @Suite struct ConditionReferenceTests {
     private static let header = "| Name | Kind | Meaning | Alert and runbook |\n| --- | --- | --- | --- |\n"
 
@@ -20,6 +20,8 @@ import Testing
         var details: [String] = []
         /// Nil if it is written in the page.
         var meaning: String?
+        /// A sentence that stands in for the meaning until one is written.
+        var draft: String?
         var links: [String]
     }
 
@@ -76,13 +78,13 @@ import Testing
         let header = try #require(page.firstRange(of: Self.header))
         let rest = page[header.upperBound...].split(separator: "\n", omittingEmptySubsequences: false)
         let written = rest.prefix { $0.hasPrefix("|") }.map { $0.split(separator: " | ", omittingEmptySubsequences: false) }
-        let rows = (self.conditions + self.findings + self.alerts).sorted {
-            ($0.name.lowercased(), $0.kind) < ($1.name.lowercased(), $1.kind)
+        let rows = (self.conditions + self.problems + self.findings + self.alerts).sorted {
+            ($0.name.lowercased(), $0.kind, $0.details.joined()) < ($1.name.lowercased(), $1.kind, $1.details.joined())
         }
         var lines: [String] = []
         for row in rows {
             let cells = written.first { $0.count > 2 && $0[0] == "| `\(row.name)`" && $0[1].hasPrefix(row.kind) }
-            let meaning = row.meaning ?? cells.map { String($0[2]) } ?? ""
+            let meaning = row.meaning ?? cells.map { String($0[2]) } ?? row.draft.map { String($0.dropLast()) } ?? ""
             #expect(!meaning.isEmpty, "write the Meaning of \(row.name) (\(row.kind)) in docs/reference/conditions.md")
             let kind = row.details.isEmpty ? row.kind : "\(row.kind): \(row.details.joined(separator: "; "))"
             let links = row.links.isEmpty ? "None" : row.links.joined(separator: ", ")
@@ -99,19 +101,37 @@ import Testing
         ConditionKind.allCases.map { kind in
             let direct = self.rules.filter { $0.isRaised(by: kind) }.map(\.name)
             let ofFindings = self.occurrences.filter { $0.finding.conditionKind == kind }.compactMap { $0.alert }
-            return Row(name: kind.rawValue, kind: "Condition", links: self.links(to: direct + ofFindings))
+            return Row(
+                name: kind.rawValue, kind: "Condition", draft: Problem.all.first { $0.display?.condition == kind }?.meaning,
+                links: self.links(to: direct + ofFindings))
         }
     }
 
+    private var problems: [Row] {
+        Problem.all.filter { !$0.isFinding }.map { problem in
+            Row(
+                name: problem.display?.title ?? "", kind: "Problem", details: Self.details(of: [problem]),
+                meaning: String(problem.meaning.dropLast()), links: self.links(to: problem.alert.map { [$0.name] } ?? []))
+        }
+    }
+
+    /// The entries with one reason share their row and their meaning.
     private var findings: [Row] {
-        Dictionary(grouping: self.occurrences) { $0.finding.reason }.map { reason, occurrences in
-            let details = BackupFinding.Severity.allCases.compactMap { severity -> String? in
-                let found = occurrences.map { $0.finding }.filter { $0.severity == severity }
-                let conditions = Set(found.compactMap(\.condition)).sorted().map { "`\($0)`" }.joined(separator: ", ")
-                return found.isEmpty ? nil : conditions.isEmpty ? severity.rawValue : "\(severity.rawValue) in \(conditions)"
-            }
-            let links = self.links(to: occurrences.compactMap { $0.alert })
-            return Row(name: reason, kind: "Finding", details: details, links: links)
+        Dictionary(grouping: Problem.all.filter(\.isFinding), by: \.reason).map { reason, problems in
+            let alerts = self.occurrences.filter { $0.finding.reason == reason }.compactMap { $0.alert }
+            return Row(
+                name: reason.rawValue, kind: "Finding", details: Self.details(of: problems),
+                meaning: String(problems[0].meaning.dropLast()), links: self.links(to: alerts))
+        }
+    }
+
+    /// Each severity that the problems have, with the conditions that display it.
+    private static func details(of problems: [Problem]) -> [String] {
+        Severity.allCases.compactMap { severity -> String? in
+            let found = problems.filter { $0.severity == severity }
+            let conditions = Set(found.compactMap { $0.display?.condition.rawValue }).sorted()
+            let names = conditions.map { "`\($0)`" }.joined(separator: ", ")
+            return found.isEmpty ? nil : names.isEmpty ? severity.rawValue : "\(severity.rawValue) in \(names)"
         }
     }
 

@@ -7,12 +7,12 @@ import Testing
 @testable import PlanningTestSupport
 @testable import Resources
 
-/// A cluster whose status has a certain finding about its backups, or is healthy. `docs/reference/conditions.md` lists the findings
-/// of all scenarios.
+/// A cluster whose status has a certain finding about its backups, or is healthy. `docs/reference/conditions.md` takes the
+/// alerts of each finding from its scenarios.
 struct Scenario {
     let name: String
     /// Of the finding; nil for a healthy cluster.
-    let reason: String?
+    let reason: ConditionReason?
     /// The name of an alert that must fire; nil if none may.
     let alert: String?
     private(set) var input: DecisionInput
@@ -22,10 +22,12 @@ struct Scenario {
     private static let day = Duration.seconds(86_400)
 
     static func all() -> [Scenario] {
-        let base = self.play().input
+        let base = self.healthy()
         return self.played() + self.ofFirstStore(base) + self.ofVerification(base) + self.ofCopiesAndRetention(base)
             + self.ofExternalClusters(base) + self.ofStandbys() + self.namedByRules(base)
     }
+
+    static func healthy() -> DecisionInput { self.play().input }
 
     private static func play(_ change: (inout EtcdClusterSpec) -> Void = { _ in }) -> Play {
         var play = Play(replicas: 1) { spec in
@@ -40,7 +42,9 @@ struct Scenario {
     }
 
     /// The controller has run for a while after the change.
-    private init(_ name: String, _ reason: String?, _ alert: String?, _ play: Play, _ change: (inout Play) -> Void = { _ in }) {
+    private init(
+        _ name: String, _ reason: ConditionReason?, _ alert: String?, _ play: Play, _ change: (inout Play) -> Void = { _ in }
+    ) {
         var play = play
         change(&play)
         play.step(for: .seconds(20))
@@ -48,16 +52,16 @@ struct Scenario {
     }
 
     /// Only the findings follow the change, because a turn would repair or measure again what it sets.
-    private init(_ reason: String, _ alert: String?, _ base: DecisionInput, _ change: (inout DecisionInput) -> Void) {
+    private init(_ reason: ConditionReason, _ alert: String?, _ base: DecisionInput, _ change: (inout DecisionInput) -> Void) {
         var input = base
         change(&input)
         input.cluster.status.backup.findings = DecisionBuilder(input).backupFindings(input.cluster.status)
-        (self.name, self.reason, self.alert, self.input) = (reason, reason, alert, input)
+        (self.name, self.reason, self.alert, self.input) = (reason.rawValue, reason, alert, input)
     }
 
     /// A problem that one of the controller's rules has found, and whose own tests produce it.
     private static func found(
-        _ reason: String, _ alert: String, _ base: DecisionInput, _ change: (inout BackupWriterState) -> Void
+        _ reason: ConditionReason, _ alert: String, _ base: DecisionInput, _ change: (inout BackupWriterState) -> Void
     ) -> Scenario {
         var writer = BackupWriterState(base.cluster, base.cluster.status, base.observed, now: base.now)
         change(&writer)
@@ -66,32 +70,33 @@ struct Scenario {
         return scenario
     }
 
-    /// The findings whose reasons are spelled in the controller's rules, not in `BackupHealth`.
+    /// The findings that the controller's rules choose, not `BackupHealth`.
     private static func namedByRules(_ base: DecisionInput) -> [Scenario] {
-        let ownership = ["EncryptionRequired", "StoreMissing", "StoreOwnershipLost", "StoreOwnerUnknown"].map { reason in
-            self.found(reason, Self.failed, base) { $0.ownershipProblem = (reason, "") }
+        func found(_ problems: [Problem], in field: WritableKeyPath<BackupWriterState, BackupFinding?>) -> [Scenario] {
+            problems.map { problem in
+                self.found(problem.reason, Self.failed, base) { $0[keyPath: field] = BackupFinding(problem, "") }
+            }
         }
-        let store = ["StoreDenied", "StoreFull", "StoreChanged"].map { reason in
-            self.found(reason, Self.failed, base) { $0.storeProblem = (reason, "") }
-        }
-        let snapshot = [ActionError.storeAway, ActionError.stalled].map { reason in
-            self.found(reason, Self.failed, base) { $0.snapshotProblem = (reason, "") }
-        }
-        let archive = [
-            "ArchiveDamaged", "ArchiveDisagrees", "ArchiveFailed", "ArchiveIncomplete", "ArchiveInterrupted",
-            "ArchiveSourceUnreachable", "InColdStorage", "SourceDiffers", "SpoolFull",
-        ].map { reason in
-            self.found(reason, Self.failed, base) { $0.archiveProblem = (reason, "") }
-        }
-        let copies = [
+        let ownership = found(
+            [.encryptionRequired, .storeMissing, .storeOwnershipLost, .storeOwnerUnknown, .existingBackups, .storeNotSearched],
+            in: \.ownershipProblem)
+        let store = found([.storeDenied, .storeFull, .storeChanged], in: \.storeProblem)
+        let snapshot = found([.storeUnavailableForSnapshot, .snapshotStalled], in: \.snapshotProblem)
+        let archive = found(
+            [
+                .archiveDamaged, .archiveDisagrees, .archiveFailed, .archiveIncomplete, .archiveInterrupted,
+                .archiveSourceUnreachable, .inColdStorage, .sourceDiffers, .spoolFull,
+            ], in: \.archiveProblem)
+        let reasons: [ConditionReason] = [
             "ArchiveDamaged", "CopyFailed", "DamagedSnapshot", "InColdStorage", "NoSnapshot", "StoreMissing", "StoreNotOwned",
-        ].map { reason in
+        ]
+        let copies = reasons.map { reason in
             Scenario(reason, "EtcdBackupCopyBehind", base) { self.addCopy(&$0, .false, reason) }
         }
         return ownership + store + snapshot + archive + copies
     }
 
-    private static func addCopy(_ input: inout DecisionInput, _ ready: Condition.Status, _ reason: String) {
+    private static func addCopy(_ input: inout DecisionInput, _ ready: Condition.Status, _ reason: ConditionReason) {
         var copy = BackupCopyStatus(name: "offsite", store: "/offsite")
         (copy.ready, copy.reason) = (ready, reason)
         input.cluster.status.backup.copies = [copy]
@@ -155,10 +160,10 @@ struct Scenario {
                 input.observed.storeTrouble?.since = input.now
             },
             Scenario("StoreUnreadable", Self.failed, base) { $0.observed.backupFailure = "I/O error" },
-            self.found("StoreNotOwned", Self.failed, base) { $0.ownershipProblem = ("StoreNotOwned", "") },
+            self.found("StoreNotOwned", Self.failed, base) { $0.ownershipProblem = BackupFinding(.storeNotOwned, "") },
             self.found("EphemeralStore", Self.failed, base) { $0.ephemeralStore = "it is lost with its pod" },
             self.found("DamagedSnapshot", Self.failed, base) { $0.recentDamage = "truncated" },
-            self.found("ArchiveBehind", "EtcdArchiveBehind", behind) { $0.archiveProblem = ("ArchiveBehind", "") },
+            self.found("ArchiveBehind", "EtcdArchiveBehind", behind) { $0.archiveProblem = BackupFinding(.archiveBehind, "") },
             Scenario("ArchiveLagUnknown", "EtcdArchiveBehind", base) { archived(&$0, lag: nil) },
             Scenario("IdentityMismatch", Self.failed, base) { $0.observed.hasIdentityMismatch = true },
             Scenario("IdentityMissing", Self.failed, base) {
@@ -194,7 +199,9 @@ struct Scenario {
     }
 
     private static func ofVerification(_ base: DecisionInput) -> [Scenario] {
-        func verified(_ reason: String, _ alert: String?, _ results: SnapshotVerification.Result..., age: Int = 0) -> Scenario {
+        func verified(
+            _ reason: ConditionReason, _ alert: String?, _ results: SnapshotVerification.Result..., age: Int = 0
+        ) -> Scenario {
             Scenario(reason, alert, base) { input in
                 input.cluster.spec.backup?.verification = VerificationSpec(schedule: "0 5 * * *")
                 input.cluster.status.backup.verification = self.verification(results, at: input.now - Self.day * age)
@@ -262,7 +269,7 @@ struct Scenario {
             input.cluster.status.backup.policy = BackupPolicyStatus()
         }
         let policyProblems = BackupPolicyStatus.Problem.allCases.map { problem in
-            Scenario(problem.rawValue, Self.other, base) {
+            Scenario(ConditionReason(problem.rawValue), Self.other, base) {
                 sharePolicy(&$0)
                 $0.cluster.status.backup.policy?.problem = problem
             }
@@ -315,7 +322,7 @@ struct Scenario {
             $0.standby = StandbySpec()
             $0.standby?.store.directory = DirectoryStoreSpec(path: "/other")
         }
-        func changed(_ reason: String, _ change: (inout DecisionInput) -> Void) -> Scenario {
+        func changed(_ reason: ConditionReason, _ change: (inout DecisionInput) -> Void) -> Scenario {
             var input = standby.input
             change(&input)
             input.cluster.status = decide(input).status

@@ -65,7 +65,7 @@ struct ViewTests {
             var cluster = Samples.cluster(name)
             cluster.status.conditions.append(
                 Condition(
-                    type: "Synced", status: status, reason: reason, message: "", observedGeneration: 2,
+                    type: "Synced", status: status, reason: ConditionReason(reason), message: "", observedGeneration: 2,
                     lastTransitionTime: Samples.now))
             return cluster
         }
@@ -87,7 +87,7 @@ struct ViewTests {
         ] {
             cluster.status.conditions.append(
                 Condition(
-                    type: type, status: .false, reason: reason, message: message, observedGeneration: 2,
+                    type: type, status: .false, reason: ConditionReason(reason), message: message, observedGeneration: 2,
                     lastTransitionTime: Samples.now))
         }
         return cluster

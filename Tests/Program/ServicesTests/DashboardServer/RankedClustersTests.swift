@@ -17,7 +17,9 @@ struct RankedClustersTests {
         for cluster in [list["items"]?[0], changed["object"]] {
             let troubles = cluster?["troubles"]?.sequence ?? []
             #expect(troubles.map { $0["what"]?.string } == ["No quorum", "Backups failing"])
-            #expect(troubles.map { $0["isGrave"]?.bool } == [true, false])
+            #expect(troubles.map { $0["isGrave"]?.bool } == [true, true])
+            #expect(troubles.map { $0["command"]?.string } == ["quorate restore c", "quorate snapshot c"])
+            #expect(troubles.last?["remedy"]?.string == "Fix the cause, then take a snapshot: ")
             #expect(cluster?["metadata"]?["name"]?.string == "c" && cluster?["status"]?["leader"]?.string == "orders-1")
         }
         let line = Array(#"{"type":"DELETED","object":{}}"#.utf8)

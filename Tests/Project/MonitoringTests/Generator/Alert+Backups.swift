@@ -1,4 +1,3 @@
-internal import ClusterState
 internal import Resources
 
 /// The alerts that display `status.backup.findings`. They judge nothing: each finding that `quorate check` prints as `FAIL` has a
@@ -19,11 +18,13 @@ extension Alert {
             self.init(severity, "condition='\(condition)'")
         }
 
+        /// One entry of the catalogue: by its condition if it has one, or else by its reason.
+        init(_ problem: Problem) {
+            self.init(problem.severity, problem.display.map { "condition='\($0.condition)'" } ?? "reason='\(problem.reason)'")
+        }
+
         var query: String {
-            let isFailure = self.severity == .critical
-            let names = BackupFinding.Severity.allCases.filter { $0 != .info && $0.isFailure == isFailure }
-                .map { $0.rawValue.lowercased() }
-            let matchers = ["severity=~'\(names.joined(separator: "|"))'", self.matcher].filter { !$0.isEmpty }
+            let matchers = [self.severity.findingsMatcher, self.matcher].filter { !$0.isEmpty }
             return "quorate_backup_findings{\(matchers.joined(separator: ","))}"
         }
     }
@@ -33,15 +34,15 @@ extension Alert {
 
     /// Includes the failures that no condition displays, such as a snapshot that is too old.
     private static let failing = Selector(
-        .critical, "condition=~'\(ConditionKind.backupReady)|',reason!='\(BackupAge.verificationReason)'")
+        .critical, "condition=~'\(ConditionKind.backupReady)|',reason!='\(Problem.verificationOverdue.reason)'")
     private static let damaged = Selector(.critical, "condition='\(ConditionKind.backupVerified)',severity='critical'")
     private static let unverified = Selector(.critical, "condition='\(ConditionKind.backupVerified)',severity='unknown'")
-    private static let verificationOverdue = Selector(.critical, "reason='\(BackupAge.verificationReason)'")
+    private static let verificationOverdue = Selector(.critical, "reason='\(Problem.verificationOverdue.reason)'")
     private static let copyFailing = Selector(.critical, .backupCopiesReady)
-    private static let rolledBack = Selector(.critical, .rollbackDetected)
-    private static let removalPending = Selector(.warning, .backupRemovalPending)
-    private static let specRefused = Selector(.warning, .synced)
-    private static let olderDamaged = Selector(.warning, "reason='\(BackupVerdict.olderSnapshotDamagedReason)'")
+    private static let rolledBack = Selector(.rolledBack)
+    private static let removalPending = Selector(.removalPending)
+    private static let specRefused = Selector(.specRefused)
+    private static let olderDamaged = Selector(.olderSnapshotDamaged)
     private static let selectors = [
         Self.failing, Self.damaged, Self.unverified, Self.verificationOverdue, Self.copyFailing, Self.rolledBack,
         Self.removalPending, Self.specRefused, Self.olderDamaged,
@@ -68,7 +69,8 @@ extension Alert {
 
     /// Every finding that has no alert of its own, so that a new kind needs no rule.
     private static func ofOtherFindings(_ severity: Severity) -> Alert {
-        let others = Self.selectors.filter { $0.severity == severity }.map { " unless \($0.query)" }.joined()
+        let others = Self.selectors.filter { $0.severity.isFailure == severity.isFailure }.map { " unless \($0.query)" }
+            .joined()
         return Alert(
             "EtcdBackupFinding", Self.perCluster(Selector(severity, "").query + others, "reason"), minutes: Self.delay,
             severity,
@@ -101,12 +103,13 @@ extension Alert {
             "A snapshot is damaged: the cluster cannot be restored from it.",
             advice: "Take another snapshot, and check the backup store's disk.", part: ConditionKind.backupVerified),
         Alert(
-            "EtcdRolledBack", Self.perCluster(Self.rolledBack.query), minutes: 0, .critical,
+            "EtcdRolledBack", Self.perCluster(Self.rolledBack.query), minutes: 0, Self.rolledBack.severity,
             "The cluster was restored or replaced, and may lack data that its earlier backups have.",
             advice: "Restore the earlier timeline, or accept the rollback as the condition says.",
             part: ConditionKind.rollbackDetected),
         Alert(
-            "EtcdBackupRemovalPending", Self.perCluster(Self.removalPending.query), minutes: Self.delay, .warning,
+            "EtcdBackupRemovalPending", Self.perCluster(Self.removalPending.query), minutes: Self.delay,
+            Self.removalPending.severity,
             "A changed retention policy will remove backups within 24 hours.",
             advice: "Revert the change, or approve it as the condition says.", part: ConditionKind.backupRemovalPending),
         Alert(
@@ -115,12 +118,12 @@ extension Alert {
             advice: "Fix the cause that status.backup.findings names, such as the identity, the backup store or free space.",
             part: ConditionKind.backupVerified),
         Alert(
-            "EtcdOldBackupDamaged", Self.perCluster(Self.olderDamaged.query), minutes: 0, .warning,
+            "EtcdOldBackupDamaged", Self.perCluster(Self.olderDamaged.query), minutes: 0, Self.olderDamaged.severity,
             "An older snapshot is damaged. The newest one is intact.",
             advice: "Check the backup store's disk. The alert resolves when that snapshot is removed.",
             part: ConditionKind.backupVerified),
         Alert(
-            "EtcdSpecRefused", Self.perCluster(Self.specRefused.query), minutes: Self.delay, .warning,
+            "EtcdSpecRefused", Self.perCluster(Self.specRefused.query), minutes: Self.delay, Self.specRefused.severity,
             "The controller refuses the cluster's spec, and keeps the previous one.",
             advice: "Correct the spec as the Synced condition says.", part: ConditionKind.synced),
         Self.ofOtherFindings(.critical), Self.ofOtherFindings(.warning),

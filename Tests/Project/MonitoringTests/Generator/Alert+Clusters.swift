@@ -1,14 +1,13 @@
-internal import ClusterState
 internal import Resources
 
 /// What the controller that acts tells of its clusters.
 extension Alert {
-    package static let ofClusters: [Alert] = Self.ofService + Self.ofTroubles + Self.ofBackups + [Self.ofDrills]
+    package static let ofClusters: [Alert] = Self.ofControllers + Self.ofConditions + Self.ofBackups + [Self.ofDrills]
 
     /// A series for each cluster whose condition has this status. It stays the same one when another controller takes over.
-    /// - Parameter status: `true`, `false` or `unknown`.
-    private static func holds(_ type: ConditionKind, _ status: String) -> String {
-        "max by (namespace, cluster) (quorate_cluster_condition{type='\(type)',status='\(status)'}) == 1"
+    private static func holds(_ type: ConditionKind, _ status: Condition.Status) -> String {
+        let status = status.rawValue.lowercased()
+        return "max by (namespace, cluster) (quorate_cluster_condition{type='\(type)',status='\(status)'}) == 1"
     }
 
     // One trouble brings several conditions about. People are told of the first alone.
@@ -47,8 +46,8 @@ extension Alert {
         #"{{ range printf "last_over_time(quorate_cluster_monitored{uid='%s'}[1d])" $labels.uid | query }} "#
         + "{{ .Labels.instance }}{{ end }}"
 
-    /// Whether clients are served, and will be.
-    private static let ofService: [Alert] = [
+    /// What no status can say, because no controller writes it.
+    private static let ofControllers: [Alert] = [
         Alert(
             "QuorateNotActing", "absent(quorate_leader == 1)", minutes: 5, .warning,
             "No controller is the leader, so no members are replaced and no snapshots are taken.",
@@ -60,66 +59,25 @@ extension Alert {
             advice:
                 "Start or recover its controller, and check that Prometheus reaches it. It was at\(Self.formerControllers).",
             part: "ClusterAbsent"),
-        Alert(
-            "EtcdQuorumLost",
-            Self.holds(.quorate, "false") + Self.onceMade + Self.unless(.clusterIDMismatch) + Self.unlessPlanned,
-            minutes: 1, .critical,
-            "A majority of the members is unreachable, so nothing can be written.",
-            advice: "Bring the missing members' hosts back, or restore the cluster.", part: ConditionKind.quorate),
-        Alert(
-            "EtcdDataLost", Self.holds(.dataLost, "true") + Self.whileQuorate, minutes: 1, .critical,
-            "A member's data directory is gone.",
-            advice: "Do not stop any member. Take a snapshot of what they still serve.", part: ConditionKind.dataLost),
-        Alert(
-            "EtcdClusterMixed", Self.holds(.clusterIDMismatch, "true"), minutes: 1, .critical,
-            "Members of another cluster respond at its addresses.",
-            advice: "Stop writing until you know which cluster these members belong to.",
-            part: ConditionKind.clusterIDMismatch),
-        Alert(
-            "EtcdAlarm", Self.holds(.alarmsActive, "true") + Self.unless(.memberDiffers), minutes: 1, .critical,
-            "A member raised an alarm: its database is full, or its data differs from the others'.",
-            advice: "Raise the quota if the controller cannot free space. Replace a corrupt member.",
-            part: ConditionKind.alarmsActive),
-        Alert(
-            "EtcdMemberDown",
-            Self.holds(.degraded, "true") + Self.whileQuorate + Self.unlessPlanned
-                + Self.unless(.dataLost, .clusterIDMismatch, .authenticationRequired)
-                + " unless on (namespace, cluster) (\(Self.holds(.available, "unknown")))", minutes: 10, .warning,
-            "Fewer members are ready than the spec requires, so the next failure may stop the cluster.",
-            advice: "Check what blocks the controller from replacing the member.", part: ConditionKind.degraded),
-        Alert(
-            "EtcdQuorumAtRisk", Self.holds(.quorumAtRisk, "true") + Self.whileQuorate + Self.unlessPlanned, minutes: 15,
-            .warning,
-            "The loss of one zone or node would lose quorum.",
-            advice: "Make a host or node available elsewhere, so that the controller can move a member.",
-            part: ConditionKind.quorumAtRisk),
-        Alert(
-            "EtcdUnobserved", Self.holds(.available, "unknown") + Self.unless(.authenticationRequired), minutes: 10, .warning,
-            "The controller cannot observe the members, and changes nothing.",
-            advice: "Restore the controller's access to the members' hosts and addresses.", part: ConditionKind.available),
-        Alert(
-            "EtcdControllerRefused", Self.holds(.authenticationRequired, "true"), minutes: 5, .warning,
-            "The members refuse the controller: it takes no snapshots and changes no members.",
-            advice: "Give the controller the root password.", part: ConditionKind.authenticationRequired),
-        Alert(
-            "EtcdCertificateExpiry", Self.holds(.certificateExpiry, "true"), minutes: 5, .warning,
-            "A certificate expires soon, or has expired.",
-            advice: "Renew the client certificate or replace the file that the condition names, or check what blocks the "
-                + "controller from issuing one.",
-            part: ConditionKind.certificateExpiry),
     ]
 
-    /// One for each kind of trouble.
-    private static let ofTroubles: [Alert] = TroubleKind.all.map { kind in
-        let causes = Self.causes[kind.kind] ?? ""
-        return Alert(
-            "Etcd\(kind.type)", Self.holds(kind.kind, "true") + causes, minutes: causes == "" ? 0 : 5,
-            kind.kind == .memberDiffers ? .critical : .warning, kind.summary, advice: kind.advice, part: kind.type)
+    /// One for each value of a condition that the catalogue of problems has an alert for.
+    private static let ofConditions: [Alert] = AlertedCondition.all.map { condition in
+        Alert(
+            condition.alert.name, Self.holds(condition.kind, condition.status) + (Self.exceptions[condition.kind] ?? ""),
+            minutes: condition.alert.minutes, condition.severity, condition.summary, advice: condition.alert.advice,
+            part: condition.kind)
     }
 
-    /// What troubles come from, by their type. They have to last: the cause may be known a moment later, and one pause of a
-    /// member is no slow network.
-    private static let causes: [ConditionKind: String] = [
+    /// When a condition raises no alert, because it is expected, or because its cause has one.
+    private static let exceptions: [ConditionKind: String] = [
+        .dataLost: Self.whileQuorate,
+        .available: Self.unless(.authenticationRequired),
+        .degraded: Self.whileQuorate + Self.unlessPlanned + Self.unless(.dataLost, .clusterIDMismatch, .authenticationRequired)
+            + " unless on (namespace, cluster) (\(Self.holds(.available, .unknown)))",
+        .quorate: Self.onceMade + Self.unless(.clusterIDMismatch) + Self.unlessPlanned,
+        .alarmsActive: Self.unless(.memberDiffers),
+        .quorumAtRisk: Self.whileQuorate + Self.unlessPlanned,
         .slowCommits: Self.unless(.slowLog, minutes: 15),
         .slowNetwork: Self.whileQuorate,
         .leaderUnstable: Self.unless(.slowLog, .slowCommits, .slowNetwork, .overloaded, minutes: 15),

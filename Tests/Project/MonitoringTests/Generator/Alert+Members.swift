@@ -5,40 +5,40 @@ extension Alert {
     package static let ofMembers: [Alert] = [
         // A member that was there within a day and does not answer has none either.
         Self.member(
-            "QuorumLost",
+            .quorate,
             "max by (namespace, cluster) (etcd_server_has_leader{cluster!=''} "
-                + "or 0 * last_over_time(etcd_server_has_leader{cluster!=''}[1d])) == 0", minutes: 1, severity: .critical,
-            "Members have no leader: nothing can be written.", part: .quorate),
+                + "or 0 * last_over_time(etcd_server_has_leader{cluster!=''}[1d])) == 0", minutes: 1,
+            "Members have no leader: nothing can be written."),
         // Without `last_over_time` it would be any target that has the label.
         Self.member(
-            "MemberDown",
+            .degraded,
             "(up{cluster!=''} == 0 and last_over_time(etcd_server_has_leader{cluster!=''}[1d]) "
                 + "or etcd_server_has_leader{cluster!=''} == 0)" + Self.without("QuorumLost"), minutes: 10,
-            "{{ $labels.instance }} does not respond, or has no leader.", part: .degraded),
+            "{{ $labels.instance }} does not respond, or has no leader."),
         Self.member(
-            "SlowLog", Self.slowest("etcd_disk_wal_fsync_duration_seconds", "instance", over: "0.1"), minutes: 10,
+            .slowLog, Self.slowest("etcd_disk_wal_fsync_duration_seconds", "instance", over: "0.1"), minutes: 10,
             "WAL fsync takes {{ $value | humanizeDuration }} on {{ $labels.instance }}."),
         Self.member(
-            "SlowCommits",
+            .slowCommits,
             Self.slowest("etcd_disk_backend_commit_duration_seconds", "instance", over: "0.25") + Self.without("SlowLog"),
             minutes: 10,
             "{{ $labels.instance }} takes {{ $value | humanizeDuration }} to commit its database."),
         Self.member(
-            "SlowNetwork", Self.slowest("etcd_network_peer_round_trip_time_seconds", "instance, To", over: "0.15"), minutes: 10,
+            .slowNetwork, Self.slowest("etcd_network_peer_round_trip_time_seconds", "instance, To", over: "0.15"), minutes: 10,
             "The round trip from {{ $labels.instance }} to the member {{ $labels.To }} takes {{ $value | humanizeDuration }}."),
         Self.member(
-            "LeaderUnstable",
+            .leaderUnstable,
             "max by (namespace, cluster) (increase(etcd_server_leader_changes_seen_total{cluster!=''}[15m])) >= 4"
                 + Self.without("Slow.+"), minutes: 5,
             "The leader changed {{ $value | humanize }} times in 15 minutes."),
         Self.member(
-            "Overloaded",
+            .overloaded,
             "rate(etcd_server_proposals_failed_total{cluster!=''}[15m]) > 5" + Self.without("QuorumLost|LeaderUnstable|Slow.+"),
             minutes: 15,
             "{{ $value | humanize }} proposals fail each second on {{ $labels.instance }}."),
         // Also where half of the quota was filled within four hours.
         Self.member(
-            "LargeDatabase",
+            .largeDatabase,
             "(\(Self.quotaUsed) > 0.95 or \(Self.quotaUsed) "
                 + "and delta(etcd_mvcc_db_total_size_in_bytes{cluster!=''}[4h]) > 0.5 * etcd_server_quota_backend_bytes)",
             minutes: 10,
@@ -75,15 +75,15 @@ extension Alert {
         " unless on (namespace, cluster) ALERTS{alertname=~'Etcd(\(names))'}"
     }
 
-    private static func member(
-        _ name: String, _ expression: String, minutes: Int, severity: Severity = .warning, _ summary: String,
-        part: ConditionKind? = nil
-    ) -> Alert {
+    /// It has the name and severity of the controller's alert for that condition.
+    private static func member(_ kind: ConditionKind, _ expression: String, minutes: Int, _ summary: String) -> Alert {
+        let condition = AlertedCondition.of(kind)
         // The members of a deleted cluster, or of a drill's copy, are meant to disappear.
         let covered = "quorate_cluster_quorate or \(Self.lastMonitored) == 0"
         var alert = Alert(
-            "Etcd\(name)", "\(expression) unless on (namespace, cluster) (\(covered))", minutes: minutes, severity, summary,
-            advice: "Start a controller: it reports which member is the cause, and the fix.", part: part?.rawValue ?? name)
+            condition.alert.name, "\(expression) unless on (namespace, cluster) (\(covered))", minutes: minutes,
+            condition.severity, summary,
+            advice: "Start a controller: it reports which member is the cause, and the fix.", part: kind)
         alert.isOfMembers = true
         return alert
     }

@@ -1,14 +1,8 @@
 internal import Platform
+package import Resources
 
 /// A rule by which Prometheus tells people of a trouble.
 package struct Alert: Sendable, Hashable {
-    package enum Severity: String, Sendable {
-        /// Clients are not served, or data is at risk: somebody has to act now.
-        case critical
-        /// Somebody has to act within days, or it gets worse.
-        case warning
-    }
-
     package var name: String
     /// PromQL. Each series that it has is a cluster with the trouble, or a member where it has the label `instance`.
     package var expression: String
@@ -58,7 +52,7 @@ package struct Alert: Sendable, Hashable {
         let next = isDescribed ? " More: quorate describe {{ $labels.cluster }} -n {{ $labels.namespace }}" : ""
         var rule: Mapping = ["alert": .string(self.name), "expr": .string(self.expression)]
         if self.minutes > 0 { rule["for"] = .string("\(self.minutes)m") }
-        var labels: Mapping = ["severity": .string(self.severity.rawValue)]
+        var labels: Mapping = ["severity": .string(self.severity.alertLabel)]
         // Tells two rules of one name apart.
         if self.isOfMembers { labels["source"] = "members" }
         rule["labels"] = .mapping(labels)
@@ -68,5 +62,16 @@ package struct Alert: Sendable, Hashable {
             "runbook_url": .string(self.link),
         ])
         return .mapping(rule)
+    }
+}
+
+extension Severity {
+    /// The value of an alert's label `severity`.
+    var alertLabel: String { self.isFailure ? "critical" : "warning" }
+
+    /// A matcher of the label `severity` of `quorate_backup_findings`, for all severities that have the same ``alertLabel``.
+    var findingsMatcher: String {
+        let names = Self.allCases.filter { $0 != .info && $0.isFailure == self.isFailure }.map { $0.rawValue.lowercased() }
+        return "severity=~'\(names.joined(separator: "|"))'"
     }
 }

@@ -1,4 +1,3 @@
-internal import ClusterState
 internal import Resources
 
 extension Panel {
@@ -108,27 +107,33 @@ extension Panel {
     private static let urgencies = [Level(0, "green", "fine"), Level(1, "orange", "warning"), Level(2, "red", "critical")]
 
     /// The conditions that are troubles, as far as the cluster has them, by how urgent they are. One series is always there.
-    private static let conditions = [
-        Query("2 * max(\(Self.of("quorate_cluster_quorate")) == bool 0)", "Quorate"),
-        Query("2 * \(Self.holds([.alarmsActive, .clusterIDMismatch, .dataLost, .memberDiffers]))", "{{type}}"),
-        Query(Self.holds([.degraded, .authenticationRequired, .certificateExpiry] + Self.kinds), "{{type}}"),
-        Query(Self.holds([.available], "unknown"), "{{type}}"),
-        Query("2 * \(Self.findings("critical"))", "Backups: {{reason}}"),
-        Query(Self.findings("unknown|warning"), "Backups: {{reason}}"),
-    ]
+    private static let conditions: [Query] = {
+        let severities = [Severity.critical, .warning]
+        let quorate = "max(\(Self.of("quorate_cluster_quorate")) == bool 0)"
+        let others = Condition.Status.allCases.flatMap { status in severities.compactMap { Self.holds(status, $0) } }
+        return [Self.weighted(quorate, AlertedCondition.of(.quorate).severity, "Quorate")] + others
+            + severities.map(Self.findings)
+    }()
 
-    /// A series with the value 1 for each kind of finding about backups that has one of these severities.
-    private static func findings(_ severities: String) -> String {
-        "max by (reason) (\(Self.of("quorate_backup_findings", ",severity=~'\(severities)'")) > bool 0)"
+    /// - Parameter expression: Its series have the value 1, and get that of the severity in ``urgencies``.
+    private static func weighted(_ expression: String, _ severity: Severity, _ legend: String) -> Query {
+        Query(severity.isFailure ? "2 * \(expression)" : expression, legend)
     }
 
-    /// A series for each of these conditions that has the status.
-    private static func holds(_ kinds: [ConditionKind], _ status: String = "true") -> String {
-        let types = kinds.map(\.rawValue).joined(separator: "|")
-        return "max by (type) (\(Self.of("quorate_cluster_condition", ",status='\(status)',type=~'\(types)'")) == 1)"
+    /// A series for each kind of finding about backups whose alert has this severity.
+    private static func findings(_ severity: Severity) -> Query {
+        let series = Self.of("quorate_backup_findings", ",\(severity.findingsMatcher)")
+        return Self.weighted("max by (reason) (\(series) > bool 0)", severity, "Backups: {{reason}}")
     }
 
-    private static let kinds = TroubleKind.all.filter { $0.kind != .memberDiffers }.map(\.kind)
+    /// A series for each condition that has this status, and an alert of this severity for it; nil if none can.
+    private static func holds(_ status: Condition.Status, _ severity: Severity) -> Query? {
+        let conditions = AlertedCondition.all.filter { $0.kind != .quorate && $0.status == status && $0.severity == severity }
+        guard !conditions.isEmpty else { return nil }
+        let types = conditions.map(\.kind.rawValue).joined(separator: "|")
+        let series = Self.of("quorate_cluster_condition", ",status='\(status.rawValue.lowercased())',type=~'\(types)'")
+        return Self.weighted("max by (type) (\(series) == 1)", severity, "{{type}}")
+    }
 
     /// What every write waits for.
     private static let waits = Section(

@@ -34,7 +34,7 @@ extension BackupFaultWorld {
         if case .failure(let error as BrokenPromise) = latest { throw error }
         let isProtected = (try? latest.get()) ?? 0 >= required
         self.note("checked: a restore of the latest data gives \(latest)")
-        guard isProtected || ready.status != .true && !ready.reason.isEmpty && !ready.message.isEmpty else {
+        guard isProtected || ready.status != .true && !ready.reason.rawValue.isEmpty && !ready.message.isEmpty else {
             throw BrokenPromise("BackupReady is \(ready.status), but revision \(required) cannot be restored: \(latest)")
         }
         return isProtected

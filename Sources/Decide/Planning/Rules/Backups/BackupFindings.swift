@@ -26,7 +26,9 @@ extension DecisionBuilder {
         writer.storeProblem = self.storeProblem
         // A snapshot is tried for ten minutes before it counts as failed: nobody should wait so long to hear why.
         let trials = self.memory.sortedFailures.filter { $0.reason == ActionError.storeAway && $0.count >= 3 }
-        writer.snapshotProblem = (trials.last ?? self.stalledSnapshot).map { ($0.reason, $0.message) }
+        writer.snapshotProblem =
+            trials.last.map { BackupFinding(.storeUnavailableForSnapshot, $0.message) }
+            ?? self.stalledSnapshot.map { BackupFinding(.snapshotStalled, $0.message) }
         writer.archiveProblem = self.divergenceProblem ?? self.archiveProblem
         writer.ephemeralStore = self.ephemeralStore
         writer.recentDamage = self.recentDamage

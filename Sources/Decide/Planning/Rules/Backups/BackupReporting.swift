@@ -30,10 +30,10 @@ extension BackupRules {
         self.measureArchive()
         let before = self.cluster.status.conditions[.backupReady]?.reason
         let problem = self.archiveProblem
-        if let problem, problem.reason != before, problem.reason != self.memory.archiveProblemReason {
-            self.event(problem.reason, problem.message, .warning)
+        if let problem, problem.reason != before, problem.reason.rawValue != self.memory.archiveProblemReason {
+            self.event(problem.reason.rawValue, problem.message, .warning)
         }
-        self.state.archiveProblemReason = problem?.reason
+        self.state.archiveProblemReason = problem?.reason.rawValue
     }
 
     /// Finds how far the archive is, and which times can be restored. The stored status is up to a minute older: in a quiet
@@ -97,13 +97,15 @@ extension RuleContext {
         return trouble.since.map { self.now - $0 < .seconds(600) } ?? false
     }
 
-    /// Why the backup store cannot be read, as a condition's reason and message. One that does not answer comes back by itself,
-    /// as a rule: that is told after a minute.
-    var storeProblem: (reason: String, message: String)? {
+    /// Why the backup store cannot be read. One that does not respond usually comes back by itself, so that is reported after
+    /// a minute.
+    var storeProblem: BackupFinding? {
         let observed = self.input.observed
         // That writes are no longer archived at all matters more, and its message names the store's error too.
         guard observed.archive?.isSpoolFull != true else { return nil }
-        guard let trouble = observed.storeTrouble else { return observed.backupFailure.map { ("StoreUnreadable", $0) } }
+        guard let trouble = observed.storeTrouble else {
+            return observed.backupFailure.map { BackupFinding(.storeUnreadable, $0) }
+        }
         let (error, isAway) = (trouble.error, trouble.error.code == .unavailable)
         if isAway, !error.isLasting, let since = trouble.since, self.now - since < .seconds(60) { return nil }
         var message = error.message
@@ -111,8 +113,15 @@ extension RuleContext {
         if error.code == .conflict { message += ". Something else writes to it, which no other cluster or program may do" }
         if let time = trouble.listedAt { message += ". Until it can be read, the listing from \(time) is used" }
         message += self.copyRemedy
-        let isPlain = [.unavailable, .denied, .full, .conflict].contains(error.code)
-        return (isPlain ? error.reason : "StoreUnreadable", message)
+        let problem: Problem =
+            switch error.code {
+            case .unavailable: .storeUnavailable
+            case .denied: .storeDenied
+            case .full: .storeFull
+            case .conflict: .storeChanged
+            default: .storeUnreadable
+            }
+        return BackupFinding(problem, message)
     }
 
     /// Damage in the WAL archive that no usable snapshot makes up for: a restore of the latest data would end there.
@@ -123,43 +132,48 @@ extension RuleContext {
         return gap.cause == .damagedArchive ? gap : nil
     }
 
-    /// Why not every point in time can be restored, as a condition's reason and message.
-    var archiveProblem: (reason: String, message: String)? {
+    /// Why not every point in time can be restored.
+    var archiveProblem: BackupFinding? {
         if let problem = self.coldStorageProblem(in: self.catalog) { return problem }
         guard let spec = self.spec.backup?.archive else { return nil }
-        if let archive = self.input.observed.archive, archive.isSpoolFull { return ("SpoolFull", archive.failure ?? "") }
+        if let archive = self.input.observed.archive, archive.isSpoolFull {
+            return BackupFinding(.spoolFull, archive.failure ?? "")
+        }
         if let gap = self.archiveDamage, self.input.observed.archive?.loss == nil {
             let remedy = self.needsNewChain ? "A new snapshot begins another chain" : "Take a snapshot if this lasts"
-            return ("ArchiveDamaged", "Later writes cannot be restored from the backup store: \(gap.message). \(remedy).")
+            return BackupFinding(
+                .archiveDamaged, "Later writes cannot be restored from the backup store: \(gap.message). \(remedy).")
         }
         guard let archive = self.input.observed.archive else { return nil }
         let isCovered = self.catalog.usableSnapshots.contains {
             $0.labels.clusterID == self.status.currentTimeline && $0.contents.revision >= archive.disagreementRevision
         }
         if let disagreement = archive.disagreement, !isCovered {
-            return (
-                "ArchiveDisagrees", "The WAL archive lacks entries that the cluster reported: \(disagreement). Take a snapshot."
+            return BackupFinding(
+                .archiveDisagrees, "The WAL archive lacks entries that the cluster reported: \(disagreement). Take a snapshot."
             )
         }
         // A restore moves the WAL aside that the old cluster's archiver was reading.
         let isSuperseded = self.operation?.type == .restore && !["", self.status.currentTimeline].contains(archive.clusterID)
-        if let failure = archive.failure, !isSuperseded { return self.sourceProblem(of: archive) ?? ("ArchiveFailed", failure) }
+        if let failure = archive.failure, !isSuperseded {
+            return self.sourceProblem(of: archive) ?? BackupFinding(.archiveFailed, failure)
+        }
         if let lag = self.status.backup.archiveLag, .seconds(lag.seconds) > spec.maxLag {
-            return (
-                "ArchiveBehind", "The WAL archive is \(lag.revisions) entries and \(lag.seconds) s behind."
+            return BackupFinding(
+                .archiveBehind, "The WAL archive is \(lag.revisions) entries and \(lag.seconds) s behind."
             )
         }
         let window = self.status.backup.recoveryWindow
         // Nothing brings it back: who was told for an hour, and can restore what came after it, need not be told for longer.
         if let loss = archive.loss, window == nil || self.now - loss.foundAt < .seconds(3600) {
             let rest = window.map { "Point-in-time recovery is possible from \($0.earliest) on." }
-            return (
-                "ArchiveIncomplete",
+            return BackupFinding(
+                .archiveIncomplete,
                 "\(loss.message). \(rest ?? "Take a snapshot: point-in-time recovery is possible from then on.")"
             )
         }
         if let cause = self.uncoveredInterruption ?? self.chainBreak?.message ?? (window == nil ? archive.began : nil) {
-            return ("ArchiveInterrupted", "\(cause). Point-in-time recovery resumes with the next snapshot.")
+            return BackupFinding(.archiveInterrupted, "\(cause). Point-in-time recovery resumes with the next snapshot.")
         }
         return nil
     }
@@ -184,15 +198,15 @@ extension RuleContext {
         return "Archiving was paused at \(pausedAt), because the spool was full"
     }
 
-    /// The reason and message for an archive that fails because a member's host or pod is unreachable, and not its store.
-    private func sourceProblem(of archive: ArchiveObservation) -> (reason: String, message: String)? {
+    /// The finding of an archive that fails because a member's host or pod is unreachable, and not its store.
+    private func sourceProblem(of archive: ArchiveObservation) -> BackupFinding? {
         guard let path = archive.unreachablePath,
             let member = self.input.observed.processes.first(where: { path.hasPrefix("\($0.place.dataDirectory)/") })?.place,
             member.host != nil || self.runtime.choosesNodes
         else { return nil }
         let subject = self.runtime.choosesNodes ? "the pod and its node" : "the host and its agent"
-        return (
-            "ArchiveSourceUnreachable",
+        return BackupFinding(
+            .archiveSourceUnreachable,
             "The WAL of \(member.name) cannot be archived: \(self.unreachable(member.host ?? "")). Check that \(subject) are "
                 + "running and reachable. Archiving resumes automatically."
         )

@@ -14,13 +14,13 @@ extension RuleContext {
         } < 2
     }
 
-    /// A condition's reason and message, if a restore of the latest point needs a file that is in cold storage.
-    func coldStorageProblem(in catalog: BackupCatalog) -> (reason: String, message: String)? {
+    /// Not nil if a restore of the latest point needs a file that is in cold storage.
+    func coldStorageProblem(in catalog: BackupCatalog) -> BackupFinding? {
         guard let timeline = catalog[self.status.currentTimeline], let notice = catalog.coldStorageNotice else {
             return nil
         }
         let lacksSnapshot = timeline.snapshots.isEmpty && !timeline.coldSnapshots.isEmpty
         guard lacksSnapshot || timeline.path(from: timeline.snapshots.last).gap?.cause.isColdStorage == true else { return nil }
-        return ("InColdStorage", "Take a snapshot, because \(notice).")
+        return BackupFinding(.inColdStorage, "Take a snapshot, because \(notice).")
     }
 }

@@ -35,9 +35,11 @@ extension BackupRules {
             // The recorded window stays after a change of leader, but does not make the copy ready.
             if copy.archives.isAwaited, self.spec.backup?.archive != nil { status.recoveryWindow = old.recoveryWindow }
         } else {
-            problem = problem ?? (.unknown, "CatchingUp", "It has not been listed yet.")
+            problem = problem ?? (.copyCatchingUp, "It has not been listed yet.")
         }
-        (status.ready, status.reason, status.message) = problem ?? (.true, "UpToDate", "")
+        status.ready = problem?.entry.display?.status ?? .true
+        status.reason = problem?.entry.reason ?? "UpToDate"
+        status.message = problem?.message ?? ""
         return status
     }
 
@@ -76,35 +78,35 @@ extension BackupRules {
         return (reached?.completeUntil ?? recorded).map { self.now - $0 }
     }
 
-    private typealias CopyProblem = (ready: Condition.Status, reason: String, message: String)
+    private typealias CopyProblem = (entry: Problem, message: String)
 
     private func accessProblem(of copy: CopyObservation) -> CopyProblem? {
         switch copy.snapshots?.conflict {
         case nil: break
         case .missing?:
             return (
-                .false, EmptyStoreAcceptance.reason,
+                .copyMissing,
                 "It has lost all its files, or another store is in its place. Mount its volume again, or "
                     + "give the copy another name to fill it again."
             )
         case .otherCluster? where self.status.clusterID == nil && self.status.standby == nil:
             // A restore takes the copy over by itself. With `supersedes`, the cluster would start empty instead.
-            return (.unknown, "CatchingUp", "It has an earlier cluster's backups, and this cluster is not created yet.")
+            return (.copyCatchingUp, "It has an earlier cluster's backups, and this cluster is not created yet.")
         case let conflict?:
             if let wait = self.holderWait(in: copy.snapshots, field: "spec.backup.copies") {
-                let status: Condition.Status = wait.isTransient ? .unknown : .false
-                return (status, "StoreNotOwned", "Nothing is copied, because \(wait.why). It waits until \(wait.until).")
+                let entry: Problem = wait.isTransient ? .copyNotOwnedYet : .copyNotOwned
+                return (entry, "Nothing is copied, because \(wait.why). It waits until \(wait.until).")
             }
             let remedy = if case .otherCluster(let uid) = conflict { ", or set spec.backup.supersedes: \(uid)" } else { "" }
-            return (.false, "StoreNotOwned", "Nothing is copied, because \(conflict). Give it its own store\(remedy).")
+            return (.copyNotOwned, "Nothing is copied, because \(conflict). Give it its own store\(remedy).")
         }
         if self.isFirstStoreFailing, let failure = self.memory.history.entries[ActionID(.takeSnapshot, [copy.name])]?.failure {
-            return (.false, "CopyFailed", "No snapshot could be written to it: \(failure). This is retried automatically.")
+            return (.copyFailed, "No snapshot could be written to it: \(failure). This is retried automatically.")
         }
         // A store that does not respond usually comes back by itself.
         guard let failure = copy.failure, failure.error.needsPerson || self.now - (failure.since ?? self.now) >= .seconds(30)
         else { return nil }
-        return (.false, "CopyFailed", "\(failure.error.message). This is retried automatically.")
+        return (.copyFailed, "\(failure.error.message). This is retried automatically.")
     }
 
     private func contentProblem(
@@ -113,26 +115,29 @@ extension BackupRules {
         let remedy = "A new snapshot fixes that: \(self.cluster.howTo(.snapshot))"
         let newest = self.catalog.usableSnapshots.last?.name
         if let damage = copy.snapshots?.damaged.first(where: { $0.key == newest.map { "\($0).manifest.json" } })?.value {
-            return (.false, "DamagedSnapshot", "Its newest snapshot cannot be restored: \(damage). \(remedy)")
+            return (.copySnapshotDamaged, "Its newest snapshot cannot be restored: \(damage). \(remedy)")
         }
-        if let cold = self.coldStorageProblem(in: catalog) { return (.false, cold.reason, cold.message) }
+        if let cold = self.coldStorageProblem(in: catalog) { return (.copyInColdStorage, cold.message) }
         let cause = copy.sourceDamage.map { " In the first store, \($0)." } ?? ""
         guard let timeline = catalog[self.status.currentTimeline], let snapshot = timeline.snapshots.last else {
-            return (cause.isEmpty ? .unknown : .false, "NoSnapshot", "It has no snapshot of the cluster's data yet.\(cause)")
+            return (
+                cause.isEmpty ? .copyAwaitsSnapshot : .copyLacksSnapshot,
+                "It has no snapshot of the cluster's data yet.\(cause)"
+            )
         }
         let archive = self.spec.backup?.archive
         let limit = archive.map { $0.maxLag + spec.maxLag } ?? max(spec.maxLag, Self.snapshotAllowance)
         if let lag = status.lagSeconds, .seconds(lag) > limit {
             let failure = copy.failure.map { " \($0.error.message)." } ?? ""
-            return (.false, "Behind", "It is \(lag) s behind.\(failure)\(cause)")
+            return (.copyBehind, "It is \(lag) s behind.\(failure)\(cause)")
         }
-        guard archive != nil else { return status.lagSeconds == nil ? (.unknown, "CatchingUp", "Its lag is not known.") : nil }
+        guard archive != nil else { return status.lagSeconds == nil ? (.copyCatchingUp, "Its lag is not known.") : nil }
         let hasEnd = copy.archive != nil || self.status.hibernation?.isArchived == true
         if copy.archives.isCurrent, hasEnd, let gap = timeline.path(from: snapshot).gap {
-            return (.false, "ArchiveDamaged", "Later writes cannot be restored from it: \(gap.message).\(cause) \(remedy)")
+            return (.copyArchiveDamaged, "Later writes cannot be restored from it: \(gap.message).\(cause) \(remedy)")
         }
         guard status.lagSeconds != nil, hasEnd, status.recoveryWindow != nil else {
-            return (.unknown, "CatchingUp", "It is not known to have the latest writes yet.")
+            return (.copyCatchingUp, "It is not known to have the latest writes yet.")
         }
         return nil
     }
@@ -141,7 +146,7 @@ extension BackupRules {
 extension RuleContext {
     /// Names the copy with the newest data, to end a message about a first store that cannot be used; empty if there is none.
     package var copyRemedy: String {
-        let usable = self.status.backup.copies.filter { $0.reason != EmptyStoreAcceptance.reason }
+        let usable = self.status.backup.copies.filter { $0.reason != Problem.copyMissing.reason }
         let listed = usable.compactMap { copy in copy.latest.map { (copy: copy, latest: $0) } }
         guard let best = listed.max(by: { $0.latest < $1.latest })?.copy else { return "" }
         return ". The copy \(best.name) has backups: restore with \(self.fromOption(best.store))"

@@ -78,11 +78,11 @@ extension RuleContext {
         return earlier + pending
     }
 
-    /// The reason and message of `BackupReady` while the latest backups may have come from a member whose data differs.
-    var divergenceProblem: (reason: String, message: String)? {
+    /// Not nil while the latest backups may have come from a member whose data differs.
+    var divergenceProblem: BackupFinding? {
         guard self.spec.backup != nil, let pending = self.status.backup.divergences.first else { return nil }
-        return (
-            "SourceDiffers",
+        return BackupFinding(
+            .sourceDiffers,
             "The data of \(pending.member) differs from the majority's, and the latest backups may have come from it. A snapshot "
                 + "of another member is due."
         )

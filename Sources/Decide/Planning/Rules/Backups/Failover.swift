@@ -17,7 +17,7 @@ extension BackupRules {
         }
         guard let writer = self.status.backup.writer else { return }
         if let message = self.exclusionMessage {
-            let isReported = self.cluster.status.conditions.contains { $0.reason == "StoreNotOwned" }
+            let isReported = self.cluster.status.conditions.contains { $0.reason == Problem.storeNotOwned.reason }
             if !isReported { self.event("StoreNotOwned", message, .warning) }
         } else if writer.isPassive, before?.isPassive != true || before?.host != writer.host {
             self.event("Standby", "\(self.writerName) writes the backups, and this controller stands by.")

@@ -66,11 +66,11 @@ extension RuleContext {
     }
 
     /// That wait as a condition and a finding; nil while the search is pending, or another obstacle comes first.
-    var orphanNotice: StoreNotice? {
+    var orphanNotice: BackupFinding? {
         let search = self.input.observed.orphanSearch
         guard search != .pending, let wait = self.orphanWait, self.emptyStartObstacle?.why == wait.why else { return nil }
-        let reason = if case .failed? = search { "BackupStoreUnreadable" } else { "ExistingBackups" }
-        return (reason, "\(self.startRefusal): \(wait.why). It waits until \(wait.until)")
+        let problem: Problem = if case .failed? = search { .storeNotSearched } else { .existingBackups }
+        return BackupFinding(problem, "\(self.startRefusal): \(wait.why). It waits until \(wait.until)")
     }
 
     private func remedies(restoring orphan: OrphanedBackups) -> String {

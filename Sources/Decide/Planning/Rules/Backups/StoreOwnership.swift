@@ -2,7 +2,7 @@ internal import Backups
 package import ClusterState
 internal import EtcdWire
 internal import Platform
-internal import Resources
+package import Resources
 
 // What a cluster does about a backup store that belongs to another cluster of its name, or to another controller.
 
@@ -42,7 +42,7 @@ extension BackupRules {
             return
         }
         if self.cluster.status.conditions[.backupReady]?.reason != problem.reason {
-            self.event(problem.reason, problem.message, .warning)
+            self.event(problem.reason.rawValue, problem.message, .warning)
         }
         let ended = Set(self.snapshotWrites.map(\.metadata.name))
         for var snapshot in self.input.requests.snapshots where !ended.contains(snapshot.metadata.name) {
@@ -57,37 +57,36 @@ extension BackupRules {
 }
 
 extension RuleContext {
-    /// The reason and message of a condition.
-    package typealias StoreNotice = (reason: String, message: String)
-
     /// Whether snapshots may be taken and removed, as far as the last listing shows.
     package var ownsStore: Bool {
         self.input.observed.snapshots?.conflict == nil && !self.status.isPassive && !self.withholdsBackups
     }
 
     /// Why a new cluster has not restored the backups of the lost one that its store has. It is known once the rules have run.
-    var restoreWaitNotice: StoreNotice? {
+    var restoreWaitNotice: BackupFinding? {
         guard self.isAboutToBeCreated, case .otherCluster? = self.input.observed.snapshots?.conflict,
             let wait = self.blocked.first(where: { $0.action == "Bootstrap" && !$0.goesOnByItself })
         else { return nil }
-        return (
-            "ExistingBackups",
+        return BackupFinding(
+            .existingBackups,
             "\(self.name) is not restored from \(self.storePath): \(wait.reason). It waits until \(wait.unblockedWhen)."
         )
     }
 
     /// Why a new cluster does not start, for the condition `Available`; nil while the store is only slow to respond.
-    package var emptyStartNotice: StoreNotice? {
+    package var emptyStartNotice: BackupFinding? {
         if self.holderWaitBeforeStart != nil { return self.ownershipProblem }
         guard let wait = self.emptyStartObstacle else { return self.restoreWaitNotice }
         if let problem = self.ownershipProblem { return problem }
         if self.backupsElsewhere?.why == wait.why {
             let isPending = self.input.observed.copies.contains { $0.snapshots == nil && $0.failure == nil }
             return isPending
-                ? nil : ("ExistingBackups", "\(self.name) will not start empty: \(wait.why). It waits until \(wait.until).")
+                ? nil
+                : BackupFinding(
+                    .existingBackups, "\(self.name) will not start empty: \(wait.why). It waits until \(wait.until).")
         }
         guard self.storeProblem != nil else { return nil }
-        return ("BackupStoreUnreadable", "\(self.startRefusal): \(wait.why). It starts when \(wait.until).")
+        return BackupFinding(.storeNotSearched, "\(self.startRefusal): \(wait.why). It starts when \(wait.until).")
     }
 
     var isAboutToBeCreated: Bool {
@@ -159,17 +158,19 @@ extension RuleContext {
     private var namespacedName: String { "\(self.cluster.metadata.namespace)/\(self.name)" }
 
     /// Why nothing is written to the backup store; nil if the cluster may write there, and does not wait beside others' backups.
-    package var ownershipProblem: StoreNotice? {
+    package var ownershipProblem: BackupFinding? {
         if let wait = self.holderWaitBeforeStart {
             return wait.isTransient
-                ? nil : ("ExistingBackups", "\(self.name) is not created: \(wait.why). It waits until \(wait.until).")
+                ? nil
+                : BackupFinding(.existingBackups, "\(self.name) is not created: \(wait.why). It waits until \(wait.until).")
         }
         guard let conflict = self.input.observed.snapshots?.conflict, !self.status.isPassive else {
             return self.orphanNotice ?? self.encryptionNotice
         }
         if case .otherCluster = conflict {
             if let wait = self.emptyStartObstacle {
-                return ("ExistingBackups", "\(self.name) will not start empty: \(wait.why). It waits until \(wait.until)")
+                return BackupFinding(
+                    .existingBackups, "\(self.name) will not start empty: \(wait.why). It waits until \(wait.until)")
             }
             // The cluster takes the store over when it restores those backups.
             if self.spec.bootstrap?.mode != nil, self.status.clusterID == nil { return nil }
@@ -181,28 +182,29 @@ extension RuleContext {
         }
         switch conflict {
         case .laterTerm where !self.mode.runsMembers:
-            return ("StoreOwnershipLost", "\(stopped) This controller stands by once it has read the lease.")
+            return BackupFinding(.storeOwnershipLost, "\(stopped) This controller stands by once it has read the lease.")
         case .superseded(let uid) where !self.mode.runsMembers:
             let tool = self.cluster.isOperatedWithKubectl ? "kubectl -n \(self.cluster.metadata.namespace)" : "quorate"
             let takeBack = "run \(tool) delete ec \(self.name), and apply the spec again with spec.backup.supersedes: \(uid)"
-            return ("StoreOwnershipLost", "\(stopped) \(elsewhere); or, to reclaim this store, \(takeBack)")
+            return BackupFinding(.storeOwnershipLost, "\(stopped) \(elsewhere); or, to reclaim this store, \(takeBack)")
         case .laterTerm, .superseded:
             let takeBack =
                 "; or, to reclaim this store, stop the other controller and restart this one once with --recover "
                 + "--approve --clusters \(self.cluster.metadata.uid)"
-            return ("StoreOwnershipLost", "\(stopped) \(elsewhere)\(self.runtime.usesSecrets ? "." : takeBack)")
+            return BackupFinding(.storeOwnershipLost, "\(stopped) \(elsewhere)\(self.runtime.usesSecrets ? "." : takeBack)")
         case .otherCluster(let uid):
             guard let wait = self.holderWait(in: self.input.observed.snapshots) else {
-                return ("StoreNotOwned", supersede(uid))
+                return BackupFinding(.storeNotOwned, supersede(uid))
             }
-            return ("StoreNotOwned", "No backups are written to \(self.storePath): \(wait.why). They begin when \(wait.until).")
-        case .original: return ("StoreNotOwned", supersede(self.cluster.metadata.uid))
-        case .unknown: return ("StoreOwnerUnknown", stopped)
+            return BackupFinding(
+                .storeNotOwned, "No backups are written to \(self.storePath): \(wait.why). They begin when \(wait.until).")
+        case .original: return BackupFinding(.storeNotOwned, supersede(self.cluster.metadata.uid))
+        case .unknown: return BackupFinding(.storeOwnerUnknown, stopped)
         case .missing:
             let cause = self.storePath.hasPrefix("/") ? "Mount its volume again" : "Check the endpoint, or put the files back"
             let command = self.cluster.isOperatedWithKubectl ? "" : "quorate backups \(self.name) --accept-empty-store, or "
-            return (
-                EmptyStoreAcceptance.reason,
+            return BackupFinding(
+                .storeMissing,
                 "\(stopped) \(cause), and backups resume. To go on in the store that is there now: \(command)"
                     + "set the annotation \(EmptyStoreAcceptance.annotation) to "
                     + "\"\(EmptyStoreAcceptance.value(for: self.status.backup.lastSnapshot))\"\(self.copyRemedy)."

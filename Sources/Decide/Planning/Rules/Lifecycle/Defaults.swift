@@ -104,9 +104,11 @@ extension SecurityRules {
 
 extension RuleContext {
     /// Why no backups are written yet; nil if they may be, and while the store may still show that they already run.
-    var encryptionNotice: StoreNotice? {
+    var encryptionNotice: BackupFinding? {
         guard self.input.observed.snapshots != nil else { return nil }
-        return self.spec.encryptionRefusal(self.status).map { ("EncryptionRequired", "No backups are written, because \($0).") }
+        return self.spec.encryptionRefusal(self.status).map {
+            BackupFinding(.encryptionRequired, "No backups are written, because \($0).")
+        }
     }
 
     var withholdsBackups: Bool { self.spec.encryptionRefusal(self.status) != nil }

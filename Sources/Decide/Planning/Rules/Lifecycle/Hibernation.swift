@@ -244,7 +244,7 @@ extension MembershipRules {
 
 extension RuleContext {
     /// Why the data of a hibernated cluster is not known to be kept; nil if every voter's data was just seen.
-    var hibernatedDataProblem: (isCertain: Bool, reason: String, message: String)? {
+    var hibernatedDataProblem: (isCertain: Bool, reason: ConditionReason, message: String)? {
         guard self.status.standby == nil, self.status.clusterID != nil else { return nil }
         if let failure = self.input.observed.runtimeFailure {
             return (false, "RuntimeUnreadable", "The members' data cannot be checked: \(failure).")

@@ -9,7 +9,7 @@ internal import Runtimes
 /// Why no member is started, although nothing else is in the way.
 struct StartObstacle {
     /// The reason of the condition `Available`; nil for a wait that ends by itself within seconds.
-    var reason: String?
+    var reason: ConditionReason?
     var why: String
     var until: String
 }
@@ -34,7 +34,7 @@ extension BackupRules {
 
 extension RuleContext {
     /// ``startObstacle`` for the condition `Available`.
-    var staleDataNotice: StoreNotice? {
+    var staleDataNotice: (reason: ConditionReason, message: String)? {
         guard let obstacle = self.startObstacle, let reason = obstacle.reason else { return nil }
         return (reason, "\(self.name) is not started: \(obstacle.why). It waits until \(obstacle.until).")
     }
@@ -64,7 +64,7 @@ extension RuleContext {
     private var unknownMembers: StartObstacle? {
         if let running = self.input.observed.earlierMembers?.running, !running.isEmpty {
             return StartObstacle(
-                reason: "UnknownMember",
+                reason: Problem.unknownMember.reason,
                 why: "members of another \(self.name) are running, which this controller does not know: "
                     + running.joined(separator: "; "),
                 until: "the controller is started with its previous --data-dir, or once with `quorate run --recover`; or, for "
@@ -72,14 +72,14 @@ extension RuleContext {
         }
         if let member = self.unknownMember {
             return StartObstacle(
-                reason: "UnknownMember", why: "there is member data that the controller does not know: \(member)",
+                reason: Problem.unknownMember.reason, why: "there is member data that the controller does not know: \(member)",
                 until: Self.takeoverRemedy)
         }
         // A host that joins a new controller keeps its members, and responds only once its agent is restarted.
         let unseen = self.input.observed.hosts.filter { !$0.hasResponded && !$0.isDeleted }.map(\.name)
         guard self.retainedMembers.isEmpty, !unseen.isEmpty else { return nil }
         return StartObstacle(
-            reason: "UnknownMember",
+            reason: Problem.unknownMember.reason,
             why: "members of \(self.name) may run on hosts that have not responded since they joined: "
                 + unseen.joined(separator: ", "),
             until: "their agents are started or restarted; or those hosts are deleted")
@@ -100,7 +100,7 @@ extension RuleContext {
         if case .unknown(let reason)? = observed.snapshots?.conflict { failure = reason }
         guard let listing = observed.snapshots, failure == nil else {
             return StartObstacle(
-                reason: failure == nil ? nil : "BackupStoreUnreadable",
+                reason: failure == nil ? nil : Problem.storeNotSearched.reason,
                 why: "its backups may be newer than its retained data, and the store "
                     + (failure.map { "cannot be read: \($0)" } ?? "has not been listed yet"),
                 until: "the store can be read, or spec.backup is removed until then")
@@ -123,7 +123,7 @@ extension RuleContext {
             // Pods need a moment to start on their PVCs.
             let isEarly = self.now - (self.cluster.metadata.creationTimestamp ?? self.now) < .seconds(60)
             return StartObstacle(
-                reason: isEarly ? nil : "ExistingBackups",
+                reason: isEarly ? nil : Problem.existingBackups.reason,
                 why: "the retained data of \(unread.joined(separator: ", ")) cannot be read, so the backups may be newer",
                 until: "it can be read, or you decide. \(choices)")
         }
@@ -131,7 +131,7 @@ extension RuleContext {
             return nil
         }
         return StartObstacle(
-            reason: "ExistingBackups",
+            reason: Problem.existingBackups.reason,
             why: "the backups in \(self.storePath) are newer than the retained data of "
                 + "\(retained.map(\.name).joined(separator: ", ")): \(evidence)",
             until: "you decide. \(choices)")
@@ -181,7 +181,7 @@ extension RuleContext {
                 "; or, to go back to this data, the other controller is stopped, and this one is restarted once with "
                 + "--recover --approve --clusters \(self.cluster.metadata.uid)"
             return StartObstacle(
-                reason: "StoreOwnershipLost",
+                reason: Problem.storeOwnershipLost.reason,
                 why: "\(listing?.conflict?.description ?? ""), so the data here may be outdated",
                 until: "spec.backup.store names another store, which makes this a separate cluster"
                     + (self.runtime.usesSecrets ? "" : reclaim))

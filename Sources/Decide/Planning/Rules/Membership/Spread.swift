@@ -126,7 +126,7 @@ extension Conditions {
             } else {
                 "A member will be moved. To see when: \(builder.cluster.howTo(.readPlan))"
             }
-        let reason = first.domain == .zone ? "QuorumInOneZone" : "QuorumOnOneNode"
+        let reason: ConditionReason = first.domain == .zone ? "QuorumInOneZone" : "QuorumOnOneNode"
         return self.make(.quorumAtRisk, .true, reason, "\(first.description). \(next)")
     }
 }

@@ -326,7 +326,7 @@ extension RuleContext {
     }
 
     /// What is wrong with the certificates of members or the controller, or will be soon.
-    var certificateProblem: (reason: String, message: String)? {
+    var certificateProblem: (reason: ConditionReason, message: String)? {
         guard self.spec.tls != nil || !self.mode.runsMembers, let first = self.status.tls?.certificateExpiry else {
             return nil
         }
@@ -339,7 +339,7 @@ extension RuleContext {
             ? "Put a new one in \(file?.key ?? ""). \(self.spec.tls == nil ? "It is loaded" : "Members load it") without a restart."
             : self.input.observed.authorityFailure
                 ?? "The controller issues new ones; status.blocked shows what prevents it."
-        if end <= self.now { return ("Expired", "A certificate expired at \(end). \(remedy)") }
+        if end <= self.now { return (.expired, "A certificate expired at \(end). \(remedy)") }
         let margin = isGiven ? Duration.seconds(14 * 86_400) : (self.spec.tls?.certificateLifetime ?? .zero) / 6
         return end - self.now < margin ? ("ExpiresSoon", "A certificate expires at \(end). \(remedy)") : nil
     }

@@ -10,7 +10,7 @@ extension RuleContext {
     }
 
     /// Which clients are locked out, or will be soon, unless their certificates are renewed.
-    var clientCertificateProblem: (reason: String, message: String)? {
+    var clientCertificateProblem: (reason: ConditionReason, message: String)? {
         let due = (self.clientCertificates ?? []).filter { $0.isDue(at: self.now) }
         guard let first = due.first else { return nil }
         let shown = due.prefix(10).map { certificate in
@@ -23,7 +23,7 @@ extension RuleContext {
         let namespace = self.cluster.metadata.namespace
         let cluster = namespace == "default" ? self.name : "\(self.name) -n \(namespace)"
         return (
-            first.ends <= self.now ? "Expired" : "ExpiresSoon",
+            first.ends <= self.now ? .expired : "ExpiresSoon",
             shown.joined() + more + "To renew a client's files, run \(command) client \(cluster) as before, with the same "
                 + "--user and --output. If a client is gone or has a new key, run: \(command) forget \(cluster) "
                 + (due.count == 1 ? first.id : "ID")

@@ -26,7 +26,7 @@ package struct SnapshotKeeping {
         let isRequested =
             !isPinned
             && (PinRequest(in: object.metadata).pinned.contains(PinRequest.snapshotName(name))
-                || object.status.backup.findings.contains { $0.reason == "PinnedSnapshotUnusable" })
+                || object.status.backup.findings.contains { $0.reason == Problem.pinnedSnapshotUnusable.reason })
         let name = isRequested ? PinRequest.snapshotName(name) : try self.row(copied ?? name, in: report).name
         if !isPinned, object.status.backup.completedUnpins.contains(name), report.snapshot(named: name)?.isPinned == true {
             // An unpin is carried out once, so the controller must first see the earlier one withdrawn.

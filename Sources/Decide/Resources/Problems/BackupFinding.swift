@@ -1,22 +1,8 @@
-/// One result of the controller's assessment of a cluster's backups. Whatever reports on backups displays these, and decides by
-/// their severity, never by their reason.
+/// A ``Problem`` that the controller has found in a cluster's backups, as the status has it. Whatever reports on backups
+/// displays these, and decides by their severity, never by their reason.
 package struct BackupFinding: Sendable, Hashable {
-    package enum Severity: String, Sendable, CaseIterable {
-        /// Something that the spec asks for does not work.
-        case critical = "Critical"
-        /// It cannot be determined whether it works.
-        case unknown = "Unknown"
-        /// The latest data can be restored, but someone should act.
-        case warning = "Warning"
-        case info = "Info"
-
-        /// Whether `quorate check` fails, the heartbeat stops, and the alert is critical.
-        package var isFailure: Bool { self == .critical || self == .unknown }
-    }
-
     package var severity: Severity
-    /// One word in CamelCase. It is a metric label, so it must not come from outside input.
-    package var reason: String
+    package var reason: ConditionReason
     package var message: String
     /// The type of the condition that displays it; nil if none does.
     package var condition: String?
@@ -25,8 +11,20 @@ package struct BackupFinding: Sendable, Hashable {
     /// Whether the snapshots and the recovery window that the status remembers cannot be found in the first store now.
     package var preventsRestore = false
 
+    package init(_ problem: Problem, _ message: String, copy: String? = nil) {
+        self.init(problem.severity, problem.reason, message, condition: problem.display?.condition, copy: copy)
+    }
+
+    /// The finding of a copy that is not ready. Its status may have a reason that this version does not know.
+    package init(unready copy: BackupCopyStatus) {
+        let entries = Problem.entries(of: .backupCopiesReady, for: copy.reason) { $0.display?.status == copy.ready }
+        self.init(entries.first?.element ?? .copyCatchingUp, copy.message, copy: copy.name)
+        self.reason = copy.reason
+    }
+
+    /// Any finding, as a status may have it. The controller's own come from the catalogue.
     package init(
-        _ severity: Severity, _ reason: String, _ message: String, condition: ConditionKind? = nil, copy: String? = nil
+        _ severity: Severity, _ reason: ConditionReason, _ message: String, condition: ConditionKind? = nil, copy: String? = nil
     ) {
         self.severity = severity
         self.reason = reason
@@ -36,9 +34,13 @@ package struct BackupFinding: Sendable, Hashable {
     }
 
     /// Nil also for a condition that this version does not know.
-    package var conditionKind: ConditionKind? {
-        get { self.condition.flatMap(ConditionKind.init) }
-        set { self.condition = newValue?.rawValue }
+    package var conditionKind: ConditionKind? { self.condition.flatMap(ConditionKind.init) }
+
+    /// The status that its condition has while it displays the finding.
+    package var conditionStatus: Condition.Status {
+        guard let kind = self.conditionKind else { return .unknown }
+        let entries = Problem.entries(of: kind, for: self.reason) { $0.isFinding && $0.severity == self.severity }
+        return entries.first?.element.display?.status ?? .unknown
     }
 
     /// The message, after the name of its copy.
@@ -52,7 +54,7 @@ extension BackupFinding: Fielded {
         list.field(
             "severity", &self.severity, .choice(unknown: .unknown),
             "The severity of the finding: Critical, Unknown, Warning or Info.", .required)
-        list.field("reason", &self.reason, .text, "The kind of finding, in CamelCase.")
+        list.field("reason", &self.reason, .reason, "The kind of finding, in CamelCase.")
         list.field("message", &self.message, .text, "A description of the finding for people.")
         list.field("condition", &self.condition, .text, "The type of the condition that also reports the finding.")
         list.field("copy", &self.copy, .text, "The name of the backup copy that the finding concerns.")
